@@ -67,7 +67,7 @@ impl LocalFile {
         let adds_names = self.digest != self.entries_digest && head.digest == self.entries_digest;
         // A new machine has no copy by which it could hold back a file that loses most users.
         let is_unconfirmed = matches!(read, FileRead::AtStart { modified_ms: Some(_) })
-            && Loss::detect(head.count, self.users.directory.len()).is_some();
+            && Loss::detect_in_users_file(head.count, self.users.directory.len()).is_some();
         let is_read_again = self.read_before_as == Some(head.digest);
         adds_names || is_read_again || (is_newest(head, node, self.digest, read) && !is_unconfirmed)
     }

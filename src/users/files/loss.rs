@@ -22,6 +22,15 @@ impl Loss {
         (before >= PEOPLE_MIN && after * 2 < before).then_some(Self { before, after })
     }
 
+    /// Like [`Self::detect`], but an emptied users file is a loss at a small site too, because it would close every phone
+    /// page. Removing the only user is an ordinary edit.
+    pub fn detect_in_users_file(before: usize, after: usize) -> Option<Self> {
+        if before > 1 && after == 0 {
+            return Some(Self { before, after });
+        }
+        Self::detect(before, after)
+    }
+
     /// The fault of the file that the setting `key` names. `people`: what it lists, in the plural.
     pub fn fault(self, key: &str, people: &str) -> Problem {
         let Self { before, after } = self;

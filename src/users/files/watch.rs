@@ -140,9 +140,9 @@ impl DirectoryWatch {
         let bytes = self.config.users.file.as_ref().and_then(|_| copies.read(COPY).ok())?;
         let after = self.current().len();
         // Each user has a line at least. Counting them keeps a start short.
-        Loss::detect(memchr::memchr_iter(b'\n', &bytes).count(), after)?;
+        Loss::detect_in_users_file(memchr::memchr_iter(b'\n', &bytes).count(), after)?;
         let copy = copy::read(&bytes)?;
-        Some((Loss::detect(copy.directory.len(), after)?, copy))
+        Some((Loss::detect_in_users_file(copy.directory.len(), after)?, copy))
     }
 
     fn hold_back(&self, seen: &mut Seen, loss: Loss) -> Problem {
@@ -166,7 +166,7 @@ impl DirectoryWatch {
         if seen.is_loss_accepted {
             return None;
         }
-        Loss::detect(seen.shared.unwrap_or_else(|| self.current().len()), after)
+        Loss::detect_in_users_file(seen.shared.unwrap_or_else(|| self.current().len()), after)
     }
 
     fn seen(&self) -> MutexGuard<'_, Seen> {

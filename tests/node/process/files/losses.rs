@@ -38,6 +38,27 @@ fn a_users_file_that_loses_most_users_is_held_back_until_that_is_accepted() {
 }
 
 #[test]
+fn an_emptied_users_file_is_held_back_at_a_small_site_too() {
+    let mut node = start("[users]\nfile = \"users.csv\"\nreload_s = 0\n", &[("users.csv", table(2).as_bytes())]);
+    for emptied in [String::new(), table(0)] {
+        fs::write(node.path("users.csv"), emptied).unwrap();
+        assert_reply(node.ctl(&["reload"]), false, &[]);
+        assert_eq!(users(&node), 2);
+    }
+    node.restart();
+    until_it_serves(&node);
+    node.until("it is still held back", || troubles(&node).contains("0 of 2 users"));
+    assert_eq!(users(&node), 2);
+    assert_reply(node.users(&["accept-loss"]), true, &["0 users"]);
+
+    // Removing the only user needs no confirmation.
+    for (count, reply) in [(1, "1 user"), (0, "0 users")] {
+        fs::write(node.path("users.csv"), table(count)).unwrap();
+        assert_reply(node.ctl(&["reload"]), true, &[reply]);
+    }
+}
+
+#[test]
 fn a_contacts_file_that_loses_most_people_is_held_back_too() {
     let contacts = |people: usize| {
         "name,phone\n".to_owned() + &(0..people).map(|n| format!("Supplier {n},+4989555{n:04}\n")).collect::<String>()
