@@ -166,13 +166,13 @@ pub(crate) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_takeovers_total",
         kind: Counter,
-        help: "Takeovers of a failed node's sessions by this node.",
+        help: "Failovers in which this node took over a failed node's sessions.",
         samples: |scrape| service_sample(scrape, |_| value(scrape, "takeover", "begun")),
     },
     Metric {
         name: "lyncpin_takeover_last_seconds",
         kind: Gauge,
-        help: "Duration of the last takeover, until every session had begun here. 0 if this process has had none.",
+        help: "Duration of the last failover, until every session had begun here. 0 if this process has had none.",
         samples: |scrape| {
             let mut samples = service_sample(scrape, |_| scrape.figures.takeover_last_ms);
             for sample in &mut samples {

@@ -166,7 +166,7 @@ struct Graph {
     span: Span,
 }
 
-/// Sessions, calls, refused sign-ins and takeovers over time, for graphs.
+/// Sessions, calls, refused sign-ins and failovers over time, for graphs.
 #[utoipa::path(
     get, path = "/api/v1/history/figures", operation_id = "historyFigures", tag = "Look",
     params(Graph),

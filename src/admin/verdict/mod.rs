@@ -197,7 +197,7 @@ impl<'a> Site<'a> {
             || !steps::findings(self).is_empty()
             || !way_in::findings(self).is_empty()
         {
-            "After a takeover, some users could not telephone.".to_owned()
+            "After a failover, some users could not telephone.".to_owned()
         } else if self.reports().any(|node| has_trouble(node, AlertName::DiskFull)) {
             "A machine with a full disk may fail when it is needed.".to_owned()
         } else {

@@ -75,11 +75,11 @@ fn a_lost_phone_system_is_critical_only_if_no_node_reaches_it() {
         service.links_down = vec!["pbx2".into()];
     };
     assert_eq!(problems(&pair_with(&[2], lose)), ["WARNING pbx2 is down at node2"]);
-    assert_eq!(Site(&pair_with(&[2], lose)).outlook(), "After a takeover, some users could not telephone.");
+    assert_eq!(Site(&pair_with(&[2], lose)).outlook(), "After a failover, some users could not telephone.");
     assert_eq!(problems(&pair_with(&[1, 2], lose)), ["CRITICAL pbx2 is down at node1 and node2"]);
     let silent = |service: &mut ServiceView| service.link_states.as_mut().unwrap()[1].is_silent = true;
     for cluster in [pair_with(&[1, 2], lose), pair_with(&[2], silent)] {
-        assert_eq!(Site(&cluster).outlook(), "After a takeover, some users could not telephone.");
+        assert_eq!(Site(&cluster).outlook(), "After a failover, some users could not telephone.");
     }
 }
 
@@ -95,7 +95,7 @@ fn a_step_that_fails_names_its_node_and_ends_the_promise() {
     for what in ["phone_page", "domain_controllers", "dial_context", "sign_ins_fail", "calls_fail"] {
         let cluster = failing(pair(), &[2], what);
         assert_eq!(problems(&cluster), ["WARNING node2: it fails"]);
-        assert_eq!(Site(&cluster).outlook(), "After a takeover, some users could not telephone.");
+        assert_eq!(Site(&cluster).outlook(), "After a failover, some users could not telephone.");
     }
     assert_eq!(
         problems(&failing(pair(), &[1, 2], "calls_fail")),

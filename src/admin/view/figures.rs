@@ -9,7 +9,7 @@ pub struct Figures {
     pub services: Vec<(&'static str, &'static str, u64)>,
     /// Events of the PBX that sessions received.
     pub events: u64,
-    /// Duration of the last takeover. 0: there was none.
+    /// Duration of the last failover. 0: there was none.
     pub takeover_last_ms: u64,
     /// Traces that are running.
     pub traces: u64,

@@ -337,7 +337,7 @@ impl Gateway {
         };
         // This includes a task that was cancelled or has panicked.
         let part = tokio::select! {
-            _ = &mut self.supervisor => "links, users, certificates or takeover",
+            _ = &mut self.supervisor => "links, users, certificates or failover",
             _ = &mut self.sessions => "sessions",
             () = listeners => "a SIP listener",
             () = exit_reason => return,

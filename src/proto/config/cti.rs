@@ -111,7 +111,7 @@ settings! {
         /// below the default is a fixed upper limit. Otherwise this limit grows with the phone system's distance.
         recovery_window: usize = 64, 1 to 1000;
         /// Each node also monitors the phones of the other node's users, so that a call is shown at once after a
-        /// takeover. The phone system must allow two monitors for each phone (csta and dmcc only). With ami this is
+        /// failover. The phone system must allow two monitors for each phone (csta and dmcc only). With ami this is
         /// always done, because Asterisk sends all events to both nodes anyway.
         standby_monitors: bool = false;
         /// auto: log in. If the phone system does not answer but reports its status on its own, it is used

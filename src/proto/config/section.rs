@@ -154,7 +154,7 @@ settings! {
         /// human: text; json: one object a line; auto: text on a terminal, JSON for journald and files.
         format: LogFormat = LogFormat::Auto;
         /// error: an administrator must act; warn: the gateway has recovered by itself; info: sessions, links
-        /// and takeovers. `lyncpin ctl log-level` changes the level while the node runs.
+        /// and failovers. `lyncpin ctl log-level` changes the level while the node runs.
         level: LogLevel = LogLevel::Info;
     }
 }

@@ -29,7 +29,7 @@ const graphs = {
   sessions: graph("Sessions", "area", (number) => count(number, "session")),
   calls: graph("Calls", "bars", (number) => count(number, "new call")),
   refusals: graph("Refused sign-ins", "bars", (number) => count(number, "refused sign-in")),
-  takeovers: graph("Takeovers", "bars", (number) => count(number, "takeover")),
+  takeovers: graph("Failovers", "bars", (number) => count(number, "failover")),
 };
 
 /** @returns {Span} */

@@ -8,7 +8,7 @@ export const KINDS = {
   refusal: "Refused sign-in",
   session: "Session",
   call: "Call",
-  takeover: "Takeover",
+  takeover: "Failover",
   node: "Node",
   link: "Link",
   change: "Change",

@@ -46,7 +46,7 @@ export async function show(cluster) {
       `${node}: ${versions.value_text(there)}`,
     ]);
     const remedy =
-      "A takeover would change the service. Make their files the same, or move the settings out of them with `lyncpin ctl config adopt`.";
+      "A failover would change the service. Make their files the same, or move the settings out of them with `lyncpin ctl config adopt`.";
     fill(by("settings-notes"), [
       ...nodes.filter(({ error }) => error).map((node) => note("bad", node_state(node))),
       rows.length

@@ -39,7 +39,7 @@ const CLIENTS = {
 };
 
 /** @type {Record<Api.UserSource, string>} */
-const SOURCES = { entered: "added by hand", file: "users file", active_directory: "Active Directory" };
+const SOURCES = { entered: "added or imported", file: "users file", active_directory: "Active Directory" };
 
 /** @param {Api.UserSource} source */
 export const source_word = (source) => SOURCES[source];

@@ -137,7 +137,7 @@ fn a_link_that_one_node_lacks_is_named() {
     run(async {
         let (pair, _plant) = pair_with_plant_at(&[1]).await;
         until_ctl(&pair, 2, "check", 1, "WARNING - plant1 is not configured at node2").await;
-        let status = until_ctl(&pair, 1, "status", 0, "After a takeover, some users could not telephone.").await;
+        let status = until_ctl(&pair, 1, "status", 0, "After a failover, some users could not telephone.").await;
         assert!(status.contains("NOT ready for a switchover:\n  - plant1 is not configured at node2"), "{status}");
     });
 }

@@ -151,7 +151,7 @@ pub enum What {
         #[arg(long, conflicts_with = "filter")]
         reset: bool,
     },
-    /// Write accounts, users added by hand, chosen phones and sessions to a file.
+    /// Write accounts, added or imported users, chosen phones and sessions to a file.
     Backup {
         /// The file to write.
         file: PathBuf,

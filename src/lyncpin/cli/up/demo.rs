@@ -191,7 +191,7 @@ Try a failure:
   1. On the phone page, call Carol. Simulated colleagues answer by themselves.
   2. In another terminal, kill node1, which serves that page: kill -9 {node1_pid}
   3. The call stays on the page, and Hold still works. No user is signed out.
-     The admin page shows the takeover, and node1 is started again.
+     The admin page shows the failover, and node1 is started again.
 A call to Dave fails, and the page shows why. Bob can sign in, too, as bob.
 Alice is the front desk: in the CRM, let a customer call Carol, and pick that call up.
 She can park a call, and log in to the queue {QUEUE}, which Bob can call.

@@ -44,7 +44,7 @@ Examples:
   lyncpin users questions                   # same person, or successor?
   lyncpin users import users.csv --same mail_domain
 
-Users from the users file and from Active Directory are changed there. A user added by hand overrides them.";
+Users from the users file and from Active Directory are changed there. A user whom you add overrides them.";
 
 /// A subcommand of `lyncpin users`.
 #[derive(Debug, Subcommand)]
@@ -233,7 +233,7 @@ fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
     }
     match found.len() {
         0 => Err(Failed::Reason(format!(
-            "no user with the address {who} was added by hand; remove other users in the users file or in Active Directory"
+            "no user with the address {who} was added or imported; remove other users in the users file or in Active Directory"
         ))),
         1 => Ok(found.remove(0)),
         _ => {
@@ -245,7 +245,7 @@ fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
 
 fn source(source: Source) -> &'static str {
     match source {
-        Source::Entered => "added by hand",
+        Source::Entered => "added or imported",
         Source::File => "users file",
         Source::ActiveDirectory => "Active Directory",
     }

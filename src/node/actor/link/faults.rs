@@ -44,7 +44,7 @@ impl LinkActor {
             Ok(Outcome::Failed(failure)) => format!("refused a standby monitor ({failure})"),
             _ => "not answered the request for a standby monitor".to_owned(),
         };
-        let text = format!("the phone system has {what}, so some calls would be shown late after a takeover");
+        let text = format!("the phone system has {what}, so some calls would be shown late after a failover");
         self.report_fault(
             CentreFault { name: AlertName::StandbyMonitors.as_str(), text, remedy: STANDBY_REMEDY },
             until,
