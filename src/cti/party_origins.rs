@@ -6,13 +6,14 @@
 //! | message | its outside party |
 //! |---|---|
 //! | Originated | is marked as called |
-//! | Delivered or Offered at the ringing phone | is marked as a caller, unless its call has it already or is known as dialled |
+//! | Delivered or Offered at the ringing phone | is marked as a caller, unless its call has it already, or the driver states another origin |
+//! | the same, with a cause such as `transfer` | is marked as unknown, unless its call has it already |
 //! | an answer, a transfer, a conference, an unpark or a snapshot, at any phone | gets the same mark again |
 //! | any other | has no mark, because the session has named it already |
 //!
 //! The ends of a call in a later message prove nothing: after a transfer, a dialled party can be the calling end. So a
 //! party has no mark if the driver has missed the beginning of its call. If the messages contradict each other, it is
-//! marked as unknown.
+//! marked as unknown. A redirection is no sign of a transfer, because forwarding and hunt groups redirect everyday callers.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -41,8 +42,8 @@ pub(crate) struct PartyOrigins {
     is_ambiguous: Option<AssertUnwindSafe<IsAmbiguous>>,
     /// The newest first.
     seen: VecDeque<SeenParty>,
-    /// Parties other than callers whose call has left its phone, the newest first. If one appears again, it was either
-    /// transferred without an event, or the PBX has reused the call id.
+    /// Parties other than callers whose call has left a phone, the newest first. If one appears again, it was either
+    /// transferred or forwarded, or the PBX has reused the call id.
     departed: VecDeque<SeenParty>,
 }
 
@@ -75,13 +76,11 @@ impl PartyOrigins {
         }
     }
 
-    /// Notes that the event's call was made by dialling `dialled`, so its party is no caller. Other digits may be in any
-    /// form. This must precede [`Self::mark`].
-    pub fn note_dialled(&mut self, event: &Event, dialled: &str) {
-        let Some(Party { device, origin: Origin::Caller }) = first_party(&event.body) else { return };
-        let Some(call) = event.body.call() else { return };
-        if !self.seen.iter().any(|party| party.call == call && party.digits == device) {
-            let origin = if device == dialled { Origin::Called } else { Origin::Unknown };
+    /// Notes the origin that the PBX states for the party of a ringing call. This must precede [`Self::mark`].
+    pub fn note_origin(&mut self, event: &Event, origin: Origin) {
+        let (Some(device), Some(call)) = (ringing_party(&event.body), event.body.call()) else { return };
+        let is_seen = self.seen.iter().any(|party| party.call == call && party.digits == device);
+        if origin != Origin::Caller && !is_seen {
             self.remember(Party { device, origin }, call, &event.xref);
         }
     }
@@ -89,6 +88,7 @@ impl PartyOrigins {
     fn note_event(&mut self, event: &mut Event) {
         if event.body.is_handed_on() {
             self.follow_transfer(&mut event.body);
+            self.note_unseen_transfer(&event.body);
         } else if let Some(call) = ended_call(&event.body) {
             if matches!(event.body, EventBody::ConnectionCleared { .. }) {
                 self.note_departure(call, &event.xref);
@@ -105,11 +105,26 @@ impl PartyOrigins {
     }
 
     fn remember(&mut self, Party { device, origin }: Party<'_>, call: &str, xref: &str) {
-        let Some(AssertUnwindSafe(is_ambiguous)) = &self.is_ambiguous else { return };
-        if is_ambiguous(device) {
+        if self.needs_mark(device) {
             let monitor = Some(xref.to_owned());
             self.seen.truncate(PARTIES_MAX - 1);
             self.seen.push_front(SeenParty { call: call.to_owned(), digits: device.to_owned(), origin, monitor });
+        }
+    }
+
+    fn needs_mark(&self, device: &str) -> bool {
+        let Some(AssertUnwindSafe(is_ambiguous)) = &self.is_ambiguous else { return false };
+        is_ambiguous(device)
+    }
+
+    /// If a transferred call is forwarded, its next event has another cause. Its party must not become a caller then.
+    fn note_unseen_transfer(&mut self, event: &EventBody) {
+        let (Some(device), Some(call)) = (ringing_party(event), event.call()) else { return };
+        if self.needs_mark(device) && self.origin(device, &[call.to_owned()]).is_none() {
+            let party =
+                SeenParty { call: call.to_owned(), digits: device.to_owned(), origin: Origin::Unknown, monitor: None };
+            self.departed.push_front(party);
+            self.departed.truncate(DEPARTED_MAX);
         }
     }
 
@@ -201,14 +216,20 @@ impl SeenParty {
 
 /// The other party of the call that this event begins.
 fn first_party(event: &EventBody) -> Option<Party<'_>> {
-    let (device, origin) = match event {
-        EventBody::Originated { called, .. } => (called, Origin::Called),
-        _ if event.is_handed_on() => return None,
+    match event {
+        EventBody::Originated { called, .. } => Some(Party { device: called.as_device()?, origin: Origin::Called }),
+        _ if event.is_handed_on() => None,
+        _ => Some(Party { device: ringing_party(event)?, origin: Origin::Caller }),
+    }
+}
+
+/// The party for which the monitored phone begins to ring.
+fn ringing_party(event: &EventBody) -> Option<&str> {
+    match event {
         EventBody::Delivered { calling, local: Some(LocalState::Alerting), .. }
-        | EventBody::Offered { calling, local: Some(LocalState::Alerting), .. } => (calling, Origin::Caller),
-        _ => return None,
-    };
-    Some(Party { device: device.as_device()?, origin })
+        | EventBody::Offered { calling, local: Some(LocalState::Alerting), .. } => calling.as_device(),
+        _ => None,
+    }
 }
 
 /// Whether a phone may get a new party with this event. After a pickup or an unpark, it gets that with the answer.
@@ -273,6 +294,10 @@ mod tests {
     }
 
     fn ringing(call: &str) -> EventBody {
+        ringing_after("", call)
+    }
+
+    fn ringing_after(cause: &str, call: &str) -> EventBody {
         EventBody::Delivered {
             connection: at(call),
             alerting: DeviceRef::default(),
@@ -280,7 +305,7 @@ mod tests {
             called: DeviceRef::default(),
             last_redirection: RedirectionRef::default(),
             local: Some(LocalState::Alerting),
-            cause: String::new(),
+            cause: cause.to_owned(),
         }
     }
 
@@ -310,7 +335,7 @@ mod tests {
         let document = csta::encode(&Payload::Event(Event { xref: "a".to_owned(), body }), ED3);
         let outputs = driver.received(&frame::encode(9999, &document).unwrap(), Moment(0)).unwrap();
         let [Output::Received(Received::Event(event))] = &outputs[..] else { panic!("{outputs:?}") };
-        first_party(&event.body).unwrap().device.to_owned()
+        ringing_party(&event.body).unwrap_or_else(|| first_party(&event.body).unwrap().device).to_owned()
     }
 
     #[test]
@@ -326,6 +351,15 @@ mod tests {
             assert!(driver.mark_parties(Arc::new(|digits: &str| digits == DIGITS)));
             assert_eq!(reported_party(&mut *driver, dialled("2")), "030555012;phone-context=called.invalid");
             assert_eq!(reported_party(&mut *driver, ringing("3")), "030555012;phone-context=caller.invalid");
+            for (cause, call, origin) in [
+                ("transfer", "4", "unknown"),
+                ("callForwardNoAnswer", "4", "unknown"),
+                ("singleStepTransfer", "5", "unknown"),
+                ("callForwardNoAnswer", "6", "caller"),
+            ] {
+                let party = reported_party(&mut *driver, ringing_after(cause, call));
+                assert_eq!(party, format!("{DIGITS};phone-context={origin}.invalid"), "{cause}");
+            }
         }
     }
 
@@ -333,6 +367,10 @@ mod tests {
     fn an_origin_belongs_to_one_call_follows_its_transfer_and_ends_with_it() {
         for (events, of_call_2) in [
             (vec![("a", dialled("1"))], None),
+            (
+                vec![("a", dialled("1")), ("b", ringing_after("transfer", "2")), ("a", transferred("1", "2"))],
+                Some(Origin::Called),
+            ),
             (vec![("a", dialled("2")), ("b", ringing("3"))], Some(Origin::Called)),
             (vec![("a", ringing("1")), ("a", transferred("1", "2"))], Some(Origin::Caller)),
             (vec![("a", ringing("1")), ("a", transferred("1", "2")), ("b", cleared("2"))], None),

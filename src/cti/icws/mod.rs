@@ -159,9 +159,8 @@ impl IcwsDriver {
                 && let Some(phone) = self.phones.get(device)
                 && let Some(call) = event.body.call()
                 && let Some(leg) = phone.legs().get(call)
-                && let Some(dialled) = &leg.dialled
             {
-                self.origins.note_dialled(event, dialled);
+                self.origins.note_origin(event, leg.origin);
             }
         }
     }

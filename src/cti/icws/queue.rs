@@ -1,9 +1,21 @@
 //! The interactions in one user's queue, and the calls that they form.
+//!
+//! A blind transfer moves an interaction to another queue with its attributes. Its direction is that of the whole system
+//! (PureConnect Data Dictionary, "Call Detail View"), whereas the state Alerting announces an incoming call to this user
+//! (Interaction Attributes Technical Reference, `Eic_CallStateString`). So the direction alone does not show who has dialled:
+//!
+//! | direction | in this queue, it first | the user's call is | the other party is |
+//! |---|---|---|---|
+//! | outbound | dials, or never alerts | outgoing | called |
+//! | outbound | alerts | incoming | called, by a colleague |
+//! | inbound | | incoming | a caller, unless a gateway has dialled it |
+//! | none | | incoming | of unknown origin |
 
 use std::collections::BTreeMap;
 
 use lyncpin_proto::csta::{DeviceRef, LocalState};
 use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
+use lyncpin_proto::machine::dial_plan::Origin;
 use serde_json::Value;
 
 /// Our own attributes of a call: the id of the command that made it, and the number as it was dialled. So each
@@ -35,6 +47,15 @@ struct Interaction {
     attributes: BTreeMap<String, String>,
     /// It is another party of a conference, listed below this interaction.
     parent: Option<String>,
+    /// `None`: it has neither dialled nor alerted since the driver has watched this queue.
+    beginning: Option<Beginning>,
+}
+
+/// The first state of an interaction in one queue that shows whether this user makes the call or receives it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Beginning {
+    Dialling,
+    Alerting,
 }
 
 /// One call of the phone.
@@ -49,9 +70,8 @@ pub struct Leg {
     /// The call for which this one is a consultation.
     pub consults_for: Option<String>,
     pub intent: Option<String>,
-    /// The number for which a gateway has made the interaction. Attributes travel with a transferred interaction
-    /// (Interaction Attributes Technical Reference, "About Objects and Attributes").
-    pub dialled: Option<String>,
+    /// The origin of the other party's number.
+    pub origin: Origin,
 }
 
 impl Leg {
@@ -76,37 +96,54 @@ pub struct Queue {
 impl Queue {
     /// Applies a `queueContentsMessage`.
     pub fn apply(&mut self, message: &Value) {
+        let mut replaced = BTreeMap::new();
         if message["isDelta"] != Value::Bool(true) {
-            self.all.clear();
+            replaced = std::mem::take(&mut self.all);
             self.is_loaded = true;
             self.is_current = true;
         }
-        let listed = |list: &str| message[list].as_array().into_iter().flatten();
-        let id_of = |one: &Value| one["interactionId"].as_str().filter(|id| !id.is_empty()).map(str::to_owned);
+
         // An interaction that moves into a conference may be removed and added in one message.
-        let moved: Vec<String> =
-            listed("interactionsAdded").filter_map(id_of).filter(|id| self.all.contains_key(id)).collect();
+        let mut moved = Vec::from_iter(listed(message, "interactionsAdded").iter().filter_map(interaction_id));
+        moved.retain(|id| self.all.contains_key(*id));
         for (list, is_added) in [("interactionsAdded", true), ("interactionsChanged", false)] {
-            for changed in listed(list) {
-                let Some(id) = id_of(changed) else { continue };
-                if self.all.len() >= INTERACTIONS_MAX && !self.all.contains_key(&id) {
-                    continue;
-                }
-                let parent =
-                    changed["conferenceParentId"].as_str().filter(|parent| !parent.is_empty() && *parent != id);
-                let cached = self.all.entry(id).or_default();
-                if is_added || parent.is_some() {
-                    cached.parent = parent.map(str::to_owned);
-                }
-                for (name, value) in changed["attributes"].as_object().into_iter().flatten() {
-                    cached.attributes.insert(name.to_ascii_lowercase(), value.as_str().unwrap_or_default().to_owned());
-                }
+            for change in listed(message, list) {
+                self.update(change, is_added);
             }
         }
-        for id in listed("interactionsRemoved").filter_map(Value::as_str) {
-            if !moved.iter().any(|moved| moved == id) {
+        for id in listed(message, "interactionsRemoved").iter().filter_map(Value::as_str) {
+            if !moved.contains(&id) {
                 self.all.remove(id);
             }
+        }
+
+        // A full list does not show how an answered call has begun.
+        for (id, old) in replaced {
+            if let Some(interaction) = self.all.get_mut(&id) {
+                interaction.beginning = old.beginning.or(interaction.beginning);
+            }
+        }
+    }
+
+    fn update(&mut self, change: &Value, is_added: bool) {
+        let Some(id) = interaction_id(change) else { return };
+        if self.all.len() >= INTERACTIONS_MAX && !self.all.contains_key(id) {
+            return;
+        }
+        let interaction = self.all.entry(id.to_owned()).or_default();
+        let parent = change["conferenceParentId"].as_str().filter(|parent| !parent.is_empty() && *parent != id);
+        if is_added || parent.is_some() {
+            interaction.parent = parent.map(str::to_owned);
+        }
+        for (name, value) in change["attributes"].as_object().into_iter().flatten() {
+            interaction.attributes.insert(name.to_ascii_lowercase(), value.as_str().unwrap_or_default().to_owned());
+        }
+        if interaction.beginning.is_none() {
+            interaction.beginning = match text(interaction, "Eic_State") {
+                "S" | "8" | "R" | "6" => Some(Beginning::Dialling),
+                "A" | "0" => Some(Beginning::Alerting),
+                _ => None,
+            };
         }
     }
 
@@ -116,23 +153,38 @@ impl Queue {
         for (id, interaction) in self.all.iter().filter(|(_, one)| states(one).is_some()) {
             let parent = interaction.parent.as_ref().and_then(|parent| self.all.get_key_value(parent));
             let (root_id, root) = parent.unwrap_or((id, interaction));
-            let conference = Some(text(root, "Eic_ConferenceId")).filter(|id| !id.is_empty());
-            groups.entry(conference.unwrap_or(root_id)).or_default().push((id, interaction));
+            let conference = text(root, "Eic_ConferenceId");
+            let group = if conference.is_empty() { root_id.as_str() } else { conference };
+            groups.entry(group).or_default().push((id, interaction));
         }
-        let named = |mut all: Vec<(&String, &Interaction)>| {
-            all.sort_by_key(|(id, _)| (id.len(), *id));
-            let (children, members): (Vec<_>, Vec<_>) = all.into_iter().partition(|(_, one)| one.parent.is_some());
+
+        let mut legs = Legs::new();
+        for mut group in groups.into_values() {
+            group.sort_by_key(|(id, _)| (id.len(), *id));
+            let (children, members): (Vec<_>, Vec<_>) = group.into_iter().partition(|(_, one)| one.parent.is_some());
             // Without an interaction of its own, the phone has left the conference.
-            Some((members.first()?.0.clone(), leg(device, &members, &children)))
-        };
-        groups.into_values().filter_map(named).take(CALLS_MAX).collect()
+            let Some(&(id, _)) = members.first() else { continue };
+            legs.insert(id.clone(), leg(device, &members, &children));
+            if legs.len() == CALLS_MAX {
+                break;
+            }
+        }
+        legs
     }
+}
+
+/// The entries of one list in a message. A missing list is empty.
+fn listed<'m>(message: &'m Value, list: &str) -> &'m [Value] {
+    message[list].as_array().map(Vec::as_slice).unwrap_or_default()
+}
+
+fn interaction_id(entry: &Value) -> Option<&str> {
+    entry["interactionId"].as_str().filter(|id| !id.is_empty())
 }
 
 /// Whether a `queueContentsMessage` reports that this interaction was disconnected, internally or externally.
 pub fn is_disconnected(message: &Value, id: &str) -> bool {
-    let changes = message["interactionsChanged"].as_array().into_iter().flatten();
-    for changed in changes.filter(|changed| changed["interactionId"] == id) {
+    for changed in listed(message, "interactionsChanged").iter().filter(|changed| changed["interactionId"] == id) {
         for (name, value) in changed["attributes"].as_object().into_iter().flatten() {
             if name.eq_ignore_ascii_case("Eic_State") && matches!(value.as_str(), Some("I" | "9" | "E" | "10")) {
                 return true;
@@ -150,8 +202,27 @@ fn given(interaction: &Interaction, name: &str) -> Option<String> {
     Some(text(interaction, name).to_owned()).filter(|text| !text.is_empty())
 }
 
+/// Whether any user of the contact centre has made the call.
+fn is_outbound(interaction: &Interaction) -> bool {
+    text(interaction, "Eic_CallDirection").starts_with(['O', 'o', '2'])
+}
+
+/// Whether this queue's user has made the call.
 fn is_outgoing(interaction: &Interaction) -> bool {
-    matches!(text(interaction, "Eic_CallDirection").as_bytes(), [b'O' | b'o' | b'2', ..])
+    is_outbound(interaction) && interaction.beginning != Some(Beginning::Alerting)
+}
+
+fn party_origin(interaction: &Interaction) -> Origin {
+    if is_outbound(interaction) {
+        return Origin::Called;
+    }
+    let dialled = given(interaction, DIALLED);
+    if dialled.is_some() {
+        // Digits that the contact centre has changed may be in any form.
+        return if dialled == remote_number(interaction) { Origin::Called } else { Origin::Unknown };
+    }
+    let is_inbound = text(interaction, "Eic_CallDirection").starts_with(['I', 'i', '1']);
+    if is_inbound { Origin::Caller } else { Origin::Unknown }
 }
 
 /// The states of the phone and of the other party. `None`: the phone does not have this call, or not any more.
@@ -217,7 +288,7 @@ fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, 
         conference: given(first, "Eic_ConferenceId"),
         consults_for: given(first, "Eic_ConsultingCallId"),
         intent: given(first, INTENT),
-        dialled: given(first, DIALLED),
+        origin: party_origin(first),
     }
 }
 
@@ -283,6 +354,30 @@ mod tests {
         assert_eq!(call(&queue, "1001"), (LocalState::Hold, vec![("+1425555".into(), LocalState::Connected)]));
         queue.apply(&json!({"isDelta": true, "interactionsRemoved": ["1001"]}));
         assert!(queue.legs("5101").is_empty());
+    }
+
+    #[test]
+    fn an_outbound_interaction_is_an_incoming_call_if_it_alerts_before_it_dials() {
+        use LocalState::{Alerting, Connected, Initiated};
+        for (states, local, calling) in [
+            ("A", Alerting, Some("030555012")),
+            ("O A", Alerting, Some("030555012")),
+            ("A C", Connected, Some("030555012")),
+            ("S A", Initiated, None),
+            ("S A C", Connected, Some("5101")),
+        ] {
+            for is_delta in [true, false] {
+                let mut queue = Queue::default();
+                for state in states.split(' ') {
+                    let attributes = json!({"Eic_State": state, "Eic_CallDirection": "O", "Eic_RemoteTn": "030555012"});
+                    let mut message = added("1", &attributes);
+                    message["isDelta"] = is_delta.into();
+                    queue.apply(&message);
+                }
+                let call = queue.legs("5101").remove("1").expect("the call").call;
+                assert_eq!((call.local, call.calling.as_device()), (local, calling), "{states}");
+            }
+        }
     }
 
     #[test]

@@ -153,10 +153,13 @@ impl Interactions {
         } else {
             self.custom_attributes(call.id, &device)
         };
+        // The direction is that of the whole system (Data Dictionary, "Call Detail View"), so a blind transfer keeps it.
+        let is_other_called = other.is_some_and(|other| other.alert != 0);
+        let is_outbound = is_outgoing || (is_other_called && self.transferred.contains_key(&call.id));
         for (name, value) in [
             ("Eic_State", state),
             ("Eic_ObjectType", "Call"),
-            ("Eic_CallDirection", if is_outgoing { "O" } else { "I" }),
+            ("Eic_CallDirection", if is_outbound { "O" } else { "I" }),
             ("Eic_RemoteAddress", &remote),
         ] {
             attributes.insert(name.to_owned(), value.to_owned());

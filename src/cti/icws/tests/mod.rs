@@ -297,7 +297,10 @@ fn a_party_has_its_origin_in_its_first_event_and_in_a_snapshot() {
     for (state, direction, dialled, origin) in [
         ("A", "I", "", "caller"),
         ("R", "O", "", "called"),
-        // A colleague has dialled and transferred these.
+        ("A", "", "", "unknown"),
+        // A colleague has dialled and transferred these, and this driver has not seen that.
+        ("A", "O", "", "called"),
+        ("A", "O", "030555012", "called"),
         ("A", "I", "030555012", "called"),
         ("A", "I", "0030555012", "unknown"),
     ] {
