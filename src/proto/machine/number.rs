@@ -231,7 +231,7 @@ impl Numbers<'_> {
             _ => return format!("tel:{}", translated.number),
         }
         if !tel.is_global() && matches!(tel.phone_context.as_deref(), None | Some(NATIONAL | SUBSCRIBER)) {
-            let outside = (translated.by == By::Unchanged).then(|| self.plan.outside_context(&tel, origin)).flatten();
+            let outside = if translated.by == By::Unchanged { self.plan.outside_context(&tel, origin) } else { None };
             tel.phone_context = Some(outside.unwrap_or_else(|| self.phone_context.to_owned()));
         }
         tel.shown()

@@ -21,6 +21,8 @@ use parking_lot::Mutex;
 use super::Node;
 
 const CALLERS_MAX: usize = 20;
+/// The forms of a caller count for this many callers, because a second trunk may be used rarely.
+const EVIDENCE_CALLERS_MAX: usize = 1_000;
 /// A form is suggested if it fits this many misfits. In a wrong form, about half of the callers can be valid by chance.
 const SUGGESTION_MISFITS_MIN: usize = 5;
 /// Without a suggestion, this many misfits are reported.
@@ -32,6 +34,8 @@ pub struct RecentCallers {
     hasher: RandomState,
     /// The newest first.
     callers: Mutex<VecDeque<Caller>>,
+    /// The entries of [`CallerEvidence`], each with the number of further callers after which it is forgotten.
+    evidence: Mutex<BTreeMap<Vec<CallerNumbers>, usize>>,
 }
 
 /// One caller, as judged when the phone rang.
@@ -96,7 +100,7 @@ impl RecentCallers {
 
     /// Gives the node's dial plan the forms of these callers. A link also calls it before its first caller.
     pub(crate) fn publish(&self, node: &Node, link: &str) {
-        let evidence: CallerEvidence = self.callers.lock().iter().map(|caller| caller.valid_forms.clone()).collect();
+        let evidence: CallerEvidence = self.evidence.lock().keys().cloned().collect();
         node.rules.rcu(|rules| match rules.dial_plan.with_evidence(link, &evidence) {
             Some(plan) => Arc::new(Rules { dial_plan: Arc::new(plan), ..(**rules).clone() }),
             None => rules.clone(),
@@ -108,6 +112,17 @@ impl RecentCallers {
             return;
         }
         let mut callers = self.callers.lock();
+        let mut evidence = self.evidence.lock();
+        if callers.iter().all(|earlier| earlier.hash != caller.hash) {
+            for remaining in evidence.values_mut() {
+                *remaining -= 1;
+            }
+            evidence.retain(|_, remaining| *remaining > 0);
+        }
+        // Evidence of the outside line makes most national callers uncertain, so a forged caller ID must not count long.
+        let has_outside_line = caller.valid_forms.contains(&CallerNumbers::WithOutsideLine);
+        evidence.insert(caller.valid_forms.clone(), if has_outside_line { CALLERS_MAX } else { EVIDENCE_CALLERS_MAX });
+
         callers.retain(|earlier| earlier.hash != caller.hash);
         callers.push_front(caller);
         callers.truncate(CALLERS_MAX);
@@ -158,6 +173,20 @@ mod tests {
         assert_eq!(callers.misfits(), Some(Misfits { count: 5, total: 20, suggested }));
         callers.add(Caller { hash: 22, fit: CallerFit::Fits, valid_forms: Vec::new() });
         assert_eq!(callers.misfits(), None);
+    }
+
+    #[test]
+    fn the_form_of_a_rare_trunk_outlasts_the_recent_callers() {
+        for (form, lifetime) in [(CallerNumbers::WithoutPlus, 1_000), (CallerNumbers::WithOutsideLine, 20)] {
+            let callers = RecentCallers::default();
+            callers.add(misfit(0, &[form]));
+            for hash in 1..=lifetime {
+                // A caller who rings two phones counts once.
+                callers.add(misfit(hash, &[CallerNumbers::National]));
+                callers.add(misfit(hash, &[CallerNumbers::National]));
+                assert_eq!(callers.evidence.lock().contains_key([form].as_slice()), hash < lifetime, "{form:?} {hash}");
+            }
+        }
     }
 
     #[test]

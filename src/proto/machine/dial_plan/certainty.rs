@@ -37,8 +37,9 @@ impl DialPlan {
             Origin::Unknown if site.caller_readings(&tel.number).is_empty() && site.as_called(tel, form).is_some() => {
                 self.settled(tel, Origin::Called, link)
             }
-            Origin::Caller | Origin::Unknown if site.is_contested(&tel.number, link) => None,
-            Origin::Caller | Origin::Unknown if site.is_certain_caller(tel) => Some((tel.clone(), Origin::Caller)),
+            Origin::Caller | Origin::Unknown if site.is_certain_at_link(tel, link) => {
+                Some((tel.clone(), Origin::Caller))
+            }
             Origin::Caller | Origin::Unknown => None,
         }
     }
@@ -196,6 +197,12 @@ impl Site<'_> {
         }
         let Some(stated) = self.in_form(&tel.number, form).filter(Reading::is_assigned) else { return false };
         self.written_readings(&tel.number).iter().any(|written| written.global != stated.global)
+    }
+
+    /// Whether a caller is certain also in view of the link's recent callers.
+    pub fn is_certain_at_link(self, caller: &Tel, link: &str) -> bool {
+        let digits = caller.number.as_str();
+        self.is_certain_caller(caller) && !self.is_contested(digits, link) && !self.has_local_rival(digits, link)
     }
 
     pub fn is_certain_caller(self, caller: &Tel) -> bool {

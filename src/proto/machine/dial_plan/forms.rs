@@ -67,7 +67,8 @@ impl DialPlan {
         }
     }
 
-    pub(in crate::machine) fn program_numbers(&self) -> ProgramNumbers {
+    #[doc(hidden)]
+    pub fn program_numbers(&self) -> ProgramNumbers {
         self.forms.programs
     }
 
@@ -105,7 +106,11 @@ impl DialPlan {
         if has_type || digits.len() <= SHORT_DIGITS_MAX || self.is_internal(digits) || self.has_rule(reported, link) {
             return CallerFit::NoEvidence;
         }
-        if site.is_certain_caller(reported) && !site.is_contested(digits, link) {
+        // The status must not suggest only the national form for a caller that may be a local one.
+        if site.has_local_rival(digits, link) {
+            return CallerFit::Misfits(vec![CallerNumbers::National, CallerNumbers::WithOutsideLine]);
+        }
+        if site.is_certain_at_link(reported, link) {
             return if site.caller_readings(digits).is_empty() { CallerFit::NoEvidence } else { CallerFit::Fits };
         }
         let valid = self.valid_forms(reported);

@@ -1,7 +1,7 @@
 //! Italy's fixed lines keep their zero after the country code, and its mobiles have none. People write `(0)` before both.
 
 /// Whether the digits of `rest` are a mobile number, and no fixed line with a zero before them. The table of countries is
-/// too coarse for that: 0346 is an area code, and 0347 is none.
+/// too coarse for that: 0346 is an area code, and 0347 is none. The list has the gaps in libphonenumber's fixed lines.
 pub fn is_only_italian_mobile(country_code: &str, rest: &str) -> bool {
     let prefix: String = rest.chars().filter(char::is_ascii_digit).take(3).collect();
     let is_no_area = matches!(

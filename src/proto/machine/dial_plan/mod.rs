@@ -152,7 +152,7 @@ impl Rule {
             .backtrack_limit(BACKTRACK_MAX)
             .build()
             .map_err(|error| BadPattern(error.to_string()))?;
-        Ok(Self { place, direction: None, link: None, translation: Translation::of(translation, &pattern), pattern })
+        Ok(Self { place, direction: None, link: None, translation: Translation::new(translation, &pattern), pattern })
     }
 
     /// The first `$name` of the translation for which the pattern has no group.
@@ -229,12 +229,13 @@ impl DialPlan {
             return self.digits_for(&Tel { number, ..tel.clone() }, link);
         }
         // The phone system may lack this extension, and take 9110 for 911.
-        let is_safe = |extension: &&str| !self.site().is_some_and(|site| site.begins_with_emergency(extension));
-        if let Some(extension) = self.extension_of(&tel.number).filter(is_safe) {
+        if let Some(extension) = self.extension_of(&tel.number)
+            && !self.site().is_some_and(|site| site.begins_with_emergency(extension))
+        {
             return Translated { number: extension.to_owned(), by: By::CompanyNumber };
         }
         match self.public_digits(tel) {
-            Some((digits, by)) => Translated { number: format!("{}{digits}", self.outside_line()), by },
+            Some((digits, by)) => Translated { number: self.with_outside_line(&digits), by },
             None => unchanged(tel),
         }
     }
@@ -242,9 +243,11 @@ impl DialPlan {
     /// The digits after the outside line. `None`: the number is dialled as it is.
     fn public_digits(&self, tel: &Tel) -> Option<(String, By)> {
         let Some(digits) = tel.number.strip_prefix('+') else {
-            let is_outside = |site: Site<'_>| site.is_marked_as_outside(tel) && !site.is_service(&tel.number);
-            return (self.site().is_some_and(is_outside) && !self.is_internal(&tel.number))
-                .then(|| (tel.number.clone(), By::NationalCall));
+            let site = self.site()?;
+            if !site.is_marked_as_outside(tel) || site.is_service(&tel.number) || self.is_internal(&tel.number) {
+                return None;
+            }
+            return Some((tel.number.clone(), By::NationalCall));
         };
         let Some(national) = digits.strip_prefix(self.settings.country_code.as_deref()?) else {
             return Some((format!("{}{digits}", self.international_prefix), By::InternationalCall));
@@ -252,12 +255,13 @@ impl DialPlan {
         let Some(site @ Site { country, .. }) = self.site() else {
             return Some((format!("{}{national}", self.national_prefix), By::NationalCall));
         };
-        let is_assigned = |national: &str| country.fit(national) >= Fit::Assigned;
-        let at_phone = |digits: &str| format!("{}{digits}", self.outside_line());
-        let is_special =
-            |digits: &str| site.is_service(&at_phone(digits)) || site.begins_with_emergency(&at_phone(digits));
+        let is_assigned = country.fit(national) >= Fit::Assigned;
+
         // +49 116117: a service number has no prefix.
-        if country.is_service(national) && !is_assigned(national) && !site.begins_with_emergency(&at_phone(national)) {
+        if country.is_service(national)
+            && !is_assigned
+            && !site.begins_with_emergency(&self.with_outside_line(national))
+        {
             return Some((national.to_owned(), By::NationalCall));
         }
         let mobile = argentina::mobile_as_dialled(country, national);
@@ -266,15 +270,32 @@ impl DialPlan {
             && let Some(area) = self.settings.area_code.as_deref()
             && let Some(local) = dialled.strip_prefix(area)
             && site.is_local_form(local)
-            && !is_special(local)
+            && !site.reaches_service(&self.with_outside_line(local))
         {
             return Some((local.to_owned(), By::LocalCall));
         }
-        let has_prefix = self.settings.national_prefix.is_some() || !country.never_has_prefix(national);
-        let digits = format!("{}{dialled}", if has_prefix { self.national_prefix.as_str() } else { "" });
+
+        let digits = format!("{}{dialled}", self.prefix_before(country, national));
         // +39 112 is an emergency number already: Lync's dial plans write it so.
-        let is_safe = is_assigned(national) || country.is_emergency(national) || !is_special(&digits);
-        is_safe.then_some((digits, By::NationalCall))
+        if !is_assigned && !country.is_emergency(national) && site.reaches_service(&self.with_outside_line(&digits)) {
+            return None;
+        }
+        Some((digits, By::NationalCall))
+    }
+
+    /// The national prefix that is dialled before this number of the site's country.
+    fn prefix_before(&self, country: &Country, national: &str) -> &str {
+        // Brazil's carrier code, as in 015, stands only before an area code. Unlike 800 and 4004, none has a zero.
+        let has_carrier_code = country.code == "55" && self.national_prefix.len() == 3;
+        let is_non_geographic = national.get(1..2) == Some("0") || country.never_has_prefix(national);
+        if self.settings.national_prefix.is_some() && !(has_carrier_code && is_non_geographic) {
+            return &self.national_prefix;
+        }
+        if country.never_has_prefix(national) { "" } else { country.national_prefix }
+    }
+
+    fn with_outside_line(&self, digits: &str) -> String {
+        [self.outside_line(), digits].concat()
     }
 
     /// Translates a number of the phone system into its global form, with `;ext=` if a rule adds one. It is read as a
@@ -301,17 +322,23 @@ impl DialPlan {
         }
         let number = tel.number.as_str();
         let is_digits = number.bytes().all(|byte| byte.is_ascii_digit());
-        if let Some(translated) = is_digits.then(|| self.global(tel)).flatten() {
+        if is_digits && let Some(translated) = self.global(tel) {
             return translated;
         }
-        let translated = if number.len() <= self.settings.extension_digits {
-            let company = self.settings.company_number.as_deref().filter(|_| is_digits && self.is_extension(number));
-            company.map(|company| Translated { number: format!("{company}{number}"), by: By::CompanyNumber })
-        } else {
-            let reading = self.site().and_then(|site| site.read(tel, origin));
-            reading.and_then(|reading| Some(Translated { number: reading.global?, by: reading.by }))
-        };
-        translated.unwrap_or_else(|| unchanged(tel))
+        if let Some(company) = &self.settings.company_number
+            && is_digits
+            && self.is_extension(number)
+        {
+            return Translated { number: format!("{company}{number}"), by: By::CompanyNumber };
+        }
+        if number.len() > self.settings.extension_digits
+            && let Some(site) = self.site()
+            && let Some(reading) = site.read(tel, origin)
+            && let Some(global) = reading.global
+        {
+            return Translated { number: global, by: reading.by };
+        }
+        unchanged(tel)
     }
 
     /// With or without the outside line.
@@ -333,8 +360,11 @@ impl DialPlan {
 
     /// The context of an unchanged number that must be dialled with the outside line: `+49`.
     pub(super) fn outside_context(&self, tel: &Tel, origin: Origin) -> Option<String> {
-        let site = self.site().filter(|_| !self.is_internal(&tel.number))?;
-        site.lacks_outside_line(tel, origin).then(|| site.outside_mark())
+        let site = self.site()?;
+        if self.is_internal(&tel.number) || !site.lacks_outside_line(tel, origin) {
+            return None;
+        }
+        Some(site.outside_mark())
     }
 
     /// Whether version 0.5, which read all digits as a caller's, may have made this global number from digits that mean
@@ -345,19 +375,32 @@ impl DialPlan {
         if self.extension_of(&tel.number).is_some() {
             return false;
         }
-        let national = digits.strip_prefix(site.country.code);
-        let local = national.zip(self.settings.area_code.as_deref()).and_then(|(rest, area)| rest.strip_prefix(area));
-        let sources = [
-            Some(format!("{}{digits}", self.international_prefix)),
-            national.map(|national| format!("{}{national}", self.national_prefix)),
-            local.filter(|_| !self.national_prefix.is_empty()).map(str::to_owned),
-        ];
-        let means_another = |number: String| {
-            let reading = site.read(&Tel { number, ..tel.clone() }, origin).and_then(|reading| reading.global);
-            reading.map_or(origin == Origin::Called, |global| global != tel.number)
-        };
-        Country::split(digits).is_none_or(|(country, national)| country.fit(national) == Fit::Impossible)
-            || sources.into_iter().flatten().any(means_another)
+        if Country::split(digits).is_none_or(|(country, national)| country.fit(national) == Fit::Impossible) {
+            return true;
+        }
+
+        // The digits from which that version made such a number.
+        let mut sources = vec![format!("{}{digits}", self.international_prefix)];
+        if let Some(national) = digits.strip_prefix(site.country.code) {
+            sources.push(format!("{}{national}", self.national_prefix));
+            if !self.national_prefix.is_empty()
+                && let Some(area) = self.settings.area_code.as_deref()
+                && let Some(local) = national.strip_prefix(area)
+            {
+                sources.push(local.to_owned());
+            }
+        }
+        for number in sources {
+            let means_another =
+                match site.read(&Tel { number, ..tel.clone() }, origin).and_then(|reading| reading.global) {
+                    Some(global) => global != tel.number,
+                    None => origin == Origin::Called,
+                };
+            if means_another {
+                return true;
+            }
+        }
+        false
     }
 
     /// `None`: the site has no country.
@@ -416,11 +459,14 @@ impl DialPlan {
         by: fn(usize) -> By,
     ) -> Option<Translated> {
         let whole = tel.ext.as_ref().map(|ext| format!("{};ext={ext}", tel.number));
-        rules.iter().filter(|rule| rule.applies(direction, link)).find_map(|rule| {
-            let number =
-                whole.as_deref().and_then(|whole| rule.translate(whole)).or_else(|| rule.translate(&tel.number))?;
-            Some(Translated { number, by: by(rule.place) })
-        })
+        for rule in rules.iter().filter(|rule| rule.applies(direction, link)) {
+            for text in whole.iter().chain([&tel.number]) {
+                if let Some(number) = rule.translate(text) {
+                    return Some(Translated { number, by: by(rule.place) });
+                }
+            }
+        }
+        None
     }
 }
 

@@ -184,6 +184,11 @@ impl Site<'_> {
         self.country.is_service(digits) || self.is_service_after_outside_line(digits)
     }
 
+    /// Whether an exchange connects these digits to a service or to the emergency service.
+    pub fn reaches_service(self, digits: &str) -> bool {
+        self.is_service(digits) || self.begins_with_emergency(digits)
+    }
+
     pub fn is_service_after_outside_line(self, digits: &str) -> bool {
         self.after_outside_line(digits).is_some_and(|rest| self.country.is_service(rest))
     }

@@ -17,7 +17,7 @@
 //! A *reading* is a number that the digits may mean. It is *valid* if numbers with its first digits have its length.
 //!
 //! A caller needs exactly one reading, or `certainty.rs` marks it as uncertain. Under `"unknown"`, these coincidences do
-//! not count. For a live caller, all but the first remain rivals until `rivals.rs` rules them out:
+//! not count. For a live caller, `rivals.rs` decides whether they are rivals:
 //!
 //! | digits | are not |
 //! |---|---|

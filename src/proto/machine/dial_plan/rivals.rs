@@ -10,7 +10,10 @@
 //! | `2065550123` | only in the usual form | New York |
 //! | `442079460123`, also among others | only in the rival form | uncertain |
 //!
-//! A plan that serves no running link, as in `lyncpin dial-plan test`, gives the usual reading.
+//! In Munich, `030555012` is Berlin, and also the outside line 0 with a local number. Most national callers have such a
+//! reading, so it is a rival only after a caller such as `0030555012` has shown that the PBX adds the outside line.
+//!
+//! A plan that serves no running link gives the usual reading.
 
 use std::collections::BTreeSet;
 
@@ -50,6 +53,10 @@ impl DialPlan {
         let Some(site) = self.site() else { return Vec::new() };
         let mut forms = CALLER_FORMS.to_vec();
         forms.retain(|form| site.in_form(&caller.number, *form).as_ref().is_some_and(Reading::is_assigned));
+        // A national number of a new range also fits a local one, so it is no evidence of the outside line.
+        if site.whole(&caller.number).is_some() && site.is_local_after_outside_line(&caller.number) {
+            forms.retain(|form| *form != CallerNumbers::WithOutsideLine);
+        }
         forms
     }
 
@@ -67,6 +74,24 @@ impl Site<'_> {
         contest.rivals.iter().any(|rival| !contest.rules_out(*rival, evidence))
     }
 
+    /// Whether a caller may be a local one, because the PBX has added the outside line to a recent caller of the link.
+    pub fn has_local_rival(self, digits: &str, link: &str) -> bool {
+        let Some(evidence) = self.plan.evidence.get(link) else { return false };
+        if !self.is_local_after_outside_line(digits) {
+            return false;
+        }
+        let contest = self.contest(digits);
+        if contest.usual.is_empty() {
+            return false;
+        }
+        evidence.iter().any(|forms| forms.contains(&CallerNumbers::WithOutsideLine) && !contest.fits_usual(forms))
+    }
+
+    fn is_local_after_outside_line(self, digits: &str) -> bool {
+        let Some(public) = self.after_outside_line(digits) else { return false };
+        self.public(public).is_some_and(|reading| reading.is_local() && self.is_valid(&reading))
+    }
+
     fn contest(self, digits: &str) -> Contest {
         let mut contest = Contest::default();
         if self.plan.caller_numbers() != CallerNumbers::Unknown {
@@ -76,7 +101,7 @@ impl Site<'_> {
         let [usual] = readings.as_slice() else { return contest };
         for form in CALLER_FORMS {
             let Some(reading) = self.in_form(digits, form) else { continue };
-            // A local number is no rival: almost all digits are one, so no caller could rule it out.
+            // No caller could rule out a local number, because almost all digits are one. See `has_local_rival`.
             if reading.global == usual.global {
                 contest.usual.push(form);
             } else if reading.is_assigned() && !reading.is_local() {
@@ -88,12 +113,15 @@ impl Site<'_> {
 }
 
 impl Contest {
+    fn fits_usual(&self, forms: &[CallerNumbers]) -> bool {
+        self.usual.iter().any(|usual| forms.contains(usual))
+    }
+
     /// Whether a recent caller fits a usual form but not the rival one, and no caller does the opposite.
     fn rules_out(&self, rival: CallerNumbers, evidence: &CallerEvidence) -> bool {
         let mut is_usual_shown = false;
         for forms in evidence {
-            let fits_usual = self.usual.iter().any(|usual| forms.contains(usual));
-            match (fits_usual, forms.contains(&rival)) {
+            match (self.fits_usual(forms), forms.contains(&rival)) {
                 (true, false) => is_usual_shown = true,
                 (false, true) => return false,
                 _ => {}

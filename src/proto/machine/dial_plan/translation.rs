@@ -2,6 +2,7 @@
 
 use fancy_regex::{Captures, Regex};
 
+/// A rule's replacement text, split at its substitutions.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Translation {
     pieces: Vec<Piece>,
@@ -9,6 +10,7 @@ pub(super) struct Translation {
     pub unknown: Option<String>,
 }
 
+/// Literal text, or the position of the pattern's group whose match is inserted.
 #[derive(Clone, Debug)]
 enum Piece {
     Text(String),
@@ -17,7 +19,7 @@ enum Piece {
 
 impl Translation {
     /// Reads `$1`, `${1}`, `${name}`, `$&`, `$+`, `$_`, `` $` ``, `$'` and `$$`. The pattern matches whole numbers only.
-    pub fn of(text: &str, pattern: &Regex) -> Self {
+    pub fn new(text: &str, pattern: &Regex) -> Self {
         // .NET numbers the named groups after all others.
         let mut groups: Vec<(usize, Option<&str>)> = pattern.capture_names().enumerate().collect();
         groups.sort_by_key(|(_, name)| name.is_some());

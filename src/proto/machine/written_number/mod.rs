@@ -141,7 +141,11 @@ fn split_parameters(text: &str) -> (String, String) {
     for piece in pieces {
         let (parameter, pin) = piece.split_at(piece.find(',').unwrap_or(piece.len()));
         let name = parameter.split('=').next().unwrap_or_default().trim();
-        if !name.is_empty() && name.chars().all(|c| c.is_ascii_alphabetic() || c == '-') {
+        if name.eq_ignore_ascii_case("postd")
+            && let Some((_, keys)) = piece.split_once('=')
+        {
+            body.push_str(&post_dial_keys(keys));
+        } else if !name.is_empty() && name.chars().all(|c| c.is_ascii_alphabetic() || c == '-') {
             parameters.extend([";", parameter]);
             body.push_str(pin);
         } else {
@@ -149,6 +153,16 @@ fn split_parameters(text: &str) -> (String, String) {
         }
     }
     (body, parameters)
+}
+
+/// The value of `;postd=` (RFC 2806) as keys after commas. Its `p` is a pause, and its `w` waits for a tone.
+fn post_dial_keys(value: &str) -> String {
+    let mut keys = value.replace(['p', 'P', 'w', 'W'], ",").replace(['.', '(', ')'], "");
+    // A single comma may also separate two numbers.
+    while !keys.starts_with(",,") {
+        keys.insert(0, ',');
+    }
+    keys
 }
 
 /// The text before the number, the number, and the text after it.

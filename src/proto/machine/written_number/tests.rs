@@ -142,6 +142,8 @@ fn keys_after_commas_are_a_pin() {
         &[
             "+49 69 5550,,820445#",
             "tel:+49695550,,820445%23",
+            "tel:+49695550;postd=820445%23",
+            "tel:+49695550;POSTD=pp820.445#",
             "+49 69 5550 , , 820 445 #",
             "+49 69 5550,,820445#   Germany, Frankfurt",
             "\u{202a}+49 69 5550\u{202c} PIN: \u{202a}820 445\u{202c}#",
@@ -149,6 +151,8 @@ fn keys_after_commas_are_a_pin() {
     );
     all_give(Ok("+49695550,820445"), &["+49 69 5550;820445", "+49 69 5550,820445"]);
     all_give(Ok("+49695550;ext=12,,1#"), &["+49 69 5550 x12,,1#", "tel:+49695550;ext=12,,1#", "+49695550,,1#;ext=12"]);
+    all_give(Ok("+49695550;ext=12,,1,2"), &["tel:+49695550;postd=w1p2;ext=12", "tel:+49695550;ext=12;postd=1,2"]);
+    all_give(Ok("+49695550"), &["tel:+49695550;postd="]);
     let pin = WrittenNumber::read("+16699006833,,12345678901#,,,,*123456# US (San Jose)").unwrap().pin.unwrap();
     assert_eq!(pin.groups(), [(2, "12345678901#"), (4, "*123456#")]);
     assert_eq!(format!("{pin:?}"), "Pin(..)");

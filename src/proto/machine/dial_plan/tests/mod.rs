@@ -402,6 +402,44 @@ fn a_caller_with_a_rival_reading_is_certain_only_after_other_callers_have_ruled_
 }
 
 #[test]
+fn a_caller_may_be_a_local_one_only_after_another_has_shown_the_outside_line() {
+    for (plan, caller, without_line, with_line, offered) in [
+        (plan(MUNICH), "030555012", "01715550123", "001715550123", "0030555012 008930555012?"),
+        (site("49", "", "0"), "030555012", "0041445550123", "0030555012", "0030555012 030555012?"),
+        (site("43", "1", "0"), "03165550", "06641234567", "0004930555012", "003165550 0013165550?"),
+    ] {
+        let office = Office::new(plan);
+        for earlier in [vec![], vec![caller, without_line, "+4930555012", "0100555012"]] {
+            assert!(!is_uncertain(&office.after_callers(&earlier).uri(caller, Origin::Caller)), "{caller} {earlier:?}");
+        }
+        let office = office.after_callers(&[with_line, without_line, caller]);
+        assert_eq!(office.offered(&office.uri(caller, Origin::Caller), Source::Person), offered);
+        let both = vec![CallerNumbers::National, CallerNumbers::WithOutsideLine];
+        assert_eq!(office.plan.caller_fit(&tel(caller), ""), CallerFit::Misfits(both));
+        for (digits, origin) in [(with_line, Origin::Caller), (caller, Origin::Written), (caller, Origin::Renamed)] {
+            assert!(!is_uncertain(&office.uri(digits, origin)), "{origin:?} {digits}");
+        }
+    }
+}
+
+#[test]
+fn a_brazilian_carrier_code_is_dialled_only_before_an_area_code() {
+    let office = Office::new(plan("country_code = '55'\noutside_line = '9'\nnational_prefix = '015'"));
+    for (global, digits) in [
+        ("+552123456789", "90152123456789"),
+        ("+554330251234", "90154330251234"),
+        ("+558001234567", "908001234567"),
+        ("+553031234567", "903031234567"),
+        ("+555001234567", "905001234567"),
+        ("+5540041234", "940041234"),
+    ] {
+        assert_eq!(office.dialled(global), digits);
+        assert_eq!(office.shown(digits, Origin::Dialled), global);
+    }
+    assert_eq!(office.offered("0800 123 4567", Source::Person), "908001234567");
+}
+
+#[test]
 fn a_renamed_party_is_uncertain_if_the_provider_may_mean_another_one() {
     let (new_york, munich) = (Office::new(site("1", "212", "9")), Office::new(plan(MUNICH)));
     for (office, digits) in [
