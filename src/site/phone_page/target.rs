@@ -4,12 +4,14 @@
 //! without waiting for its preview, and the called party does not depend on the speed of typing.
 
 use lyncpin_admin::{PhoneCommand, PhoneError, PhoneProblem};
+use lyncpin_proto::config::ProgramNumbers;
 use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::number::{Numbers, Source, Target};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::written_number::{Pin, ReadError, WrittenNumber};
 use serde::Serialize;
+use tracing::warn;
 use utoipa::ToSchema;
 
 use super::PhonePage;
@@ -92,6 +94,15 @@ fn unambiguous(numbers: Numbers<'_>, text: String, source: Source) -> Result<Str
         return Err(PhoneProblem::AmbiguousNumber.refused());
     }
     let target = readings.targets.pop().ok_or_else(|| PhoneProblem::InvalidNumber.refused())?;
+    if source == Source::Program
+        && numbers.plan.program_numbers() == ProgramNumbers::Unknown
+        && numbers.readings(&text, Source::Person).is_ok_and(|readings| readings.needs_choice)
+    {
+        warn!(
+            link = numbers.link,
+            "a program's number has two readings, and may reach a wrong party: set dial_plan.program_numbers"
+        );
+    }
     // The text is kept if possible, because a failed call shows it.
     let is_read_alike = numbers.dialled(&text).is_ok_and(|digits| digits == target.digits)
         && only_target(numbers, &text, Source::Program).is_some_and(|other| other.digits == target.digits);

@@ -40,7 +40,17 @@ const system = new SectionForm("cti", { prefix: "guide", preset: [new_link([])],
 const directory = new SectionForm("active_directory", { prefix: "guide", next: () => leave("people") });
 const numbers = new SectionForm("dial_plan", {
   prefix: "guide",
-  only: ["country_code", "outside_line", "outside_line_is_optional", "called_numbers", "area_code", "extension_digits"],
+  // The default guesses, so that older scripts dial as before. A new dial plan has no such scripts.
+  preset: { program_numbers: "without_outside_line" },
+  only: [
+    "country_code",
+    "outside_line",
+    "outside_line_is_optional",
+    "called_numbers",
+    "program_numbers",
+    "area_code",
+    "extension_digits",
+  ],
   next: () => leave("numbers"),
 });
 const weekly = new SectionForm("pair_address", { prefix: "guide", only: ["rehearsal_day", "rehearsal_hour_utc"] });

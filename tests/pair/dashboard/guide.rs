@@ -154,5 +154,6 @@ async fn choose_country_and_outside_line(browser: &Browser, machine: &Machine) {
     assert_eq!(stored(machine, "dial_plan").await, Value::Null, "an example stores nothing");
     browser.click("guide-dial_plan-save").await;
     browser.until("document.querySelector('#guide-step-numbers[data-done]')").await;
-    assert_eq!(stored(machine, "dial_plan").await, json!({ "country_code": "49", "outside_line": "0" }));
+    let expected = json!({ "country_code": "49", "outside_line": "0", "program_numbers": "without_outside_line" });
+    assert_eq!(stored(machine, "dial_plan").await, expected);
 }
