@@ -133,6 +133,15 @@ def caller_with_a_rival_reading(office: Office) -> None:
     until("a national caller has made the next one certain", lambda: office.recent("+16467891235"))
 
 
+def local_caller_with_the_outside_line(office: Office) -> None:
+    office.begin_with(MUNICH | {"outside_line": "0"})
+    office.misses_call("030555013")
+    until("the caller is from Berlin", lambda: office.recent("+4930555013"))
+    office.misses_call("001715550124")
+    office.misses_call("030555014")
+    until("the caller may be a local one", lambda: office.recent("030555014;phone-context=uncertain.invalid"))
+
+
 def all_readings_in_the_form(office: Office) -> None:
     office.begin_with(MUNICH | {"outside_line": "0", "program_numbers": "without_outside_line"}, "numbers")
     office.browser.sees("#guide-dial_plan-test-result", "+49")
@@ -154,6 +163,7 @@ def forms_of_callers(site: Site) -> None:
         callers_without_a_plus(office)
         optional_outside_line(office)
         caller_with_a_rival_reading(office)
+        local_caller_with_the_outside_line(office)
         all_readings_in_the_form(office)
 
 

@@ -296,7 +296,25 @@ def transferred_numbers(office: Office) -> None:
     office.system.ring(B, "030555012")
     answers(office.lync[B])
     hands_on(office, "+4930555012")
+    transfer_from_an_unmonitored_phone(office)
     office.save({"dial_plan": {**DIAL_PLAN, **office.system.dial_plan}})
+
+
+def transfer_from_an_unmonitored_phone(office: Office) -> None:
+    """No node sees the dialling. PureConnect's direction still shows it, whereas CSTA only names the transfer."""
+    system, phone = office.system, "5110"
+    assert isinstance(system, Simulated) and phone not in PHONES
+    system.ask("dial", device=phone, to="030555012")
+    until(
+        "the outside party answers",
+        lambda: [party["state"] for party in system.ask("calls")["calls"][0]["parties"]] == ["connected"] * 2,
+    )
+    system.ask("blind_transfer", device=phone, to=A)
+    number = "+498930555012" if isinstance(system, Genesys) else "030555012;phone-context=uncertain.invalid"
+    page_has(office, number=f"tel:{number}")
+    answers(office.page)
+    hangs_up(office.page)
+    office.until_idle()
 
 
 def hands_on(office: Office, number: str) -> None:

@@ -230,6 +230,8 @@ def programs(person: Person) -> None:
         for number, digits in calls.items():
             served("POST", f"{PAGE}/api/v1/phone/dial", {"number": number, "user": f"sip:{A}@contoso.com"}, token)
             person.has_called(digits)
+    log = (person.desk.office.services.folder / "voter1.log").read_text()
+    assert log.count("set dial_plan.program_numbers") == 1, "only the first number was a guess"
     # A script may also use the route of the guide's first call.
     person.desk.office.admin("POST", "links/pbx/call", {"phone": A, "number": AMBIGUOUS})
     person.has_called("030555012")
