@@ -305,6 +305,7 @@ mod tests {
         assert_eq!(number("+39 (0)6 1234"), "+39061234", "Italian numbers keep their zero");
         assert_eq!(number("+39 (0)346 123456"), "+390346123456");
         assert_eq!(number("+39 (0)347 1234567"), "+393471234567", "but mobiles have none");
+        assert_eq!(number("+39 (0)430 1234567"), "+394301234567");
         assert_eq!(number("(0)89 123"), "089123", "dialled inside the country");
         assert_eq!(number("0 (0)89 123"), "0089123", "behind the digit for an outside line");
         assert_eq!(number("+49 89 123-(0)"), "+49891230", "the switchboard");

@@ -6,7 +6,7 @@ pub fn is_only_italian_mobile(country_code: &str, rest: &str) -> bool {
     let prefix: String = rest.chars().filter(char::is_ascii_digit).take(3).collect();
     let is_no_area = matches!(
         prefix.parse::<u16>(),
-        Ok(320 | 325..=330 | 333..=340 | 347..=349 | 360 | 361 | 366..=368 | 370 | 378..=380 | 387..=389)
+        Ok(320 | 325..=330 | 333..=340 | 347..=349 | 360 | 361 | 366..=368 | 370 | 378..=380 | 387..=389 | 430)
     );
     country_code == "39" && is_no_area
 }
