@@ -1,5 +1,19 @@
 //! Italy's fixed lines keep their zero after the country code, and its mobiles have none. People write `(0)` before both.
 
+use super::country::{Country, Fit};
+use crate::machine::tel::Tel;
+
+/// The mobile number that a text such as `+39 (0)346 1234567` may also mean. `tel` is that text, read as a fixed line.
+pub(super) fn mobile_reading(tel: &Tel, text: &str) -> Option<Tel> {
+    let mobile = tel.number.strip_prefix("+390")?;
+    let mut groups = text.split(|c: char| !c.is_ascii_digit()).filter(|group| !group.is_empty());
+    let is_zero_set_apart = groups.nth(1) == Some("0");
+    if !is_zero_set_apart || !mobile.starts_with('3') || Country::with_code("39")?.fit(mobile) < Fit::Assigned {
+        return None;
+    }
+    Some(Tel { number: format!("+39{mobile}"), ..tel.clone() })
+}
+
 /// Whether the digits of `rest` are a mobile number, and no fixed line with a zero before them. The table of countries is
 /// too coarse for that: 0346 is an area code, and 0347 is none. The list has the gaps in libphonenumber's fixed lines.
 pub fn is_only_italian_mobile(country_code: &str, rest: &str) -> bool {

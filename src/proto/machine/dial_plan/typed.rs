@@ -13,11 +13,11 @@
 //! | `765 4321` | Munich | Munich | unchanged | unchanged |
 //!
 //! The quoted words are those of `program_numbers`. An E.164 number, an extension, a code, a service number, and digits
-//! that match a rule of the site have one reading for all.
+//! that match a rule of the site have one reading for all. `italy.rs` has the only exception.
 
 use super::country::Country;
 use super::network::{Reading, SHORT_DIGITS_MAX, Site};
-use super::{By, DialPlan};
+use super::{By, DialPlan, italy};
 use crate::config::{Direction, ProgramNumbers};
 use crate::machine::tel::Tel;
 
@@ -55,6 +55,11 @@ impl DialPlan {
     /// The numbers that a text may mean, each ready for [`Self::digits_for`]. `tel` is the parsed `text`. The list is
     /// empty only if a program contradicts its stated form, or if a person would call the emergency service by mistake.
     pub(in crate::machine) fn typed_readings(&self, tel: &Tel, text: &str, writer: Writer, link: &str) -> Vec<Tel> {
+        if matches!(writer, Writer::Person | Writer::Link)
+            && let Some(mobile) = italy::mobile_reading(tel, text)
+        {
+            return vec![tel.clone(), mobile];
+        }
         let Some(site) = self.site() else { return vec![tel.clone()] };
         if self.is_internal(&tel.number)
             || site.is_service(&tel.number)
