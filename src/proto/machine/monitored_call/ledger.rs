@@ -64,14 +64,18 @@ impl<'a> Ledger<'a> {
         }
         let written = Vec::from_iter(calls.iter().flat_map(entries));
         let Some(mut call) = self.enter(report, &calls) else { return };
+
         for id in &report.leg.ids {
             if call.ids.contains(id) || call.ids.len() >= IDS_MAX {
                 continue;
             }
             let is_first = call.ids.is_empty();
             call.ids.push(id.clone());
-            let other = calls.iter().rev().find(|other| other.ids.contains(id) && other.can_join(&call, report.at));
-            if !is_first && let Some(other) = other {
+            if is_first {
+                continue;
+            }
+            let other = calls.iter().rfind(|other| other.ids.contains(id) && other.can_join(&call, report.at));
+            if let Some(other) = other {
                 call = self.join(call, other.clone(), report.at);
             }
         }
@@ -125,34 +129,31 @@ impl<'a> Ledger<'a> {
     /// The report goes to the part that has this leg, or else another link's view of it. Otherwise it begins a part, in
     /// a known call or a new one. `None`: there is nothing to record.
     fn enter(&mut self, report: &LegReport, calls: &[MonitoredCall]) -> Option<MonitoredCall> {
-        let searches: [fn(&Part, &LegReport) -> bool; 2] = [Part::has_leg, Part::is_seen_by];
-        for is_its in searches {
-            let Some(call) = calls.iter().find(|call| call.parts.iter().any(|part| is_its(part, report))) else {
-                continue;
-            };
-            let mut call = call.clone();
-            // A snapshot shows a conference as one call, although the phone has a part for each party.
-            let parts_max = if report.leg.is_partial { usize::MAX } else { 1 };
-            for part in call.parts.iter_mut().filter(|part| is_its(part, report)).take(parts_max) {
-                part.apply(report);
-            }
+        if let Some(call) = apply_to_matching_parts(report, calls, Part::has_leg) {
             return Some(call);
         }
+        if let Some(call) = apply_to_matching_parts(report, calls, Part::is_seen_by) {
+            return Some(call);
+        }
+
         let leg = &report.leg;
-        let resumed = calls.iter().find(|call| call.is_resumed_by(report));
-        let known = resumed.or_else(|| calls.iter().rev().find(|call| call.includes(report)));
+        let known = call_for_new_part(report, calls);
         let is_gone = matches!(leg.departure, Some(Departure::Unseen | Departure::Unmonitored));
         if leg.is_bare || is_gone || (known.is_none() && report.users.is_empty()) {
             return None;
         }
+
         let hash = fingerprint(format!("{}\n{}\n{}", leg.serial, report.observer.run, leg.started_at.0).as_bytes());
         let mut part = Part::new(format!("{:011x}{hash:016x}", leg.started_at.0), report);
         if !self.adopt(&mut part, report) {
             return None;
         }
         part.apply(report);
-        let mut call =
-            known.cloned().unwrap_or_else(|| MonitoredCall::new(format!("{hash:016x}"), report.system.clone()));
+
+        let mut call = match known {
+            Some(call) => call.clone(),
+            None => MonitoredCall::new(format!("{hash:016x}"), report.system.clone()),
+        };
         call.add(part);
         Some(call)
     }
@@ -161,12 +162,18 @@ impl<'a> Ledger<'a> {
     fn adopt(&mut self, part: &mut Part, report: &LegReport) -> bool {
         let leg = &report.leg;
         let journal = &self.draft(report.phone).journal;
-        let has_ended = |call: &PhoneCall| call.has_client_id(&leg.id) && call.last_ms() >= report.monitored_since.0;
-        if journal.has_session_ended(&leg.id, report.at)
-            || (report.is_inherited && journal.recent.iter().any(has_ended))
-        {
+        if journal.has_session_ended(&leg.id, report.at) {
             return false;
         }
+        // An inherited report may be so late that its call is among the recent ones already.
+        if report.is_inherited {
+            for call in &journal.recent {
+                if call.has_client_id(&leg.id) && call.last_ms() >= report.monitored_since.0 {
+                    return false;
+                }
+            }
+        }
+
         let Some(open) = journal.open.iter().find(|open| leg.ids.contains(&open.pbx_id)) else { return true };
         let entry = open.call.clone();
         if entry.key.is_empty() || self.call(&entry.key).is_none() {
@@ -183,6 +190,7 @@ impl<'a> Ledger<'a> {
             self.remove(&joined);
             self.complete(&joined, &call.key, now);
         }
+
         for id in joined.ids {
             if !call.ids.contains(&id) {
                 call.ids.push(id);
@@ -201,6 +209,7 @@ impl<'a> Ledger<'a> {
     /// Decides, and writes the call with its changed entries. `written`: the entries that the journals have.
     fn store(&mut self, mut call: MonitoredCall, written: &[PhoneCall], now: Moment) {
         let verdict = call.decide(now);
+
         for part in &mut call.parts {
             if part.is_continued || part.entry.users.is_empty() || written.contains(&part.entry) {
                 continue;
@@ -211,10 +220,20 @@ impl<'a> Ledger<'a> {
             let draft = self.draft(part.phone);
             draft.events.extend(draft.journal.put(part.to_open_call(), is_new, now));
         }
+
         if call.closed_at.is_some() {
             self.complete(&call, "", now);
             call.is_completed = true;
         }
+
+        self.index_by_ids(&call);
+        let draft = self.draft(journal_of_call(&call.key));
+        draft.verdicts.extend(verdict);
+        draft.journal.monitored = Some(Box::new(call));
+    }
+
+    /// Lets later reports find the call by each of its ids. An id that is reused too often loses its oldest calls.
+    fn index_by_ids(&mut self, call: &MonitoredCall) {
         for id in &call.ids {
             let keys = &mut self.draft(journal_of_id(call.system.as_deref(), id)).journal.call_keys;
             if !keys.contains(&call.key) {
@@ -222,9 +241,6 @@ impl<'a> Ledger<'a> {
                 keys.drain(..keys.len().saturating_sub(REUSES_MAX));
             }
         }
-        let draft = self.draft(journal_of_call(&call.key));
-        draft.verdicts.extend(verdict);
-        draft.journal.monitored = Some(Box::new(call));
     }
 
     /// Writes `call.completed` once. `joined`: the key of the call that continues this one, or empty.
@@ -260,6 +276,38 @@ impl<'a> Ledger<'a> {
             Draft { journal: stored.clone().unwrap_or_default(), stored, ..Draft::default() }
         })
     }
+}
+
+/// Returns the first of `calls` that has a matching part, with the report applied.
+fn apply_to_matching_parts(
+    report: &LegReport,
+    calls: &[MonitoredCall],
+    is_match: fn(&Part, &LegReport) -> bool,
+) -> Option<MonitoredCall> {
+    for call in calls {
+        let Some(first) = call.parts.iter().position(|part| is_match(part, report)) else { continue };
+        let mut call = call.clone();
+        call.parts[first].apply(report);
+
+        // A snapshot shows a conference as one call, although the phone has a part for each party.
+        if report.leg.is_partial {
+            for part in &mut call.parts[first + 1..] {
+                if is_match(part, report) {
+                    part.apply(report);
+                }
+            }
+        }
+        return Some(call);
+    }
+    None
+}
+
+/// The call in which this leg begins a part: one that it resumes, or else the newest one that includes it.
+fn call_for_new_part<'a>(report: &LegReport, calls: &'a [MonitoredCall]) -> Option<&'a MonitoredCall> {
+    if let Some(resumed) = calls.iter().find(|call| call.is_resumed_by(report)) {
+        return Some(resumed);
+    }
+    calls.iter().rfind(|call| call.includes(report))
 }
 
 /// The entries of a call that are in its phones' journals.

@@ -55,7 +55,7 @@ pub struct OtherParty {
     pub(super) is_inside: bool,
 }
 
-/// See the rules above.
+/// One link's view of a call at one phone. The table at the top of this file shows how events change it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Leg {
     /// Distinguishes the legs of one observer, because phone systems reuse their ids.
@@ -114,6 +114,7 @@ impl Context<'_> {
         digits.contains(['+', '*', '#']) || !self.numbers.plan.is_extension(&digits)
     }
 
+    /// The number of this device, unless it is the monitored phone or cannot be called.
     fn other<'d>(&self, device: &'d DeviceRef) -> Option<&'d str> {
         device.as_device().filter(|device| *device != self.line && is_address(device))
     }
@@ -150,8 +151,10 @@ impl Leg {
         if self.is_outgoing {
             self.answered_at = None;
         }
+
         self.called = address_or_empty(call.called.as_device().unwrap_or_default()).to_owned();
         self.is_direct = is_same_number(&self.called, cx.line);
+
         let end = cx.other(if self.is_outgoing { &call.called } else { &call.calling });
         let present = call.parties.keys().map(String::as_str).find(|party| is_address(party));
         let party = match end {
@@ -167,6 +170,7 @@ impl Leg {
         let device = connection.device.as_str();
         let is_own = device == cx.line;
         self.is_abandoned |= self.is_abandoned_by(event, cx);
+
         match event {
             EventBody::Failed { cause, .. } if self.answered_at.is_none() && (is_own || self.is_outgoing) => {
                 self.failure.get_or_insert(CallFailure::from_cause(cause));
@@ -193,12 +197,9 @@ impl Leg {
             }
             EventBody::Established { calling, cause, .. } if self.is_ringing() => {
                 let is_caller = device == self.party.number || calling.as_device() == Some(device);
-                if !is_caller && cx.is_colleague(device) {
-                    self.departure = Some(Departure::Taken(device.to_owned()));
-                } else if !is_caller && is_answered_elsewhere(cause) {
-                    self.departure = Some(Departure::Taken(String::new()));
+                if !is_caller {
+                    self.follow_answer_elsewhere(device, cause, cx);
                 }
-                self.is_covered |= !is_caller;
             }
             EventBody::Established { cause, .. } => self.follow_answer(device, cause, call, cx),
             EventBody::ConnectionCleared { .. } if self.is_conference && self.is_ringing() && self.party.is_inside => {
@@ -217,11 +218,19 @@ impl Leg {
 
     /// Reads the states of a snapshot, which may show an answer or a transfer whose event is missing.
     pub(super) fn follow_snapshot(&mut self, call: &Call, cx: Context<'_>) {
-        let talking = Vec::from_iter(call.parties.iter().filter(|(_, state)| talks(**state)).map(|(party, _)| party));
+        let mut talking = Vec::new();
+        for (party, state) in &call.parties {
+            if talks(*state) {
+                talking.push(party);
+            }
+        }
+        // A caller's own connection is connected before the answer, so an outgoing call also needs a talking party.
         if talks(call.local) && !self.is_covered && (!self.is_outgoing || !talking.is_empty()) {
             self.answer(cx.now);
         }
         self.is_conference |= talking.iter().filter(|party| is_address(party)).count() > 1;
+
+        // If one other party talks in place of the known one, the call was transferred.
         let has_party_left = !self.party.number.is_empty() && !call.parties.contains_key(&self.party.number);
         if let [party] = talking[..]
             && has_party_left
@@ -238,23 +247,44 @@ impl Leg {
         let EventBody::Transferred { transferring, transferred_to, cause, .. } = event else { return };
         let by = cx.other(transferring);
         let party = self.party.number.as_str();
-        let is_replaced = by == Some(party) || !(self.is_conference || listed.is_empty() || listed.contains(&party));
+        let has_party_left = !self.is_conference && !listed.is_empty() && !listed.contains(&party);
+        let is_replaced = by == Some(party) || has_party_left;
         self.is_handed_on = true;
         if is_replaced {
-            let mut next = listed.iter().copied().find(|party| is_address(party) && Some(*party) != by);
-            // For a ringing phone, the target is that phone or its group.
-            if self.is_ringing() && next == cx.other(transferred_to) && listed.len() > 1 {
-                next = listed.iter().copied().find(|party| is_address(party) && ![by, next].contains(&Some(*party)));
-            } else if listed.is_empty() && !self.is_ringing() {
-                next = cx.other(transferred_to).filter(|target| *target != self.called);
-            }
+            let next = self.party_after_transfer(by, cx.other(transferred_to), listed);
             self.set_party(next.unwrap_or_default(), cx);
             self.add_former_party(by.unwrap_or_default().to_owned());
         }
+
+        // The call that seemed outgoing has picked up an incoming one.
         if cause == "callPickup" && self.is_outgoing && self.answered_at.is_none() && !self.party.is_colleague {
             self.is_outgoing = false;
             self.answer(cx.now);
         }
+    }
+
+    /// The new party after `by` has transferred the call to `target`. `None`: the event does not name it.
+    fn party_after_transfer<'p>(
+        &self,
+        by: Option<&'p str>,
+        target: Option<&'p str>,
+        listed: &[&'p str],
+    ) -> Option<&'p str> {
+        if listed.is_empty() {
+            if self.is_ringing() || target == Some(self.called.as_str()) {
+                return None;
+            }
+            return target;
+        }
+
+        for &party in listed {
+            // For a ringing phone, the target is that phone or its group.
+            let is_own_side = self.is_ringing() && listed.len() > 1 && Some(party) == target;
+            if is_address(party) && Some(party) != by && !is_own_side {
+                return Some(party);
+            }
+        }
+        None
     }
 
     /// The call has left the phone with this event.
@@ -262,6 +292,7 @@ impl Leg {
         let cause = event.cause().unwrap_or_default();
         self.is_abandoned |= self.is_abandoned_by(event, cx);
         let is_taken = self.is_ringing() && is_answered_elsewhere(cause);
+
         self.departure = Some(match event {
             EventBody::Diverted { new_destination, .. } if is_taken => {
                 let colleague = cx.other(new_destination).filter(|party| cx.is_colleague(party));
@@ -305,6 +336,16 @@ impl Leg {
         let Some(caller) = cx.other(calling) else { return };
         if self.is_ringing() && !self.is_conference && !self.former_parties.iter().any(|former| former == caller) {
             self.set_party(caller, cx);
+        }
+    }
+
+    /// Another device has answered the call that rings here. Unless that is a colleague or a pickup, it may be a mailbox.
+    fn follow_answer_elsewhere(&mut self, device: &str, cause: &str, cx: Context<'_>) {
+        self.is_covered = true;
+        if cx.is_colleague(device) {
+            self.departure = Some(Departure::Taken(device.to_owned()));
+        } else if is_answered_elsewhere(cause) {
+            self.departure = Some(Departure::Taken(String::new()));
         }
     }
 

@@ -64,7 +64,10 @@ impl LegReport {
         let leg = &self.leg;
         let is_monitor_new = leg.started_at < self.monitored_since.after_ms(YIELD_MS);
         let has_missed_ringing = is_monitor_new && leg.answered_at == Some(leg.started_at);
-        (leg.is_partial || has_missed_ringing).then(|| leg.started_at.after_ms(YIELD_MS))
+        if !leg.is_partial && !has_missed_ringing {
+            return None;
+        }
+        Some(leg.started_at.after_ms(YIELD_MS))
     }
 
     pub fn has_leg_of(&self, other: &Self) -> bool {

@@ -30,7 +30,7 @@ struct Witness {
     is_lost: bool,
 }
 
-/// See the rules above.
+/// One phone's share in a stored call, from the first report until its entry has a result.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Part {
@@ -93,6 +93,22 @@ impl Part {
         self.left.as_ref().map(|(at, _)| *at)
     }
 
+    /// Whether the call left this phone so long before `moment` that no delay between two links explains it.
+    pub fn had_left_before(&self, moment: Moment) -> bool {
+        let Some(left_at) = self.left_at() else { return false };
+        left_at.after_ms(SKEW_MS) < moment
+    }
+
+    /// The call has left the phone because it was answered elsewhere.
+    pub fn is_taken(&self) -> bool {
+        matches!(self.departure(), Some(Departure::Taken(_)))
+    }
+
+    /// Whether this is an outgoing call of the phone with this line.
+    pub fn is_call_from(&self, line: &str) -> bool {
+        self.entry.is_outgoing && is_same_number(&self.entry.line, line)
+    }
+
     pub fn departure(&self) -> Option<&Departure> {
         self.left.as_ref().map(|(_, departure)| departure)
     }
@@ -141,11 +157,15 @@ impl Part {
         if self.phone != report.phone || has_other_leg || was_over {
             return false;
         }
+
         let has_same_id = leg.ids.contains(&self.pbx_id) || leg.ids.contains(&self.first_id);
         if leg.is_partial {
-            let is_recent = self.left_at().is_none_or(|at| leg.started_at <= at.after_ms(SKEW_MS));
-            return is_recent && (has_same_id || self.witnesses.iter().all(|one| one.is_lost));
+            if self.had_left_before(leg.started_at) {
+                return false;
+            }
+            return has_same_id || self.witnesses.iter().all(|witness| witness.is_lost);
         }
+
         let is_running = self.left.is_none() && self.orphaned_at.is_none() && leg.id == self.pbx_id;
         // A link that has monitored the phone all the time must report this part before any later one.
         let is_due = has_same_id && report.monitored_since.0 <= self.entry.started_ms;
@@ -157,6 +177,36 @@ impl Part {
         // Only the link that has sent the command knows this, and it may be the second one to report the end.
         self.is_declined |= leg.is_declined && leg.departure.is_some();
         self.is_abandoned |= leg.is_abandoned && leg.departure == Some(Departure::Cleared);
+
+        // The second report of an end needs no commit.
+        if self.left.is_some() && self.has_leg(report) {
+            return;
+        }
+        let before = self.update_witness(report);
+        if self.left.is_some() {
+            return;
+        }
+
+        let is_only_witness = self.observers().all(|observer| observer == report.observer);
+        if is_only_witness || before.as_ref().is_some_and(|before| before.id == self.pbx_id) {
+            self.pbx_id.clone_from(&leg.id);
+        }
+        if self.has_better_party(report, before.as_ref(), is_only_witness) {
+            self.set_party(&leg.party, report.at);
+        }
+        self.add_facts(report);
+
+        match &leg.departure {
+            None | Some(Departure::Unmonitored) => self.note_orphan(report.at),
+            // This link has missed the end, which another one may still report.
+            Some(Departure::Unseen) if !is_only_witness => self.missing_since = Some(report.at),
+            Some(departure) => self.leave(report.at, departure.clone()),
+        }
+    }
+
+    /// Stores the report as its link's last one, and returns the one before.
+    fn update_witness(&mut self, report: &LegReport) -> Option<Witness> {
+        let leg = &report.leg;
         let witness = Witness {
             observer: report.observer,
             serial: leg.serial,
@@ -164,57 +214,54 @@ impl Part {
             id: leg.id.clone(),
             is_lost: leg.departure == Some(Departure::Unmonitored),
         };
-        let before = match self.witness_of(report) {
-            // The second report of an end needs no commit.
-            Some(_) if self.left.is_some() => return,
-            Some(at) => Some(std::mem::replace(&mut self.witnesses[at], witness)),
-            None => {
-                if self.witnesses.len() >= WITNESSES_MAX {
-                    self.witnesses.remove(0);
-                }
-                self.witnesses.push(witness);
-                None
-            }
-        };
-        if self.left.is_some() {
-            return;
+        if let Some(at) = self.witness_of(report) {
+            return Some(std::mem::replace(&mut self.witnesses[at], witness));
         }
-        let is_only_witness = self.observers().all(|observer| observer == report.observer);
-        if is_only_witness || before.as_ref().is_some_and(|before| before.id == self.pbx_id) {
-            self.pbx_id.clone_from(&leg.id);
+
+        if self.witnesses.len() >= WITNESSES_MAX {
+            self.witnesses.remove(0);
         }
-        self.follow_party(report, before.map(|before| before.party), is_only_witness);
-        self.add_facts(report);
-        match &leg.departure {
-            None | Some(Departure::Unmonitored) => self.note_orphan(report.at),
-            Some(Departure::Unseen) if !is_only_witness => self.missing_since = Some(report.at),
-            Some(departure) => self.leave(report.at, departure.clone()),
-        }
+        self.witnesses.push(witness);
+        None
     }
 
-    /// `before`: the party in this link's last report.
-    fn follow_party(&mut self, report: &LegReport, before: Option<String>, is_only_witness: bool) {
+    /// Whether the report's party replaces that of the entry. `before`: the same link's last report.
+    fn has_better_party(&self, report: &LegReport, before: Option<&Witness>, is_only_witness: bool) -> bool {
         let leg = &report.leg;
-        let (own, reported) = (&self.entry.number, &leg.party.number);
-        let is_news = before.as_ref() != Some(reported);
-        let is_current = before.is_some_and(|before| is_same_number(&before, own));
-        let is_better = if own == reported {
-            self.entry.name.is_empty()
-        } else if leg.is_placed && leg.former_parties.is_empty() && self.first_party == *own {
-            true
-        } else if is_same_number(own, reported) && (is_uncertain(own) || is_uncertain(reported) || !is_current) {
-            is_uncertain(own)
-        } else if leg.is_partial && !leg.is_handed_on && !is_current {
+        let own = &self.entry.number;
+        let reported = &leg.party.number;
+        // The same number can only add a name.
+        if own == reported {
+            return self.entry.name.is_empty();
+        }
+        // The link that has dialled the first party has the best reading of its digits.
+        if leg.is_placed && leg.former_parties.is_empty() && self.first_party == *own {
+            return true;
+        }
+
+        // Of two spellings of one number, an uncertain one gives way. Only a current link can change a certain one.
+        let is_link_current = before.is_some_and(|before| is_same_number(&before.party, own));
+        if is_same_number(own, reported) && (is_uncertain(own) || is_uncertain(reported) || !is_link_current) {
+            return is_uncertain(own);
+        }
+        // A repeated report changes nothing.
+        if before.is_some_and(|before| before.party == *reported) {
+            return false;
+        }
+        if is_link_current {
+            return true;
+        }
+
+        // This link did not have the present party, so it may be behind the others.
+        if reported.is_empty() {
+            return false;
+        }
+        if leg.is_partial && !leg.is_handed_on {
             // A snapshot shows a transfer that no link has seen, but not who was first in a conference.
             let is_conference = self.is_conference || leg.is_conference;
-            is_news && is_only_witness && !reported.is_empty() && !is_conference && self.entry.answered_ms.is_some()
-        } else {
-            let has_no_rival = is_only_witness || (own.is_empty() && leg.is_handed_on);
-            is_news && (is_current || (has_no_rival && !reported.is_empty()))
-        };
-        if is_better {
-            self.set_party(&leg.party, report.at);
+            return is_only_witness && !is_conference && self.entry.answered_ms.is_some();
         }
+        is_only_witness || (own.is_empty() && leg.is_handed_on)
     }
 
     fn add_facts(&mut self, report: &LegReport) {
@@ -233,6 +280,7 @@ impl Part {
         entry.leg = replaced_id(&self.pbx_id).unwrap_or_else(|| self.pbx_id.clone());
         self.is_handed_on |= leg.is_handed_on;
         self.is_conference |= leg.is_conference;
+
         // A caller's own connection is connected before the answer.
         if entry.answered_ms.is_some() || (leg.is_bare && entry.is_outgoing) {
             return;
@@ -322,6 +370,8 @@ impl Part {
         self.note_answer_in_lync();
         self.missing_since = None;
         self.orphaned_at = None;
+
+        // The result of a phone that has only rung depends on the other parts, so the whole call decides it.
         if self.is_unanswered() {
             return;
         }

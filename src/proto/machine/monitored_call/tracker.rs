@@ -90,6 +90,7 @@ impl PhoneTracker {
                 changed.push(leg.clone());
             }
         }
+
         self.parties.forget_ended(&self.calls);
         self.legs.retain(|leg| leg.departure.is_none());
         self.reported.clone_from(&self.legs);
@@ -114,6 +115,8 @@ impl PhoneTracker {
         for request in &mut self.requests {
             request.overtaken.extend(ids.iter().cloned());
         }
+
+        // The digits are read first, because the translation replaces them.
         let originated = match &event {
             EventBody::Originated { called: DeviceRef::Device(called), .. } => Some(plain(unmarked(called)).to_owned()),
             _ => None,
@@ -122,6 +125,7 @@ impl PhoneTracker {
         event.name_connection_after_its_device();
         self.parties.note_names(names);
         self.parties.name_connections(&line, &self.calls, &mut event);
+
         if matches!(event, EventBody::Transferred { .. } | EventBody::Conferenced { .. }) {
             self.join(event, &ids, cx);
         } else {
@@ -146,31 +150,37 @@ impl PhoneTracker {
         }
     }
 
+    /// Reads an event about one connection of the call `id`.
     fn follow(&mut self, id: &str, event: &EventBody, cx: Context<'_>) {
-        use EventBody::{Delivered, Established, Failed, NetworkReached, Offered, Originated};
+        use EventBody::{Delivered, Established, Failed, NetworkReached, Offered, Originated, Queued};
         let is_own = event.connection().is_some_and(|connection| connection.device == cx.line);
         let rings_here = is_own && matches!(event, Delivered { .. } | Offered { .. });
         let is_beginning = rings_here || matches!(event, Originated { .. });
-        let is_held = self.calls.0.get(id).is_some_and(|call| call.local == LocalState::Hold);
-        let is_answered = |leg: &Leg| leg.id == id && leg.answered_at.is_some() && !leg.is_partial;
-        if rings_here && !is_held && self.legs.iter().any(is_answered) {
+        if rings_here && self.is_talking_in(id) {
             // The end of the former call with this id was lost.
             self.end_unseen(id);
         }
+
         self.calls.apply(cx.line, event);
         self.parties.drop_former_names(&mut self.calls);
         let Some(call) = self.calls.0.get(id).cloned() else {
-            self.placed.take_if(|(placed, _)| placed.as_str() == id);
+            self.forget_placed(id);
             for leg in self.legs_of(id) {
                 leg.depart(event, cx);
             }
             return;
         };
-        let has_ends = is_beginning || matches!(event, NetworkReached { .. } | Delivered { .. } | Established { .. });
-        let has_ends = has_ends || matches!(event, Failed { .. } | EventBody::Queued { .. });
+
+        // These events name the caller and the called party.
+        let has_ends = is_beginning
+            || matches!(
+                event,
+                NetworkReached { .. } | Delivered { .. } | Established { .. } | Failed { .. } | Queued { .. }
+            );
         if has_ends && (is_own || is_beginning || call.calling.as_device() == Some(cx.line)) {
             self.begin(id, cx.now);
         }
+
         let dialled = Vec::from_iter(self.placed_digits(&[id.to_owned()]).into_iter().map(str::to_owned));
         let placed = Vec::from_iter(dialled.iter().map(|digits| cx.numbers.shown_from(digits, Origin::Dialled)));
         for leg in self.legs_of(id) {
@@ -185,7 +195,25 @@ impl PhoneTracker {
             self.note_dialled(id, digits, cx);
         }
         if has_ends && call.called.as_device().is_some() {
-            self.placed.take_if(|(placed, _)| placed.as_str() == id);
+            self.forget_placed(id);
+        }
+    }
+
+    /// Whether the call with this id was seen from its beginning, is answered, and is not on hold.
+    fn is_talking_in(&self, id: &str) -> bool {
+        if let Some(call) = self.calls.0.get(id)
+            && call.local == LocalState::Hold
+        {
+            return false;
+        }
+        self.legs.iter().any(|leg| leg.id == id && leg.answered_at.is_some() && !leg.is_partial)
+    }
+
+    fn forget_placed(&mut self, id: &str) {
+        if let Some((placed, _)) = &self.placed
+            && placed == id
+        {
+            self.placed = None;
         }
     }
 
@@ -196,6 +224,7 @@ impl PhoneTracker {
         {
             local.get_or_insert(LocalState::Null);
         }
+
         // Some phone systems clear a ringing phone's old call before they report its transfer.
         if event.local() == Some(LocalState::Alerting) && !ids.iter().any(|id| self.calls.contains(id)) {
             self.calls.0.insert(ids[0].clone(), Call::new(LocalState::Alerting));
@@ -204,6 +233,7 @@ impl PhoneTracker {
                 leg.is_bare = false;
             }
         }
+
         // The event may name the other party's old call, and this phone's only in its list.
         let own_id = ids.iter().find(|id| self.calls.contains(id));
         if let (Some(own_id), Some(primary)) = (own_id, event.call())
@@ -212,14 +242,22 @@ impl PhoneTracker {
             self.calls.0.insert(primary.to_owned(), call);
         }
         self.calls.apply(cx.line, &event);
+
         let (EventBody::Transferred { connections, .. } | EventBody::Conferenced { connections, .. }) = &event else {
             return;
         };
-        let devices = connections.iter().filter_map(|item| Some(item.new.as_ref()?.device.as_str()));
-        let mut listed = Vec::from_iter(devices.filter(|device| *device != cx.line));
+        let mut listed = Vec::new();
+        for item in connections {
+            if let Some(new) = &item.new
+                && new.device != cx.line
+            {
+                listed.push(new.device.as_str());
+            }
+        }
         // The list may also have the other members of a ringing group, so an outside party comes first.
         listed.sort_by_key(|party| cx.numbers.directory.device_of_number(party, cx.numbers.system).is_some());
         let next_id = ids.iter().rev().find(|id| self.calls.contains(id));
+
         for leg in self.legs.iter_mut().filter(|leg| ids.contains(&leg.id)) {
             for id in ids {
                 leg.add_id(id);
@@ -249,6 +287,7 @@ impl PhoneTracker {
             self.set_declined(&service, false);
         }
         let Some(outcome) = outcome else { return };
+
         let line = numbers.shown(&self.device);
         let cx = Context { numbers, line: &line, now };
         match (&service, outcome) {
@@ -279,6 +318,7 @@ impl PhoneTracker {
         }
     }
 
+    /// Reads the answer to SnapshotDevice. A call that it lacks has ended, unless an event has overtaken the answer.
     fn read_calls(&mut self, found: &[CallInSnapshot], overtaken: &BTreeSet<String>, cx: Context<'_>) {
         let mut gone = BTreeSet::from_iter(self.calls.0.keys().cloned());
         gone.extend(self.legs.iter().map(|leg| leg.id.clone()));
@@ -297,6 +337,7 @@ impl PhoneTracker {
                 leg.follow_snapshot(&Call::new(state), cx);
             }
         }
+
         for id in gone.difference(overtaken) {
             self.end_unseen(id);
         }
@@ -315,18 +356,22 @@ impl PhoneTracker {
                     *own = names.device(reported.clone().unwrap_or_default(), Origin::Unknown);
                 }
             }
+
             let before = std::mem::take(&mut call.parties);
             let mut unnamed = Vec::new();
             for party in parties.iter().take(PARTIES_MAX) {
                 let device = party.device.as_device().unwrap_or(&party.connection.device);
                 let shown = names.text(device, Origin::Unknown);
                 if shown == cx.line {
-                    call.local = party.state.or(known.as_ref().map(|call| call.local)).unwrap_or(LocalState::Connected);
+                    let former_state = known.as_ref().map(|call| call.local);
+                    call.local = party.state.or(former_state).unwrap_or(LocalState::Connected);
                 } else if party.state != Some(LocalState::Null) {
                     if party.device.as_device().is_none() {
                         unnamed.push(shown.clone());
                     }
-                    party_names.extend(name_in(device).map(|name| (shown.clone(), name)));
+                    if let Some(name) = name_in(device) {
+                        party_names.push((shown.clone(), name));
+                    }
                     let state = party.state.or(before.get(&shown).copied());
                     call.parties.insert(shown, state.unwrap_or(LocalState::Alerting));
                 }
@@ -336,12 +381,12 @@ impl PhoneTracker {
         if call.local == LocalState::Null {
             return self.end_unseen(id);
         }
+
         if known.is_none() {
             self.find(id, call.local, cx.now);
         }
-        for (party, name) in party_names {
-            self.parties.note_name(&party, name);
-        }
+        self.parties.note_names(party_names);
+
         let mut is_new = false;
         for leg in self.legs_of(id) {
             if leg.is_bare {

@@ -110,27 +110,43 @@ impl MonitoredCall {
     /// Whether the caller may still be on the line, although the last phone has left.
     fn may_return(&self) -> bool {
         let Some(last) = self.parts.iter().max_by_key(|part| part.left_at()) else { return false };
-        let is_taken = matches!(last.departure(), Some(Departure::Taken(_)));
-        is_taken || last.is_sent_on() || (self.is_unreached(last) && !last.is_direct)
+        last.is_taken() || last.is_sent_on() || (self.is_unreached(last) && !last.is_direct)
     }
 
     /// Whether a leg with one of this call's ids is in this call. Phone systems reuse their ids.
     pub(super) fn includes(&self, report: &LegReport) -> bool {
+        if let Some(left_at) = self.left_at() {
+            return self.is_continued_by(report, left_at);
+        }
+
+        // These legs may not show the party that the other phones have.
+        let leg = &report.leg;
+        if leg.party.number.is_empty() || leg.is_partial || leg.is_handed_on {
+            return true;
+        }
+        self.involves(&leg.party.number)
+            || self.parts.iter().any(|part| is_same_number(&part.entry.number, &report.line))
+    }
+
+    fn involves(&self, party: &str) -> bool {
+        self.parts.iter().any(|part| part.involves(party))
+    }
+
+    /// Whether a leg continues this call, although its last phone has left at `left_at`.
+    fn is_continued_by(&self, report: &LegReport, left_at: Moment) -> bool {
         let leg = &report.leg;
         let party = &leg.party.number;
-        let has_party = self.parts.iter().any(|part| part.involves(party));
-        let Some(left_at) = self.left_at() else {
-            let has_line = self.parts.iter().any(|part| is_same_number(&part.entry.number, &report.line));
-            return has_party || has_line || party.is_empty() || leg.is_partial || leg.is_handed_on;
-        };
+        let has_party = self.involves(party);
         let is_just_over = leg.started_at <= left_at.after_ms(SKEW_MS);
+
         let mut is_related = false;
         let mut is_transferred = false;
         for part in &self.parts {
-            let has_left_last = part.left_at().is_some_and(|at| left_at <= at.after_ms(SKEW_MS));
-            if !has_left_last {
+            // Only the phones that have left last show where the call went.
+            if part.had_left_before(left_at) {
                 continue;
             }
+
             // The party that was left on the line has reached another phone, or a slow link reports that party's own phone.
             let own = &part.entry;
             let has_same_party = is_same_number(&own.number, party);
@@ -138,18 +154,23 @@ impl MonitoredCall {
             // A colleague who was added to a conference can send on the customer of another part.
             let has_sent_party = part.is_sent_on() && has_party && !leg.party.is_inside;
             is_related |= has_same_party || has_sent_party || (is_just_over && is_far_end);
+
             // At PureConnect, a blind transfer only ends the call at one phone and rings the next one.
             let is_other_phone = part.phone != report.phone;
             let has_moved = is_just_over && has_same_party && is_other_phone;
             // A caller whom this very phone has sent to its mailbox can only have dialled again.
             is_transferred |= has_moved || (part.is_sent_on() && (is_other_phone || own.answered_ms.is_some()));
         }
-        let is_new_call = (leg.is_outgoing || leg.is_direct) && !leg.is_handed_on && leg.answered_at.is_none();
-        let has_been_here = self.parts.iter().any(|part| part.phone == report.phone);
-        if !is_related || (is_new_call && has_been_here && !is_transferred) {
+        if !is_related {
             return false;
         }
-        let is_forwarded = !is_new_call && self.parts.iter().any(|part| self.is_unreached(part));
+
+        let is_new_call = (leg.is_outgoing || leg.is_direct) && !leg.is_handed_on && leg.answered_at.is_none();
+        let has_been_here = self.parts.iter().any(|part| part.phone == report.phone);
+        if is_new_call && has_been_here && !is_transferred {
+            return false;
+        }
+        let is_forwarded = !is_new_call && self.has_unreached_part();
         self.may_return() || is_forwarded || is_just_over
     }
 
@@ -200,18 +221,20 @@ impl MonitoredCall {
         if first.entry.is_outgoing {
             return Some(first);
         }
-        let is_caller = |part: &&Part| part.entry.is_outgoing && is_same_number(&part.entry.line, &first.first_party);
-        Some(self.parts.iter().find(is_caller).unwrap_or(first))
+        let caller = self.parts.iter().find(|part| part.is_call_from(&first.first_party));
+        Some(caller.unwrap_or(first))
     }
 
+    /// Adds a part. If its phone rings again, it continues that phone's pending entry.
     pub(super) fn add(&mut self, mut part: Part) {
         if self.parts.len() >= PARTS_MAX {
             let Some(oldest) = self.parts.iter().position(|part| part.is_continued) else { return };
             self.parts.remove(oldest);
         }
+
         for earlier in &mut self.parts {
-            if earlier.phone == part.phone && earlier.is_pending() && earlier.left.is_some() && !part.entry.is_outgoing
-            {
+            let awaits_result = earlier.is_pending() && earlier.left.is_some();
+            if earlier.phone == part.phone && awaits_result && !part.entry.is_outgoing {
                 earlier.is_continued = true;
                 part.entry.id.clone_from(&earlier.entry.id);
                 part.entry.started_ms = earlier.entry.started_ms;
@@ -240,6 +263,7 @@ impl MonitoredCall {
                 self.parts[at].set_party(&party, now);
                 self.parts[at].is_handed_on = true;
             }
+
             let answerer = self.answerer(&self.parts[at]).map(str::to_owned);
             let is_unreached = self.is_unreached(&self.parts[at]);
             let part = &mut self.parts[at];
@@ -264,6 +288,7 @@ impl MonitoredCall {
             let by = self.parts.iter().find_map(|part| self.answerer(part)).unwrap_or_default().to_owned();
             return Some(Verdict::Reached { key: self.key.clone(), by });
         }
+
         if !is_over || self.closed_at.is_some() {
             return None;
         }
@@ -282,9 +307,10 @@ impl MonitoredCall {
         if unreached.iter().any(|part| part.departure() == Some(&Departure::Unseen)) {
             return CallResult::Unknown;
         }
+
         for part in &self.parts {
             let Some((at, Departure::Cleared)) = &part.left else { continue };
-            let is_caller = part.entry.is_outgoing && is_same_number(&part.entry.line, &last.entry.number);
+            let is_caller = part.is_call_from(&last.entry.number);
             let has_given_up = part.is_abandoned || (is_caller && part.entry.answered_ms.is_none());
             if has_given_up && last.left_at() <= Some(at.after_ms(SKEW_MS)) {
                 return CallResult::Missed;
@@ -296,12 +322,17 @@ impl MonitoredCall {
     /// The party of a part, if another phone's monitor has shown more than its own.
     fn better_party(&self, part: &Part) -> Option<OtherParty> {
         let number = &part.entry.number;
-        let mut others = self.parts.iter().filter(|other| other.phone != part.phone);
+        let others = self.parts.iter().filter(|other| other.phone != part.phone);
         if is_uncertain(number) {
-            let certain = others
-                .find(|other| !is_uncertain(&other.entry.number) && is_same_number(&other.entry.number, number))?;
-            return Some(certain.party());
+            for other in others {
+                if !is_uncertain(&other.entry.number) && is_same_number(&other.entry.number, number) {
+                    return Some(other.party());
+                }
+            }
+            return None;
         }
+
+        // After a transfer, the party is that of the colleague's first call, and no longer the colleague.
         let colleagues = others.filter(|other| self.has_transferred_to(other, part));
         let first = colleagues.min_by_key(|other| other.entry.started_ms)?;
         if part.entry.is_outgoing || first.involves(&part.entry.line) || first.entry.answered_ms.is_none() {
@@ -330,27 +361,30 @@ impl MonitoredCall {
         {
             return Some(line);
         }
+
+        // The first answer counts, and one at this phone only if no other phone has one.
         let mut answered = Vec::from_iter(self.parts.iter().filter(|other| other.entry.answered_ms.is_some()));
         answered.sort_by_key(|other| (other.phone == part.phone, other.entry.answered_ms));
         for other in answered {
-            // The answer of the person who has then sent the call here does not count.
-            let have_rung_together =
-                other.entry.called == part.entry.called && !part.is_handed_on && !other.is_sent_on();
-            let slack_ms = if have_rung_together { SKEW_MS } else { 0 };
-            let is_later = other.entry.answered_ms.is_some_and(|at| at + slack_ms > part.entry.started_ms);
-            let is_caller = other.phone != part.phone && part.involves(&other.entry.line);
-            if !is_later {
+            if !is_answered_after(other, part) {
                 continue;
             }
+            let is_caller = other.phone != part.phone && part.involves(&other.entry.line);
             if !is_caller && (!other.entry.is_outgoing || is_same_number(&other.entry.number, &part.entry.number)) {
                 return Some(&other.entry.line);
             }
+
+            // A colleague without a part is only seen from the caller's phone.
             let has_own_part = self.parts.iter().any(|own| is_same_number(&own.entry.line, &other.entry.number));
             if other.entry.is_outgoing && other.is_party_colleague && !has_own_part {
                 return Some(&other.entry.number);
             }
         }
         None
+    }
+
+    fn has_unreached_part(&self) -> bool {
+        self.parts.iter().any(|part| self.is_unreached(part))
     }
 
     /// Whether the phone has rung, and no person has answered since.
@@ -361,6 +395,8 @@ impl MonitoredCall {
         if self.answerer(part).is_some() {
             return false;
         }
+
+        // Another phone's monitor may have shown that the call was taken, without naming the colleague.
         for other in &self.parts {
             let Some((at, Departure::Taken(_))) = &other.left else { continue };
             if at.0 >= part.entry.started_ms && other.is_handed_on == part.is_handed_on {
@@ -374,29 +410,43 @@ impl MonitoredCall {
     fn loss(&self) -> Option<Verdict> {
         let unreached = Vec::from_iter(self.parts.iter().filter(|part| !part.is_continued && self.is_unreached(part)));
         let last = unreached.iter().max_by_key(|part| (!part.is_party_inside, part.left_at()))?;
+
         // An invitation to a conference may show the customer, who has talked all the time.
-        for other in &self.parts {
-            let has_stayed = !other.is_sent_on() && other.left_at() >= last.left_at();
-            let is_seen = other.departure() != Some(&Departure::Unseen);
-            if has_stayed && is_seen && other.entry.answered_ms.is_some() && other.entry.number == last.entry.number {
-                return None;
-            }
+        if self.has_party_talked_throughout(last) {
+            return None;
         }
         let is_colleague_declined = last.is_party_inside && unreached.iter().all(|part| part.is_declined);
         if is_colleague_declined {
             return None;
         }
+
         let mut users = Vec::new();
-        for part in unreached.iter().filter(|part| is_same_number(&part.entry.number, &last.entry.number)) {
-            users.extend(part.entry.users.iter().cloned());
+        for part in &unreached {
+            if is_same_number(&part.entry.number, &last.entry.number) {
+                users.extend(part.entry.users.iter().cloned());
+            }
         }
         users.sort();
         users.dedup();
+
         let PhoneCall { number, name, .. } = last.entry.clone();
         let result = Some(self.unreached_result());
         let call = Box::new(PhoneCall { number, name, result, ..self.outline()? });
         let system = self.system.clone();
         Some(Verdict::Lost { call, users, system, is_external: !last.is_party_inside, is_revised: self.was_lost })
+    }
+
+    /// Whether the party of `rung` was in an answered call until that phone stopped ringing.
+    fn has_party_talked_throughout(&self, rung: &Part) -> bool {
+        for other in &self.parts {
+            let has_talked = other.entry.answered_ms.is_some() && other.entry.number == rung.entry.number;
+            let has_stayed = !other.is_sent_on() && other.left_at() >= rung.left_at();
+            let is_seen = other.departure() != Some(&Departure::Unseen);
+            if has_talked && has_stayed && is_seen {
+                return true;
+            }
+        }
+        false
     }
 
     /// The members that the whole call and its call-back have in common.
@@ -431,6 +481,7 @@ impl MonitoredCall {
         let first = self.first()?;
         let mut call = self.outline()?;
         call.ended_ms.get_or_insert(now.0);
+
         call.is_outgoing = first.entry.is_outgoing || first.is_party_colleague;
         if first.entry.is_outgoing {
             call.number.clone_from(&first.entry.line);
@@ -438,14 +489,15 @@ impl MonitoredCall {
             call.number.clone_from(&first.entry.number);
             call.name.clone_from(&first.entry.name);
         }
+
         if let Some(Part { entry, .. }) = self.first_answered() {
             call.answered_ms = entry.answered_ms;
             call.answered_by.clone_from(if entry.is_outgoing { &entry.number } else { &entry.line });
-        } else if let Some(taken) = self.parts.iter().find(|part| matches!(part.departure(), Some(Departure::Taken(_))))
-        {
+        } else if let Some(taken) = self.parts.iter().find(|part| part.is_taken()) {
             call.answered_ms = taken.entry.ended_ms;
             call.answered_by.clone_from(&taken.entry.answered_by);
         }
+
         call.failure = first.entry.failure;
         call.result = Some(match first.entry.result() {
             _ if !joined.is_empty() => CallResult::AnsweredElsewhere,
@@ -455,6 +507,7 @@ impl MonitoredCall {
             CallResult::Declined => self.unreached_result(),
             result => result,
         });
+
         let users = self.parts.iter().flat_map(|part| &part.entry.users).cloned().collect();
         call.whole = Some(Whole { users, joined: joined.to_owned(), call_back: None });
         Some(call)
@@ -462,7 +515,7 @@ impl MonitoredCall {
 
     /// The part with the first answer. If a phone has rung, only a colleague's answer counts, and not that of its mailbox.
     fn first_answered(&self) -> Option<&Part> {
-        let is_unreached = self.parts.iter().any(|part| self.is_unreached(part));
+        let is_unreached = self.has_unreached_part();
         let mut answered = Vec::new();
         for part in &self.parts {
             let may_be_mailbox = part.entry.is_outgoing && is_unreached && !part.is_sent_on();
@@ -472,6 +525,16 @@ impl MonitoredCall {
         }
         answered.into_iter().min_by_key(|part| part.entry.answered_ms)
     }
+}
+
+/// Whether `other` was answered after the phone of `rung` began to ring.
+fn is_answered_after(other: &Part, rung: &Part) -> bool {
+    let Some(answered_ms) = other.entry.answered_ms else { return false };
+    // A slow link may report the ringing after a colleague's answer. But the answer of the person who has then sent
+    // the call here must not count.
+    let have_rung_together = other.entry.called == rung.entry.called && !rung.is_handed_on && !other.is_sent_on();
+    let slack_ms = if have_rung_together { SKEW_MS } else { 0 };
+    answered_ms + slack_ms > rung.entry.started_ms
 }
 
 /// When a part that was taken stops waiting for the report that names the colleague.
