@@ -64,27 +64,26 @@ impl Batch {
         if has_earlier && self.earlier_calls.last().is_none_or(|last| last.calls != session.calls) {
             self.earlier_calls.push(CallState::new(session));
         }
+
         // A request is the last step: if the commit fails, only one must be routed again. Events without answers stay in
         // order by their flow, which is chosen after each step.
         let is_last = !Self::accepts(&input) || matches!(input, Input::Request { .. }) || !session.outbox.is_answering;
         let is_acknowledgement = is_acknowledgement(&input);
         let effects = session.step(cx, input);
+
         // A step without a record closes its batch, so the earlier ones need theirs.
         session.is_to_be_recorded |= has_earlier;
         self.steps += 1;
-        self.is_closed = is_last
-            || !session.is_to_be_recorded
-            || self.steps >= STEPS_MAX
-            || effects
-                .iter()
-                .any(|effect| matches!(effect, Effect::Invoke { .. } | Effect::Recovered | Effect::End(_)));
+        self.is_closed =
+            is_last || !session.is_to_be_recorded || self.steps >= STEPS_MAX || effects.iter().any(closes_batch);
+
         let delay_ms = if is_acknowledgement && effects.is_empty() {
             ACKNOWLEDGEMENT_DELAY_MS
         } else {
             (commit_ms / LINGER_DIVISOR).min(LINGER_MAX_MS)
         };
         let due = cx.now.after_ms(delay_ms);
-        self.due = Some(self.due.map_or(due, |earlier| earlier.min(due)));
+        self.due = Some(due.min(self.due.unwrap_or(due)));
         self.effects.extend(effects);
     }
 
@@ -109,6 +108,11 @@ impl Batch {
     }
 }
 
+fn closes_batch(effect: &Effect) -> bool {
+    matches!(effect, Effect::Invoke { .. } | Effect::Recovered | Effect::End(_))
+}
+
+/// Whether the input is the client's 2xx to an INFO.
 fn is_acknowledgement(input: &Input) -> bool {
     let Input::Response { message } = input else { return false };
     matches!(message.status(), Some(200..=299)) && message.headers.cseq().is_ok_and(|cseq| cseq.method == "INFO")

@@ -58,21 +58,28 @@ impl Session {
     /// Decides before a step whether it must be recorded. A keep-alive of an idle session, or its answer,
     /// changes nothing that a restarted session needs.
     pub(super) fn judge(&mut self, now: Moment, input: &Input) {
-        let is_forgettable = self.outbox.is_quiet()
-            && match (input, &self.outbox.lane) {
-                (Input::Tick, Lane::Idle) => self.unrecorded < UNRECORDED_MAX && now < self.deadline_of_others(),
-                (Input::Response { message }, Lane::InFlight(InFlight { cseq, outgoing: Outgoing::KeepAlive, .. })) => {
-                    let is_its = message.headers.cseq().is_ok_and(|answered| answered.number == *cseq);
-                    let is_good = message.status().is_some_and(|status| (200..300).contains(&status));
-                    // The first answer is recorded: it shows that this client answers.
-                    is_its && is_good && self.outbox.is_answering
-                }
-                _ => false,
-            };
+        let is_forgettable = self.is_idle_keepalive(now, input);
         self.is_to_be_recorded = !is_forgettable;
         self.is_to_be_confirmed = false;
         if is_forgettable && matches!(input, Input::Tick) {
             self.unrecorded += 1;
+        }
+    }
+
+    /// Whether the input only sends a keep-alive of an idle session, or answers one.
+    fn is_idle_keepalive(&self, now: Moment, input: &Input) -> bool {
+        if !self.outbox.is_quiet() {
+            return false;
+        }
+        match (input, &self.outbox.lane) {
+            (Input::Tick, Lane::Idle) => self.unrecorded < UNRECORDED_MAX && now < self.deadline_of_others(),
+            (Input::Response { message }, Lane::InFlight(InFlight { cseq, outgoing: Outgoing::KeepAlive, .. })) => {
+                let Ok(answered) = message.headers.cseq() else { return false };
+                let is_accepted = answered.number == *cseq && matches!(message.status(), Some(200..=299));
+                // The first answer is recorded: it shows that this client answers.
+                is_accepted && self.outbox.is_answering
+            }
+            _ => false,
         }
     }
 
@@ -97,5 +104,8 @@ impl Session {
 
 /// `None`: switched off.
 fn interval_ms(rules: &Rules) -> Option<u64> {
-    (rules.keepalive_s > 0).then(|| u64::from(rules.keepalive_s) * 1000)
+    if rules.keepalive_s == 0 {
+        return None;
+    }
+    Some(u64::from(rules.keepalive_s) * 1000)
 }

@@ -249,6 +249,7 @@ impl Session {
         let had_calls = !self.calls.is_empty();
         self.judge(cx.now, &input);
         let phone = self.phone_before(&input);
+
         match input {
             Input::Request { flow, message } => self.on_request(cx, flow, &message, &mut effects),
             Input::Response { message } => self.on_response(cx, &message, &mut effects),
@@ -268,14 +269,18 @@ impl Session {
             Input::Retire { why: Retire::Superseded } => effects.push(Effect::End(EndReason::Superseded)),
             Input::Retire { why: Retire::Closed } => self.bye(cx, EndReason::Closed, &mut effects),
         }
+
         self.note_calls(cx.now);
-        if had_calls == self.calls.is_empty() {
-            effects.push(Effect::HasCalls(!had_calls));
+        let has_calls = !self.calls.is_empty();
+        if has_calls != had_calls {
+            effects.push(Effect::HasCalls(has_calls));
         }
+        // A session that has ended has no further effects.
         if let Some(end) = effects.iter().position(|effect| matches!(effect, Effect::End(_))) {
             effects.truncate(end + 1);
         }
         self.shrink();
+
         if let Some(before) = phone {
             self.judge_unchanged(&before, &effects);
         }
@@ -286,18 +291,21 @@ impl Session {
         effects
     }
 
+    /// Records when calls have begun and ended, and forgets the parties of the ended ones.
     fn note_calls(&mut self, now: Moment) {
         let Self { calls, calls_began, calls_ended, parties, pbx, .. } = self;
         parties.drop_former_names(calls);
         if !pbx.has_unreported() {
             parties.forget_ended(calls);
         }
+
         for call in calls_began.keys().filter(|call| !calls.contains(call)) {
             calls_ended.truncate(CALLS_ENDED_MAX - 1);
             calls_ended.retain(|(_, at)| now.ms_from(*at) < LINK_LAG_MS);
             calls_ended.insert(0, (call.clone(), now));
             calls_ended.shrink_to_fit();
         }
+
         calls_began.retain(|call, _| calls.contains(call));
         for call in calls.0.keys() {
             if !calls_began.contains_key(call) {
@@ -355,6 +363,7 @@ impl Session {
         if self.is_watch() {
             return effects;
         }
+
         self.judge_resume();
         for pending in &mut self.asked {
             pending.is_unsettled = true;

@@ -97,13 +97,15 @@ impl Session {
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
-        let learned = |session: &Self| {
-            (session.is_do_not_disturb, session.is_forwarded, session.calls.len(), session.pbx_call_ids.clone())
-        };
-        let before = learned(self);
+        let before = self.changeable_by_answer();
         let outcome = result.unwrap_or_else(|_| Outcome::Failed(Failure::resource_out_of_service()));
         self.answer_pending(cx, pending, outcome, effects);
-        self.is_to_be_recorded = learned(self) != before;
+        self.is_to_be_recorded = self.changeable_by_answer() != before;
+    }
+
+    /// The parts of the record that the answer to a question can change.
+    fn changeable_by_answer(&self) -> impl PartialEq + use<> {
+        (self.is_do_not_disturb, self.is_forwarded, self.calls.len(), self.pbx_call_ids.clone())
     }
 
     /// The questions without an answer.
@@ -136,15 +138,17 @@ impl OpenQuestions {
             self.0 = Vec::new();
             return;
         }
+
         let Some((flow, message)) = request else { return };
         let Ok(cseq) = message.headers.cseq() else { return };
         // A refused request can have the number of an open question, and must not replace it.
-        let is_it = |open: &OpenRequest| {
-            (open.cseq, &open.method) == (cseq.number, &cseq.method) && open.fingerprint == fingerprint(&message.body)
-        };
-        if !session.open_questions().any(is_it) {
+        let is_open = session.open_questions().any(|open| {
+            open.cseq == cseq.number && open.method == cseq.method && open.fingerprint == fingerprint(&message.body)
+        });
+        if !is_open {
             return;
         }
+
         let request = Request { cseq: cseq.number, flow, message };
         match self.0.iter_mut().find(|existing| existing.cseq == request.cseq) {
             // A copy whose connection has closed changes nothing.

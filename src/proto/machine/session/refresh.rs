@@ -38,30 +38,38 @@ impl Session {
         response: &Message,
         effects: &mut Vec<Effect>,
     ) -> bool {
-        let Some(refresh) = self.dialog.refresh.as_mut().filter(|refresh| refresh.asked == Some(cseq)) else {
+        let Some(refresh) = &mut self.dialog.refresh else { return false };
+        if refresh.asked != Some(cseq) {
             return false;
-        };
+        }
         refresh.asked = None;
+
         match status {
             // Err: its Contact or route set cannot be read, and the old ones stay.
             200..=299 => drop(self.dialog.refreshed_by(response, cx.rules, cx.now)),
             404 | 410 | 481 => effects.push(Effect::End(EndReason::Gone)),
             // The client has the dialog but does not support UPDATE: the session continues without a timer.
             405 | 501 => self.dialog.expire_as(None, cx.rules, cx.now),
-            422 => {
-                let interval_s = response.headers.min_se().ok().flatten().unwrap_or_default();
-                if self.dialog.session_expires_s.is_some_and(|agreed_s| agreed_s < interval_s) {
-                    let expires_at = self.dialog.expires_at;
-                    let agreed = Agreed { interval_s, refresher: Refresher::Uas };
-                    self.dialog.expire_as(Some(agreed), cx.rules, cx.now);
-                    // The session is not refreshed before the client has confirmed it.
-                    self.dialog.expires_at = expires_at;
-                    self.dialog.refresh = Some(Refresh { at: cx.now, asked: None });
-                }
-            }
+            422 => self.on_interval_too_small(cx, response),
             430 => self.on_flow_failed(cx, response, None),
             _ => {}
         }
         true
+    }
+
+    /// Repeats the refresh at once with the client's Min-SE, if that is longer than the agreed interval.
+    fn on_interval_too_small(&mut self, cx: Context<'_>, response: &Message) {
+        let Ok(Some(interval_s)) = response.headers.min_se() else { return };
+        let Some(agreed_s) = self.dialog.session_expires_s else { return };
+        if interval_s <= agreed_s {
+            return;
+        }
+
+        let expires_at = self.dialog.expires_at;
+        let agreed = Agreed { interval_s, refresher: Refresher::Uas };
+        self.dialog.expire_as(Some(agreed), cx.rules, cx.now);
+        // The session is not refreshed before the client has confirmed it.
+        self.dialog.expires_at = expires_at;
+        self.dialog.refresh = Some(Refresh { at: cx.now, asked: None });
     }
 }

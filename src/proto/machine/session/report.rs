@@ -15,7 +15,7 @@ use std::collections::VecDeque;
 use super::pbx::hide_trunk;
 use super::request::xml;
 use super::{Context, Session};
-use crate::csta::{Event, EventBody, FORWARDING_TYPES, LocalState, Payload};
+use crate::csta::{ConnectionId, DeviceRef, Event, EventBody, FORWARDING_TYPES, LocalState, Payload};
 use crate::id::Moment;
 use crate::machine::call::{CALLS_MAX, Call};
 use crate::machine::effect::{Effect, EndReason, Note};
@@ -45,20 +45,21 @@ impl Session {
             EventBody::BackInService { .. } | EventBody::Delivered { .. } => self.is_unregistered = false,
             _ => {}
         }
+
         self.calls.apply(&line, &event);
         if event.local().is_none() {
-            let state = |call| self.calls.0.get(call).map_or(LocalState::Null, |call| call.local);
-            let now = event.call().map(state);
-            event.set_local(now);
+            let state = event.call().map(|call| self.local_state(call).unwrap_or(LocalState::Null));
+            event.set_local(state);
         }
         let Self { pbx_call_ids, calls, pbx, .. } = self;
         pbx_call_ids.retain(|ours, _| calls.contains(ours) || ended.contains(ours) || pbx.awaits_call(ours));
+
         self.enqueue(cx, event, effects);
         if cx.rules.switches(&self.dialog.user_agent).extra_clear_after_transfer {
             for call in ended {
                 let event = EventBody::ConnectionCleared {
-                    connection: crate::csta::ConnectionId::new(call, line.as_str()),
-                    releasing: crate::csta::DeviceRef::device(line.as_str()),
+                    connection: ConnectionId::new(call, line.as_str()),
+                    releasing: DeviceRef::device(line.as_str()),
                     local: Some(LocalState::Null),
                     cause: "normalClearing".into(),
                 };
@@ -80,10 +81,23 @@ impl Session {
             EventBody::Conferenced { primary, secondary, .. } => (primary, secondary, false),
             _ => return,
         };
-        let state = |call: &str| self.calls.0.get(call).map(|call| call.local);
-        let was = state(&primary.call).or_else(|| secondary.as_ref().and_then(|old| state(&old.call)));
-        let now = if leaves { LocalState::Null } else { was.unwrap_or(LocalState::Connected) };
-        event.set_local(Some(now));
+        if leaves {
+            event.set_local(Some(LocalState::Null));
+            return;
+        }
+
+        let mut state = self.local_state(&primary.call);
+        if state.is_none()
+            && let Some(secondary) = secondary
+        {
+            state = self.local_state(&secondary.call);
+        }
+        event.set_local(Some(state.unwrap_or(LocalState::Connected)));
+    }
+
+    /// The state of the phone's own connection in this call.
+    fn local_state(&self, call: &str) -> Option<LocalState> {
+        Some(self.calls.0.get(call)?.local)
     }
 
     /// One INFO for each of the client's monitors.
@@ -93,6 +107,7 @@ impl Session {
         if is_hidden || self.is_watch() {
             return;
         }
+
         event.for_each_device_mut(|device| hide_trunk(&self.line, device));
         let mut fits = true;
         for monitor in &self.monitors {
@@ -113,7 +128,7 @@ impl Session {
     }
 
     /// Adds a call that begins with our answer, from which the client has its id.
-    pub(super) fn begin_call(&mut self, connection: &crate::csta::ConnectionId) {
+    pub(super) fn begin_call(&mut self, connection: &ConnectionId) {
         if connection.call.is_empty() || self.calls.0.len() >= CALLS_MAX {
             return;
         }
@@ -183,6 +198,7 @@ impl Session {
         let flight = InFlight { cseq: self.dialog.local_cseq + 1, outgoing, wait_until: cx.now.after_ms(wait_ms) };
         self.write(cx, &flight, effects);
         self.start_keepalive(cx);
+
         if self.outbox.is_answering || flight.outgoing == Outgoing::RepairRoute {
             self.outbox.lane = Lane::InFlight(flight);
         } else {
@@ -197,6 +213,7 @@ impl Session {
         self.dialog.local_cseq = flight.cseq - 1;
         let (message, next_hop) = match &flight.outgoing {
             Outgoing::Event { xref, body } => {
+                // The client's view changes once for each event: not for further monitors, and not for a retransmission.
                 let is_first = self.monitors.first().is_some_and(|monitor| monitor.xref == *xref);
                 if is_first && flight.cseq > highest {
                     let line = self.line.clone();
@@ -248,6 +265,7 @@ impl Session {
             Lane::InFlight(flight) => self.retransmission(cx, flight),
             _ => None,
         };
+
         for sent in &unanswered {
             self.write(cx, sent, effects);
         }
@@ -315,11 +333,13 @@ impl Session {
         if self.on_refresh_answered(cx, cseq.number, status, response, effects) {
             return self.pump(cx, effects);
         }
+
         let is_in_flight = matches!(&self.outbox.lane, Lane::InFlight(flight) if flight.cseq == cseq.number);
         if !is_in_flight {
             self.on_late_answer(cx, status, cseq.number, response, effects);
             return self.pump(cx, effects);
         }
+
         let Lane::InFlight(flight) = std::mem::take(&mut self.outbox.lane) else { return };
         if flight.outgoing == Outgoing::RepairRoute {
             let is_repaired = status < 300 && self.dialog.refreshed_by(response, cx.rules, cx.now).is_ok();
@@ -393,7 +413,10 @@ impl Session {
             }
             return;
         }
-        if let Some(outgoing) = outgoing.filter(|outgoing| self.is_wanted(outgoing)) {
+
+        if let Some(outgoing) = outgoing
+            && self.is_wanted(&outgoing)
+        {
             self.outbox.returned = Some(outgoing);
         }
         if is_ours {

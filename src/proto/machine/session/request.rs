@@ -1,8 +1,22 @@
 //! Requests of the dialog, and the response to each.
+//!
+//! A request is checked in this order, and the first row that applies decides:
+//!
+//! | the request | the response |
+//! |---|---|
+//! | is an ACK | none |
+//! | has another method in its CSeq | 400 |
+//! | is an INVITE that gives up this dialog | that of a new session, because this one ends |
+//! | is a CANCEL | 200 or 481, without any effect |
+//! | is the first INVITE by another path | 482 |
+//! | is a retransmission | that of its first copy |
+//! | has a CSeq out of order | 500 |
+//! | requires an unknown extension | 420 |
+//! | is any other one | that of its method |
 
 use super::features::features_body;
 use super::{Context, Session};
-use crate::csta::{Outcome, Payload, XmlError, decode, encode};
+use crate::csta::{Failure, Outcome, Payload, Service, XmlError, decode, encode};
 use crate::machine::deadline;
 use crate::machine::dialog::{ALLOW, CSTA_TYPE, SUPPORTED, UNDERSTOOD};
 use crate::machine::effect::{Effect, EndReason, Note};
@@ -26,6 +40,7 @@ impl Session {
         if request.method() == Some("ACK") {
             return;
         }
+
         let Ok(open) = OpenRequest::of(flow, request) else { return };
         if request.method() != Some(open.method.as_str()) {
             // RFC 3261 §8.1.1.5: the method in CSeq is the request's.
@@ -49,6 +64,7 @@ impl Session {
         if self.answer_repeated(cx, &open, request, effects) {
             return;
         }
+
         let recorded = self.dialog.remote_cseq;
         if !self.take_cseq(cx, &open, effects) {
             return;
@@ -57,6 +73,7 @@ impl Session {
             self.dialog.invite_branch = branch(request);
         }
         self.client_is_reachable();
+
         let refused = unknown_extension(request);
         if !refused.is_empty() {
             let mut response = self.dialog.answer(&open, 420, reason_of(420), cx.rules, None);
@@ -64,9 +81,25 @@ impl Session {
             self.respond(&open, response, effects);
             return;
         }
-        let (cseq, mut is_question) = (open.cseq, false);
+
+        let cseq = open.cseq;
+        let is_question = self.serve_method(cx, open, request, effects);
+        self.pump(cx, effects);
+        if is_question {
+            self.question_handled(cseq, recorded, !is_at_rest, effects);
+        }
+    }
+
+    /// Serves a new request that has passed all checks. Returns whether it is a question, which is not recorded.
+    fn serve_method(
+        &mut self,
+        cx: Context<'_>,
+        open: OpenRequest,
+        request: &Message,
+        effects: &mut Vec<Effect>,
+    ) -> bool {
         match open.method.as_str() {
-            "INFO" => is_question = self.on_info(cx, open, request, effects),
+            "INFO" => return self.on_info(cx, open, request, effects),
             "INVITE" | "UPDATE" => self.on_refresh(cx, &open, request, effects),
             "BYE" => {
                 let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
@@ -74,13 +107,13 @@ impl Session {
                 effects.push(Effect::End(EndReason::SignedOut));
             }
             "OPTIONS" => {
-                is_question = cx.rules.cseq_tolerant;
-                let open = OpenRequest { is_question, ..open };
+                let open = OpenRequest { is_question: cx.rules.cseq_tolerant, ..open };
                 let mut response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
                 response.headers.push("Accept", CSTA_TYPE);
                 response.headers.push("Allow", ALLOW);
                 response.headers.push("Supported", SUPPORTED);
                 self.respond(&open, response, effects);
+                return open.is_question;
             }
             // Never answered, by their definition.
             "BENOTIFY" => {}
@@ -90,10 +123,7 @@ impl Session {
                 self.respond(&open, response, effects);
             }
         }
-        self.pump(cx, effects);
-        if is_question {
-            self.question_handled(cseq, recorded, !is_at_rest, effects);
-        }
+        false
     }
 
     /// Handles a retransmission; true if `request` is one. If the first copy was answered, the same response is
@@ -113,6 +143,7 @@ impl Session {
             }
             return true;
         }
+
         let answer = self.answered.find(open).or_else(|| self.questions.answered.find(open));
         let Some(answer) = answer.cloned() else { return false };
         // pidgin-sipe starts again at CSeq 1 with every re-INVITE: same number, same body, another transaction.
@@ -128,6 +159,7 @@ impl Session {
             unconfirmed.open.flow = open.flow;
             unconfirmed.open.vias.clone_from(&open.vias);
         }
+
         let body = match &answer.body {
             AnswerBody::None => None,
             AnswerBody::Xml(xml) => Some(xml.clone()),
@@ -153,7 +185,8 @@ impl Session {
     /// Checks the CSeq number. RFC 3261 §12.2.2 requires 500 for a lower one. Dialogs over several flows and
     /// pidgin-sipe send lower ones, which `cseq_tolerant` accepts.
     fn take_cseq(&mut self, cx: Context<'_>, open: &OpenRequest, effects: &mut Vec<Effect>) -> bool {
-        let (seen, order) = (self.highest_cseq(), self.order_of(open.cseq));
+        let seen = self.highest_cseq();
+        let order = self.order_of(open.cseq);
         let accepted = match order {
             Order::Next => true,
             Order::Late => cx.rules.cseq_tolerant,
@@ -164,6 +197,7 @@ impl Session {
             effects.push(reply(open, response));
             return false;
         }
+
         match order {
             Order::Next => self.dialog.remote_cseq.see(open.cseq),
             Order::Late => {
@@ -231,6 +265,7 @@ impl Session {
             self.respond(open, response, effects);
             return;
         }
+
         let body = status.map(|namespace| self.status_body(cx, &namespace));
         let response = self.dialog.accept(open, &record_routes(request), cx.rules, body.as_deref());
         self.remember(open, 200, body.map_or(AnswerBody::None, AnswerBody::Xml));
@@ -250,9 +285,7 @@ impl Session {
         }
         match decode(&request.body) {
             Ok(document) => match document.payload {
-                Payload::Service(crate::csta::Service::RequestSystemStatus { .. }) => {
-                    Ok(document.namespace.to_string())
-                }
+                Payload::Service(Service::RequestSystemStatus { .. }) => Ok(document.namespace.to_string()),
                 _ => Err(Box::new(self.bad_body(cx, open, "RequestSystemStatus expected"))),
             },
             Err(error) => Err(Box::new(self.bad_body(cx, open, &error.to_string()))),
@@ -277,35 +310,38 @@ impl Session {
             self.respond(&open, response, effects);
             return false;
         }
-        match decode(&request.body) {
-            Ok(document) => {
-                let namespace = document.namespace.to_string();
-                match document.payload {
-                    Payload::Service(service) => {
-                        let is_question = cx.rules.cseq_tolerant && service.is_question();
-                        open.is_question = is_question;
-                        self.serve(cx, open, namespace, service, deadline::of(request, cx.now), effects);
-                        return is_question;
-                    }
-                    // A client's answer to one of our services only needs the 200.
-                    Payload::Outcome(_) => {
-                        let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
-                        self.respond(&open, response, effects);
-                    }
-                    Payload::Event(_) | Payload::Unknown { .. } => {
-                        let failure = crate::csta::Failure::service_not_supported();
-                        self.answer_service(cx, &open, &namespace, Outcome::Failed(failure), effects);
-                    }
-                }
-            }
+
+        let document = match decode(&request.body) {
+            Ok(document) => document,
             Err(XmlError::Missing { namespace, .. } | XmlError::Invalid { namespace, .. }) => {
-                let failure = crate::csta::Failure::invalid_parameter_value();
+                let failure = Failure::invalid_parameter_value();
                 self.answer_service(cx, &open, &namespace, Outcome::Failed(failure), effects);
+                return false;
             }
             Err(error) => {
                 effects.push(Effect::Note(Note::BadBody));
                 let response = self.bad_body(cx, &open, &error.to_string());
                 self.respond(&open, response, effects);
+                return false;
+            }
+        };
+
+        let namespace = document.namespace.to_string();
+        match document.payload {
+            Payload::Service(service) => {
+                let is_question = cx.rules.cseq_tolerant && service.is_question();
+                open.is_question = is_question;
+                self.serve(cx, open, namespace, service, deadline::of(request, cx.now), effects);
+                return is_question;
+            }
+            // A client's answer to one of our services only needs the 200.
+            Payload::Outcome(_) => {
+                let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
+                self.respond(&open, response, effects);
+            }
+            Payload::Event(_) | Payload::Unknown { .. } => {
+                let failure = Failure::service_not_supported();
+                self.answer_service(cx, &open, &namespace, Outcome::Failed(failure), effects);
             }
         }
         false
@@ -373,7 +409,8 @@ impl Session {
             let message = self.dialog.accept(open, &unconfirmed.record_routes, cx.rules, Some(&unconfirmed.body));
             effects.push(reply(open, message));
             let next = Retransmission::next(200, unconfirmed.interval_ms, cx.now);
-            (unconfirmed.repeat_at, unconfirmed.interval_ms) = (next.at, next.interval_ms);
+            unconfirmed.repeat_at = next.at;
+            unconfirmed.interval_ms = next.interval_ms;
         }
         self.unconfirmed = Some(unconfirmed);
     }
@@ -399,22 +436,24 @@ pub(in crate::machine) fn interval_too_short(
     open: &OpenRequest,
     request: &Message,
 ) -> Option<Message> {
-    Asked::by(request).is_too_short(cx.rules).then(|| {
-        let mut response = open.response(422, reason_of(422), None);
-        response.headers.push("Server", &cx.rules.product);
-        response.headers.push("Min-SE", cx.rules.min_se_s.to_string());
-        response
-    })
+    if !Asked::by(request).is_too_short(cx.rules) {
+        return None;
+    }
+    let mut response = open.response(422, reason_of(422), None);
+    response.headers.push("Server", &cx.rules.product);
+    response.headers.push("Min-SE", cx.rules.min_se_s.to_string());
+    Some(response)
 }
 
 /// Option tags in Require that we do not understand (RFC 3261 §8.2.2.3).
 pub(in crate::machine) fn unknown_extension(request: &Message) -> Vec<String> {
-    request
-        .headers
-        .values("Require")
-        .filter(|tag| !UNDERSTOOD.iter().any(|candidate| candidate.eq_ignore_ascii_case(tag)))
-        .map(str::to_owned)
-        .collect()
+    let mut unknown = Vec::new();
+    for tag in request.headers.values("Require") {
+        if !UNDERSTOOD.iter().any(|known| known.eq_ignore_ascii_case(tag)) {
+            unknown.push(tag.to_owned());
+        }
+    }
+    unknown
 }
 
 pub(in crate::machine) fn record_routes(request: &Message) -> Vec<String> {

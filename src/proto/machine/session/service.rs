@@ -12,7 +12,6 @@ use crate::id::Moment;
 use crate::machine::call::CALLS_MAX;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::{Effect, Note};
-use crate::machine::number::NumberError;
 use crate::machine::refusal::TryLater;
 use crate::machine::service_request::{LinkFailed, ServiceId};
 use crate::machine::tel::Tel;
@@ -80,6 +79,8 @@ impl Session {
             let failure = Outcome::Failed(Failure::object_monitor_limit_exceeded());
             return self.answer_service(cx, &open, &namespace, failure, effects);
         }
+
+        // The client compares strings, so its events use its own spelling of the line.
         if self.monitors.is_empty() && self.calls.is_empty() {
             self.line.clone_from(&device);
         }
@@ -140,11 +141,13 @@ impl Session {
     /// Sends all other services to the PBX.
     pub(super) fn put_to_pbx(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
         let coverage = self.coverage_for(&request.service);
+        // Services keep their order, but none waits behind a snapshot that the session answers itself.
         let is_next = self.waiting.iter().all(|waiting| self.is_answered_from_view(&waiting.service));
         let is_ready = is_next && self.pbx.is_ready() && coverage != Coverage::Pending;
         if !is_ready && !self.pbx.is_unreachable() {
             return self.wait(cx, request, effects);
         }
+
         let Waiting { open, namespace, service, until } = request;
         if self.pbx.is_down() || coverage == Coverage::Failed || cx.now >= until {
             effects.push(refused_here(&service));
@@ -155,19 +158,19 @@ impl Session {
             effects.push(refused_here(&service));
             return self.respond(&open, TryLater::TooManyOpen.response(cx.rules, &open), effects);
         }
+
         let ask = self.next_ask(cx, &open);
         let refused = refused_here(&service);
         match self.with_pbx_ids(cx, service, ask) {
             Ok(service) => {
                 let deadline = cx.now.after_ms(cx.rules.request_timeout_ms).min(until);
                 effects.push(Effect::Invoke { ask, service: service.clone(), deadline });
-                let answer_by = until;
                 self.asked.push(Asked {
                     ask,
                     open,
                     namespace,
                     service,
-                    answer_by,
+                    answer_by: until,
                     is_unsettled: false,
                     found: None,
                     missed_at: None,
@@ -216,50 +219,36 @@ impl Session {
                 return Err(Failure::service_not_supported());
             }
         }
-        let nothing_there = no_such_call(&service);
-        let mut problem = None;
+
+        let mut has_unknown_call = false;
         service.for_each_connection_mut(|connection| {
-            let is_known = self.calls.contains(&connection.call);
-            if is_known {
-                *connection =
-                    ConnectionId::new(self.native_call(&connection.call), cx.rules.device_id(&self.appearance));
-            } else {
-                problem = Some(nothing_there.clone());
-            }
+            has_unknown_call |= !self.calls.contains(&connection.call);
+            *connection = ConnectionId::new(self.native_call(&connection.call), cx.rules.device_id(&self.appearance));
         });
-        if let Some(problem) = problem {
-            return Err(problem);
+        if has_unknown_call {
+            return Err(no_such_call(&service));
         }
-        let intent = || Some(hex(&format!("{}-{}", self.id, ask.0)));
-        let dial = |number: &str| cx.rules.numbers(&self.link).dialled(number);
-        let to_pbx_id = |device: &mut String| {
-            if self.is_own(cx, device) {
-                *device = cx.rules.device_id(&self.appearance);
-                Ok(())
-            } else {
-                Err(Failure::invalid_device_id())
-            }
-        };
+
         match &mut service {
             Service::MakeCall { calling, called, correlator, .. } => {
-                to_pbx_id(calling).map_err(|_| Failure::invalid_calling_device_id())?;
-                *called = dial(called).map_err(|_: NumberError| Failure::invalid_called_device_id())?;
-                *correlator = intent();
+                *calling = self.pbx_device(cx, calling).ok_or_else(Failure::invalid_calling_device_id)?;
+                *called = self.digits_for(cx, called).ok_or_else(Failure::invalid_called_device_id)?;
+                *correlator = Some(self.correlator_for(ask));
             }
             Service::ConsultationCall { consulted, correlator, .. } => {
-                *consulted = dial(consulted).map_err(|_| Failure::invalid_called_device_id())?;
-                *correlator = intent();
+                *consulted = self.digits_for(cx, consulted).ok_or_else(Failure::invalid_called_device_id)?;
+                *correlator = Some(self.correlator_for(ask));
             }
             Service::SingleStepTransferCall { to, .. } | Service::DeflectCall { to, .. } => {
-                *to = dial(to).map_err(|_| Failure::invalid_destination())?;
+                *to = self.digits_for(cx, to).ok_or_else(Failure::invalid_destination)?;
             }
             Service::SingleStepConferenceCall { join, .. } => {
-                *join = dial(join).map_err(|_| Failure::invalid_destination())?;
+                *join = self.digits_for(cx, join).ok_or_else(Failure::invalid_destination)?;
             }
             Service::SetForwarding { device, to, .. } => {
-                to_pbx_id(device)?;
+                *device = self.pbx_device(cx, device).ok_or_else(Failure::invalid_device_id)?;
                 if let Some(to) = to {
-                    *to = dial(to).map_err(|_| Failure::invalid_forwarding_destination())?;
+                    *to = self.digits_for(cx, to).ok_or_else(Failure::invalid_forwarding_destination)?;
                 }
             }
             Service::GetForwarding { device }
@@ -267,10 +256,34 @@ impl Session {
             | Service::GetDoNotDisturb { device }
             | Service::SnapshotDevice { device }
             | Service::SetMessageWaitingIndicator { device, .. }
-            | Service::GetMessageWaitingIndicator { device } => to_pbx_id(device)?,
+            | Service::GetMessageWaitingIndicator { device } => {
+                *device = self.pbx_device(cx, device).ok_or_else(Failure::invalid_device_id)?;
+            }
             _ => {}
         }
         Ok(service)
+    }
+
+    /// The PBX's id for a device in a request. `None`: it is not this session's phone.
+    fn pbx_device(&self, cx: Context<'_>, device: &str) -> Option<String> {
+        if !self.is_own(cx, device) {
+            return None;
+        }
+        Some(cx.rules.device_id(&self.appearance))
+    }
+
+    /// The digits that the PBX dials for a number in a request. `None`: the dial plan rejects it.
+    fn digits_for(&self, cx: Context<'_>, number: &str) -> Option<String> {
+        cx.rules.numbers(&self.link).dialled(number).ok()
+    }
+
+    /// Marks the call that this service begins, so that a snapshot finds it if the answer is lost.
+    fn correlator_for(&self, ask: ServiceId) -> String {
+        hex(&format!("{}-{}", self.id, ask.0))
+    }
+
+    fn awaits_result(&self, ask: ServiceId) -> bool {
+        self.asked.iter().any(|pending| pending.ask == ask)
     }
 
     /// Handles the result of a service: one of the session's own (monitor, snapshot), or one of the client's.
@@ -290,6 +303,7 @@ impl Session {
             let pending = self.asked.remove(at);
             return self.on_question_settled(cx, &pending, result, effects);
         }
+
         match result {
             Ok(Outcome::Failed(failure)) if failure.means_no_such_call() => {
                 let pending = self.asked.remove(at);
@@ -302,7 +316,7 @@ impl Session {
                 self.asked[at].is_unsettled = true;
                 self.pbx.failed_without_reason = Some(ask);
                 self.settle_by_events(cx, effects);
-                if self.asked.iter().any(|pending| pending.ask == ask) {
+                if self.awaits_result(ask) {
                     self.on_missed(cx, effects);
                 }
             }
@@ -312,11 +326,6 @@ impl Session {
                 self.answer_pending(cx, &pending, outcome, effects);
             }
             Err(_) if self.asked[at].is_unsettled => {}
-            Err(LinkFailed::NotSent) => {
-                let pending = self.asked.remove(at);
-                let failure = Outcome::Failed(Failure::resource_out_of_service());
-                self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
-            }
             // It may have been carried out. Only the PBX's state can show it, and until then the INFO stays open.
             Err(LinkFailed::Lost | LinkFailed::TimedOut) if self.asked[at].service.changes_world() => {
                 self.asked[at].is_unsettled = true;
@@ -324,11 +333,12 @@ impl Session {
                     self.note_timed_out(ask);
                 }
                 self.settle_by_events(cx, effects);
-                if result == Err(LinkFailed::TimedOut) && self.asked.iter().any(|pending| pending.ask == ask) {
+                if result == Err(LinkFailed::TimedOut) && self.awaits_result(ask) {
                     self.on_missed(cx, effects);
                 }
             }
-            Err(LinkFailed::Lost | LinkFailed::TimedOut) => {
+            // Nothing has changed at the PBX.
+            Err(LinkFailed::NotSent | LinkFailed::Lost | LinkFailed::TimedOut) => {
                 let pending = self.asked.remove(at);
                 let failure = Outcome::Failed(Failure::resource_out_of_service());
                 self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
@@ -356,12 +366,10 @@ impl Session {
             Outcome::SnapshotDevice { service_xref: Some(_), .. } => Outcome::Failed(Failure::service_not_supported()),
             outcome => self.with_client_ids(cx, outcome),
         };
-        let begun = match &outcome {
-            Outcome::MakeCall { calling } => Some(calling),
-            Outcome::ConsultationCall { initiated } => Some(initiated),
-            _ => None,
-        };
-        if let Some(connection) = begun {
+
+        if let Outcome::MakeCall { calling: connection } | Outcome::ConsultationCall { initiated: connection } =
+            &outcome
+        {
             self.pbx.placed = pending.number().map(|digits| (connection.call.clone(), digits.to_owned()));
             self.begin_call(connection);
         }
@@ -388,6 +396,7 @@ impl Session {
             connection.call = self.client_call(&connection.call);
             calls.push(connection.call.clone());
         });
+
         let mut names = self.names(cx, &calls);
         if let Outcome::SnapshotCall { calling, called, .. } = &outcome {
             names.introduce_snapshot(calling.as_ref(), called.as_ref());
@@ -419,8 +428,12 @@ impl Session {
 
     /// The client's id for a call, given the PBX's id.
     pub(super) fn name_of(&self, native: &str) -> String {
-        let named = self.pbx_call_ids.iter().find(|(_, theirs)| *theirs == native);
-        named.map_or_else(|| native.to_owned(), |(ours, _)| ours.clone())
+        for (ours, theirs) in &self.pbx_call_ids {
+            if theirs == native {
+                return ours.clone();
+            }
+        }
+        native.to_owned()
     }
 
     pub(super) fn native_call(&self, call: &str) -> String {

@@ -34,6 +34,10 @@ enum Verdict {
 }
 
 impl Verdict {
+    fn done_if(is_done: bool, outcome: Outcome) -> Self {
+        if is_done { Self::Done(outcome) } else { Self::NotDone }
+    }
+
     fn label(&self) -> &'static str {
         match self {
             Self::Done(_) => "done",
@@ -170,17 +174,14 @@ impl Session {
                 self.asked.push(pending);
                 continue;
             }
+
             effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: verdict.label() }));
             match verdict {
                 Verdict::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
                 Verdict::NotDone => {
                     let was_answered = self.pbx.failed_without_reason == Some(pending.ask);
-                    let failure = Outcome::Failed(if was_answered {
-                        Failure::generic()
-                    } else {
-                        Failure::resource_out_of_service()
-                    });
-                    self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
+                    let failure = if was_answered { Failure::generic() } else { Failure::resource_out_of_service() };
+                    self.answer_service(cx, &pending.open, &pending.namespace, Outcome::Failed(failure), effects);
                 }
                 Verdict::Undecided => self.answer_504(cx, &pending, effects),
             }
@@ -345,10 +346,12 @@ impl Session {
         is_unverified
     }
 
+    /// Compares the snapshot with the state that the command would have left.
     fn verdict(&self, pending: &Asked, snapshot: &Snapshot) -> Verdict {
-        let find = |connection: &ConnectionId| snapshot.calls.0.get(&self.name_of(&connection.call));
-        let when = |holds: bool, outcome: Outcome| if holds { Verdict::Done(outcome) } else { Verdict::NotDone };
-        let is = |call: Option<&Call>, state: LocalState| call.is_some_and(|call| call.local == state);
+        use LocalState::{Connected, Hold};
+
+        // `None`: the phone no longer has the call.
+        let state = |connection: &ConnectionId| Some(snapshot.calls.0.get(&self.name_of(&connection.call))?.local);
         match &pending.service {
             Service::MakeCall { .. } => match &pending.found {
                 Some(calling) => Verdict::Done(Outcome::MakeCall { calling: calling.clone() }),
@@ -360,25 +363,29 @@ impl Session {
                 None if snapshot.has_strangers => Verdict::Undecided,
                 None => Verdict::NotDone,
             },
-            Service::AnswerCall { call } => when(is(find(call), LocalState::Connected), Outcome::AnswerCall),
-            Service::ClearConnection { connection, .. } => when(find(connection).is_none(), Outcome::ClearConnection),
-            Service::ClearCall { call } => when(find(call).is_none(), Outcome::ClearCall),
-            Service::HoldCall { call } => when(is(find(call), LocalState::Hold), Outcome::HoldCall),
-            Service::RetrieveCall { call } => when(is(find(call), LocalState::Connected), Outcome::RetrieveCall),
-            Service::AlternateCall { held, .. } => when(is(find(held), LocalState::Connected), Outcome::AlternateCall),
-            Service::ReconnectCall { active, held } => {
-                when(find(active).is_none() && is(find(held), LocalState::Connected), Outcome::ReconnectCall)
+            Service::AnswerCall { call } => Verdict::done_if(state(call) == Some(Connected), Outcome::AnswerCall),
+            Service::ClearConnection { connection, .. } => {
+                Verdict::done_if(state(connection).is_none(), Outcome::ClearConnection)
             }
-            Service::DeflectCall { call, .. } => when(find(call).is_none(), Outcome::DeflectCall),
+            Service::ClearCall { call } => Verdict::done_if(state(call).is_none(), Outcome::ClearCall),
+            Service::HoldCall { call } => Verdict::done_if(state(call) == Some(Hold), Outcome::HoldCall),
+            Service::RetrieveCall { call } => Verdict::done_if(state(call) == Some(Connected), Outcome::RetrieveCall),
+            Service::AlternateCall { held, .. } => {
+                Verdict::done_if(state(held) == Some(Connected), Outcome::AlternateCall)
+            }
+            Service::ReconnectCall { active, held } => {
+                Verdict::done_if(state(active).is_none() && state(held) == Some(Connected), Outcome::ReconnectCall)
+            }
+            Service::DeflectCall { call, .. } => Verdict::done_if(state(call).is_none(), Outcome::DeflectCall),
             Service::TransferCall { held, active } => {
-                let gone = find(held).is_none() && find(active).is_none();
-                when(gone, Outcome::TransferCall { transferred: active.clone(), connections: Vec::new() })
+                let outcome = Outcome::TransferCall { transferred: active.clone(), connections: Vec::new() };
+                Verdict::done_if(state(held).is_none() && state(active).is_none(), outcome)
             }
             Service::SingleStepTransferCall { active, .. } => {
                 let outcome = Outcome::SingleStepTransferCall { transferred: active.clone(), connections: Vec::new() };
-                when(find(active).is_none(), outcome)
+                Verdict::done_if(state(active).is_none(), outcome)
             }
-            Service::ConferenceCall { held, active } => match (find(held), find(active)) {
+            Service::ConferenceCall { held, active } => match (state(held), state(active)) {
                 (Some(_), Some(_)) => Verdict::NotDone,
                 _ => Verdict::Undecided,
             },

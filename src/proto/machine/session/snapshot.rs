@@ -34,37 +34,48 @@ impl Session {
     /// Answers from the session's own view, which matches the events sent to the client. A PBX may promise a
     /// list and never send it.
     fn snapshot(&self, cx: Context<'_>, question: &Service) -> Outcome {
-        let local_connection = |id: &str| ConnectionId::new(id, self.line.as_str());
         match question {
             Service::SnapshotDevice { device } if !self.is_own(cx, device) => {
                 Outcome::Failed(Failure::invalid_device_id())
             }
-            Service::SnapshotCall { call } => {
-                let Some(existing) = self.calls.0.get(&call.call) else {
-                    return Outcome::Failed(no_such_call(question));
-                };
-                let party = |(device, state): (&String, &LocalState)| PartyInSnapshot {
-                    device: DeviceRef::device(device.as_str()),
-                    connection: ConnectionId::new(call.call.as_str(), device.as_str()),
-                    state: Some(*state),
-                };
-                let line = (&self.line, &existing.local);
-                Outcome::SnapshotCall {
-                    parties: std::iter::once(line).chain(&existing.parties).map(party).collect(),
-                    calling: Some(existing.calling.clone()),
-                    called: Some(existing.called.clone()),
-                    correlator: None,
-                }
-            }
-            _ => {
-                let states = |call: &Call| std::iter::once(call.local).chain(call.parties.values().copied()).collect();
-                let listed = |(id, call): (&String, &Call)| CallInSnapshot {
-                    connection: local_connection(id),
-                    states: states(call),
-                };
-                Outcome::SnapshotDevice { calls: self.calls.0.iter().map(listed).collect(), service_xref: None }
-            }
+            Service::SnapshotCall { call } => match self.calls.0.get(&call.call) {
+                Some(existing) => self.snapshot_of_call(&call.call, existing),
+                None => Outcome::Failed(no_such_call(question)),
+            },
+            _ => self.snapshot_of_device(),
         }
+    }
+
+    /// Lists the phone's own connection first.
+    fn snapshot_of_call(&self, id: &str, call: &Call) -> Outcome {
+        let mut parties = vec![party_in_snapshot(id, &self.line, call.local)];
+        for (device, state) in &call.parties {
+            parties.push(party_in_snapshot(id, device, *state));
+        }
+        Outcome::SnapshotCall {
+            parties,
+            calling: Some(call.calling.clone()),
+            called: Some(call.called.clone()),
+            correlator: None,
+        }
+    }
+
+    fn snapshot_of_device(&self) -> Outcome {
+        let mut calls = Vec::new();
+        for (id, call) in &self.calls.0 {
+            let mut states = vec![call.local];
+            states.extend(call.parties.values().copied());
+            calls.push(CallInSnapshot { connection: ConnectionId::new(id.as_str(), self.line.as_str()), states });
+        }
+        Outcome::SnapshotDevice { calls, service_xref: None }
+    }
+}
+
+fn party_in_snapshot(call: &str, device: &str, state: LocalState) -> PartyInSnapshot {
+    PartyInSnapshot {
+        device: DeviceRef::device(device),
+        connection: ConnectionId::new(call, device),
+        state: Some(state),
     }
 }
 

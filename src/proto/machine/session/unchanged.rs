@@ -47,10 +47,15 @@ impl Session {
 
     /// Before a step. `Some`: it may leave the record as it is.
     pub(super) fn phone_before(&self, input: &Input) -> Option<Phone> {
-        let is_about_link =
-            matches!(input, Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Settled { .. })
-                || ((self.is_watch() || self.is_reading_due()) && matches!(input, Input::Tick));
-        (is_about_link && self.is_written && self.is_quiet()).then(|| self.phone())
+        let is_about_link = match input {
+            Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Settled { .. } => true,
+            Input::Tick => self.is_watch() || self.is_reading_due(),
+            _ => false,
+        };
+        if !is_about_link || !self.is_written || !self.is_quiet() {
+            return None;
+        }
+        Some(self.phone())
     }
 
     /// After such a step: whether it has left the record as it is.

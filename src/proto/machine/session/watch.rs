@@ -36,7 +36,8 @@ impl Session {
             began_cseq: 0,
             refresh: None,
         };
-        let (line, profile) = (appearance.line.clone(), Profile::of_user_agent(USER_AGENT));
+        let line = appearance.line.clone();
+        let profile = Profile::of_user_agent(USER_AGENT);
         let monitors = vec![Monitor { xref: String::new(), namespace: String::new() }];
         Self {
             began: now,

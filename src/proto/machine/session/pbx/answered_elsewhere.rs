@@ -42,9 +42,12 @@ impl AnsweredElsewhere {
                 cause: cause.to_owned(),
             });
         }
+
         if !self.contains(&id) || calls.contains(&id) {
             return Some(event);
         }
+
+        // The call is at another phone. It stays hidden, also under a new id, until it returns to this one.
         match &event {
             EventBody::Transferred { secondary, connections, .. }
             | EventBody::Conferenced { secondary, connections, .. } => {
@@ -78,6 +81,7 @@ fn stops_ringing(line: &str, calls: &Calls, event: &EventBody) -> bool {
     if call.local != LocalState::Alerting || matches!(local, Some(LocalState::Connected | LocalState::Hold)) {
         return false;
     }
+
     let answering = connection.device.as_str();
     let callers = [calling.as_device(), call.calling.as_device()];
     // A phone also rings to prompt its user for an outgoing call.
@@ -88,9 +92,17 @@ fn stops_ringing(line: &str, calls: &Calls, event: &EventBody) -> bool {
     {
         return false;
     }
-    let is_talking = |state: &LocalState| matches!(state, LocalState::Connected | LocalState::Hold);
-    let is_conference = matches!(cause.as_str(), "conference" | "singleStepConference")
-        || call.parties.get(answering).is_some_and(is_talking)
-        || call.parties.values().filter(|state| is_talking(state)).count() > 1;
-    !is_conference
+
+    if matches!(cause.as_str(), "conference" | "singleStepConference") {
+        return false;
+    }
+
+    // It is a conference too if the answering party talks already, or if several parties do.
+    let mut talking = Vec::new();
+    for (party, state) in &call.parties {
+        if matches!(state, LocalState::Connected | LocalState::Hold) {
+            talking.push(party.as_str());
+        }
+    }
+    talking.len() <= 1 && !talking.contains(&answering)
 }

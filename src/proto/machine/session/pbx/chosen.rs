@@ -20,12 +20,16 @@ impl Session {
         if appearance == self.appearance && link == self.link {
             return;
         }
-        // No snapshot of the new phone shows whether the former one has done them.
-        self.asked.iter_mut().for_each(|pending| pending.is_unsettled = true);
+        // No snapshot of the new phone shows whether the former one has carried out its open commands.
+        for pending in &mut self.asked {
+            pending.is_unsettled = true;
+        }
         self.settle_without_snapshot(cx, effects);
+
         for event in reconcile(&self.line, &self.calls, &Calls::default()) {
             self.report(cx, event, effects);
         }
+
         self.calls = Calls::default();
         self.pbx_call_ids.clear();
         self.pbx.forget_events();
@@ -37,6 +41,7 @@ impl Session {
             let ask = self.invoke(cx, Service::MonitorStop { xref }, effects);
             self.pbx.stopping = Some(ask);
         }
+
         let previous = Box::new(std::mem::replace(&mut self.appearance, appearance));
         let former_link = std::mem::replace(&mut self.link, link);
         let is_same_link = former_link == self.link;

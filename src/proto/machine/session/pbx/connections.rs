@@ -101,6 +101,7 @@ impl Parties {
             }
             _ => self.follow(line, calls, event),
         };
+
         if let Some(id) = id
             && let Some(known) = self.by_call.get(&id)
         {
@@ -127,6 +128,7 @@ impl Parties {
         let ConnectionId { call: id, device: connection } = at.clone();
         let call = calls.0.get(&id);
         let mut known = self.by_call.remove(&id).unwrap_or_default();
+
         let mut is_own = false;
         match &*event {
             EventBody::NetworkReached { interface, calling, called, .. } => {
@@ -153,6 +155,7 @@ impl Parties {
                 }
             }
         }
+
         let party = if is_own { Some(line.to_owned()) } else { known.parties.get(&connection).cloned() };
         if let Some(party) = party {
             rename_subject(event, &connection, &party);
@@ -180,6 +183,7 @@ impl Parties {
         if is_conference {
             name_last_party(&former, &mut parties);
         }
+
         let mut joined = Connections::default();
         for id in old {
             // Without a list, the connections keep their parties.
@@ -189,6 +193,7 @@ impl Parties {
                 joined.parties.extend(before.parties);
             }
         }
+
         for (item, party) in items.iter_mut().zip(parties) {
             let (Some(new), Some(party)) = (&mut item.new, party) else { continue };
             if new.device != party || item.endpoint == Some(DeviceRef::Restricted) {
@@ -332,6 +337,7 @@ impl Connections {
             }
             return;
         }
+
         let Some(number) = number else { return };
         if is_named || number == connection {
             return;

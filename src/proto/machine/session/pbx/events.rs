@@ -76,9 +76,11 @@ impl Session {
             self.start_sync(cx, effects);
             return;
         }
+
         let mut body = self.translate(cx, event.body);
         self.parties.name_connections(&self.line, &self.calls, &mut body);
         let Some(body) = self.pbx.answered_elsewhere.filter(&self.line, &self.calls, body) else { return };
+
         if self.is_early(&body) {
             if self.pbx.early.len() < EARLY_MAX {
                 self.pbx.early.push_back(Early { event: body, is_before_snapshot: false });
@@ -101,6 +103,7 @@ impl Session {
             if self.pbx.since.len() < EARLY_MAX {
                 self.pbx.since.push_back(Since { event: event.clone(), is_reported });
             } else {
+                // The pending snapshot cannot be brought up to date without this event.
                 self.pbx.again = true;
             }
             if !is_reported {
@@ -112,10 +115,13 @@ impl Session {
         }
     }
 
+    /// Whether the PBX reports the end of a call that the session has already ended for the client.
     fn is_second_end(&self, event: &EventBody) -> bool {
-        let has_ended = |call: &str| !self.calls.contains(call) && self.pbx.ended.iter().any(|ended| ended == call);
-        matches!(event, EventBody::ConnectionCleared { .. } | EventBody::CallCleared { .. })
-            && event.call().is_some_and(has_ended)
+        if !matches!(event, EventBody::ConnectionCleared { .. } | EventBody::CallCleared { .. }) {
+            return false;
+        }
+        let Some(call) = event.call() else { return false };
+        !self.calls.contains(call) && self.pbx.ended.iter().any(|ended| ended == call)
     }
 
     /// During a switchover both nodes monitor the phone, and the new owner may receive its copy of an event later. Such
@@ -164,6 +170,7 @@ impl Session {
                     | EventBody::Queued { .. }
             );
         };
+
         let is_local = |connection: &ConnectionId| connection.device == self.line;
         let is_answered = call.parties.values().any(|state| *state == LocalState::Connected);
         match event {
@@ -183,19 +190,29 @@ impl Session {
     /// Whether an event must wait, because its call may belong to a MakeCall without an answer. The client gets
     /// the call's id with that answer. If the answer was lost, a snapshot settles it.
     pub(super) fn is_early(&self, event: &EventBody) -> bool {
-        let rings_here = matches!(
-            event,
-            EventBody::Delivered { connection, .. } | EventBody::Offered { connection, .. }
-                if connection.device == self.line
-        );
-        let is_unknown = event.call().is_some_and(|call| !self.calls.contains(call));
-        is_unknown && !rings_here && self.is_placing_call()
+        if let EventBody::Delivered { connection, .. } | EventBody::Offered { connection, .. } = event
+            && connection.device == self.line
+        {
+            return false;
+        }
+        let Some(call) = event.call() else { return false };
+        !self.calls.contains(call) && self.is_placing_call()
     }
 
     /// The call that this service has begun, if events of it are waiting.
     pub(in crate::machine::session) fn reported_call(&self, cx: Context<'_>, pending: &Asked) -> Option<String> {
+        for Early { event, .. } in &self.pbx.early {
+            if self.is_early(event) && self.is_event_of(cx, pending, event) {
+                return event.call().map(str::to_owned);
+            }
+        }
+        None
+    }
+
+    /// Whether the event is about the call that this service has begun.
+    fn is_event_of(&self, cx: Context<'_>, pending: &Asked, event: &EventBody) -> bool {
         let is_make_call = matches!(pending.service, Service::MakeCall { .. });
-        let is_its = |event: &EventBody| match event {
+        match event {
             EventBody::ServiceInitiated { cause, .. } => is_make_call && cause == "makeCall",
             EventBody::Originated { calling, called, .. }
             | EventBody::NetworkReached { calling, called, .. }
@@ -203,10 +220,7 @@ impl Session {
             | EventBody::Established { calling, called, .. }
             | EventBody::Failed { calling, called, .. } => self.is_call_of(cx, pending, None, (calling, called)),
             _ => false,
-        };
-        let event =
-            self.pbx.early.iter().map(|early| &early.event).find(|event| self.is_early(event) && is_its(event))?;
-        event.call().map(str::to_owned)
+        }
     }
 
     /// Reports the events that no longer have to wait for the answer to a MakeCall.
@@ -220,6 +234,7 @@ impl Session {
                 self.report_now(cx, early.event, effects);
             }
         }
+
         if !self.is_placing_call() && std::mem::take(&mut self.pbx.has_hidden) {
             self.on_missed(cx, effects);
         }

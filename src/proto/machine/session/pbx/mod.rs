@@ -59,7 +59,7 @@ pub const SILENCE_RETRY_MS: u64 = 2_000;
 /// after the loss reports it to its client.
 const TURN_TIMEOUT_MS: u64 = 20_000;
 
-/// See the diagram above.
+/// A session's state at its link: the monitor, the synchronisation in the diagram above, and the events that wait.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pbx {
     view: View,
@@ -193,19 +193,21 @@ impl Pbx {
         matches!(self.reading, Reading::DoNotDisturb(open) | Reading::Forwarding(open) if open == ask)
     }
 
+    /// Whether the session has sent this service for itself, and not for its client.
     pub(super) fn is_ours(&self, ask: ServiceId) -> bool {
-        self.stopping == Some(ask)
-            || self.is_reading(ask)
-            || match &self.view {
-                View::Syncing(Sync::Monitor(existing) | Sync::Snapshot(existing)) => *existing == ask,
-                View::Syncing(Sync::Calls { open, .. }) => open.iter().any(|(existing, _)| *existing == ask),
-                _ => false,
-            }
+        if self.stopping == Some(ask) || self.is_reading(ask) {
+            return true;
+        }
+        match &self.view {
+            View::Syncing(Sync::Monitor(existing) | Sync::Snapshot(existing)) => *existing == ask,
+            View::Syncing(Sync::Calls { open, .. }) => open.iter().any(|(existing, _)| *existing == ask),
+            _ => false,
+        }
     }
 
     pub(super) fn deadline(&self) -> Option<Moment> {
         match self.reading {
-            Reading::Due(due) => Some(self.retry_at.map_or(due, |at| at.min(due))),
+            Reading::Due(due) => Some(due.min(self.retry_at.unwrap_or(due))),
             _ => self.retry_at,
         }
     }
@@ -224,7 +226,7 @@ impl Pbx {
 
     /// Requests the next snapshot at this time at the latest.
     pub(super) fn request_snapshot_by(&mut self, at: Moment) {
-        self.retry_at = Some(self.retry_at.map_or(at, |set| set.min(at)));
+        self.retry_at = Some(at.min(self.retry_at.unwrap_or(at)));
     }
 }
 
@@ -255,7 +257,9 @@ impl Session {
         self.pbx.again = false;
         self.pbx.view = View::Up;
         self.fail_pending(cx, effects);
-        if self.monitors.is_empty() && !self.waiting.iter().any(|w| matches!(w.service, Service::MonitorStart { .. })) {
+
+        let awaits_monitor = self.waiting.iter().any(|waiting| matches!(waiting.service, Service::MonitorStart { .. }));
+        if self.monitors.is_empty() && !awaits_monitor {
             self.pbx.retry_at = None;
             self.settle_without_snapshot(cx, effects);
             effects.push(Effect::Recovered);
@@ -278,7 +282,10 @@ impl Session {
         self.pbx.xref = None;
         self.pbx.forget_events();
         self.fail_pending(cx, effects);
-        self.pbx.retry_at = (!self.is_out_of_service).then(|| cx.now.after_ms(cx.rules.out_of_service_after_ms));
+
+        // If the link is still down at this time, the client is sent OutOfService.
+        let report_at = cx.now.after_ms(cx.rules.out_of_service_after_ms);
+        self.pbx.retry_at = if self.is_out_of_service { None } else { Some(report_at) };
         self.serve_waiting(cx, effects);
         self.pump(cx, effects);
     }
@@ -312,7 +319,9 @@ impl Session {
         }
         self.pbx.retry_at = None;
         // The phone may have come back unseen. If it has not, the new monitor reports that.
-        self.is_out_of_service |= std::mem::take(&mut self.is_unregistered) && !self.monitors.is_empty();
+        let was_unregistered = std::mem::take(&mut self.is_unregistered);
+        self.is_out_of_service |= was_unregistered && !self.monitors.is_empty();
+
         let object = MonitorObject::Device(cx.rules.device_id(&self.appearance));
         let ask = self.invoke(cx, Service::MonitorStart { object, line: None }, effects);
         self.pbx.view = View::Syncing(Sync::Monitor(ask));
@@ -341,6 +350,7 @@ impl Session {
         self.pbx_call_ids.clear();
         self.pbx.forget_events();
         self.is_out_of_service = false;
+
         let Some(xref) = self.pbx.xref.take() else { return };
         let ask = self.invoke(cx, Service::MonitorStop { xref }, effects);
         self.pbx.stopping = Some(ask);
@@ -350,6 +360,7 @@ impl Session {
         }
     }
 
+    /// Handles the result of one of the session's own services. Each advances the diagram at the top of this file.
     pub(super) fn on_internal_settled(
         &mut self,
         cx: Context<'_>,
@@ -364,75 +375,18 @@ impl Session {
         if self.pbx.is_reading(ask) {
             return self.on_setting_read(cx, result.ok(), effects);
         }
+
         match (std::mem::take(&mut self.pbx.view), result) {
             // `LinkDown` follows.
             (view, Err(LinkFailed::Lost)) => self.pbx.view = view,
             (View::Syncing(Sync::Monitor(_)), Ok(Outcome::MonitorStart { xref, .. })) => {
-                self.pbx.xref = Some(xref);
-                self.monitor_refusal = None;
-                self.plan_reading(cx.now);
-                self.grant_waiting_monitors(cx, effects);
-                self.request_snapshot(cx, effects);
-                if self.monitors.is_empty() {
-                    // The client's request has timed out, or the client has stopped its monitor in the meantime.
-                    self.stop_pbx_monitor(cx, effects);
-                }
-                self.serve_waiting(cx, effects);
+                self.on_monitor_started(cx, xref, effects);
             }
-            (View::Syncing(Sync::Monitor(_)), refused) => {
-                let is_silent = refused.is_err();
-                let failure = match &refused {
-                    Ok(Outcome::Failed(failure)) => {
-                        self.monitor_refusal = Some(Box::new(failure.clone()));
-                        failure.clone()
-                    }
-                    _ => Failure::resource_out_of_service(),
-                };
-                // A client would not ask again when its phone is plugged in.
-                if failure == Failure::device_out_of_service() {
-                    self.grant_waiting_monitors(cx, effects);
-                }
-                self.refuse_waiting_monitors(cx, &failure, effects);
-                effects.push(Effect::Note(Note::MonitorFailed));
-                if !self.monitors.is_empty() {
-                    self.pbx.retry_at = Some(self.pbx.retry_after(refused.as_ref().ok(), cx.now));
-                    self.pbx.busy_refusals = self.pbx.busy_refusals.saturating_add(is_silent.into());
-                    if !(is_silent || failure.means_busy()) || self.pbx.busy_refusals > QUIET_REFUSALS_MAX {
-                        self.out_of_service(cx, effects);
-                    }
-                }
-                if !is_silent || self.monitors.is_empty() {
-                    self.settle_without_snapshot(cx, effects);
-                }
-                self.sync_done(cx, effects);
-            }
+            (View::Syncing(Sync::Monitor(_)), failed) => self.on_monitor_failed(cx, failed.ok(), effects),
             (View::Syncing(Sync::Snapshot(_)), Ok(Outcome::SnapshotDevice { calls, service_xref: None })) => {
                 self.request_calls(cx, calls, effects);
             }
-            (View::Syncing(Sync::Snapshot(_)), failed) => {
-                // An unplugged phone may refuse its snapshots for weeks.
-                if !self.is_unregistered {
-                    effects.push(Effect::Note(Note::SnapshotFailed));
-                }
-                match failed {
-                    // Unsettled commands stay open until the next snapshot or their own time-out. Events do not
-                    // wait for them.
-                    Err(_) => {
-                        self.pbx.retry_at = Some(cx.now.after_ms(SILENCE_RETRY_MS));
-                        self.settle_in_silence(cx, effects);
-                    }
-                    // A repetition does not help if the PBX lacks the service or would answer in parts.
-                    Ok(Outcome::SnapshotDevice { .. }) => return self.request_known_calls(cx, effects),
-                    Ok(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => {
-                        return self.request_known_calls(cx, effects);
-                    }
-                    Ok(refusal) => {
-                        self.pbx.retry_at = Some(self.pbx.retry_after(Some(&refusal), cx.now));
-                        self.settle_without_snapshot(cx, effects);
-                    }
-                }
-                self.sync_done(cx, effects);
-            }
+            (View::Syncing(Sync::Snapshot(_)), failed) => self.on_snapshot_failed(cx, failed.ok(), effects),
             (View::Syncing(Sync::Calls { mut open, mut snapshot }), result) => {
                 if let Some(at) = open.iter().position(|(existing, _)| *existing == ask) {
                     let (_, call) = open.remove(at);
@@ -449,6 +403,83 @@ impl Session {
             }
             (view, _) => self.pbx.view = view,
         }
+    }
+
+    fn on_monitor_started(&mut self, cx: Context<'_>, xref: String, effects: &mut Vec<Effect>) {
+        self.pbx.xref = Some(xref);
+        self.monitor_refusal = None;
+        self.plan_reading(cx.now);
+        self.grant_waiting_monitors(cx, effects);
+        self.request_snapshot(cx, effects);
+        if self.monitors.is_empty() {
+            // The client's request has timed out, or the client has stopped its monitor in the meantime.
+            self.stop_pbx_monitor(cx, effects);
+        }
+        self.serve_waiting(cx, effects);
+    }
+
+    /// Handles a MonitorStart that the PBX has refused or has not answered.
+    fn on_monitor_failed(&mut self, cx: Context<'_>, answer: Option<Outcome>, effects: &mut Vec<Effect>) {
+        let is_silent = answer.is_none();
+        let failure = match &answer {
+            Some(Outcome::Failed(failure)) => {
+                self.monitor_refusal = Some(Box::new(failure.clone()));
+                failure.clone()
+            }
+            _ => Failure::resource_out_of_service(),
+        };
+
+        // A client would not ask again when its phone is plugged in.
+        if failure == Failure::device_out_of_service() {
+            self.grant_waiting_monitors(cx, effects);
+        }
+        self.refuse_waiting_monitors(cx, &failure, effects);
+        effects.push(Effect::Note(Note::MonitorFailed));
+
+        // The session retries for as long as its client has a monitor.
+        if !self.monitors.is_empty() {
+            self.pbx.retry_at = Some(self.pbx.retry_after(answer.as_ref(), cx.now));
+            if is_silent {
+                self.pbx.busy_refusals = self.pbx.busy_refusals.saturating_add(1);
+            }
+            let is_temporary = is_silent || failure.means_busy();
+            if !is_temporary || self.pbx.busy_refusals > QUIET_REFUSALS_MAX {
+                self.out_of_service(cx, effects);
+            }
+        }
+
+        // A silent PBX is asked again soon, so open commands can wait for that snapshot.
+        let is_retry_soon = is_silent && !self.monitors.is_empty();
+        if !is_retry_soon {
+            self.settle_without_snapshot(cx, effects);
+        }
+        self.sync_done(cx, effects);
+    }
+
+    /// Handles a SnapshotDevice that has not listed the phone's calls.
+    fn on_snapshot_failed(&mut self, cx: Context<'_>, answer: Option<Outcome>, effects: &mut Vec<Effect>) {
+        // An unplugged phone may refuse its snapshots for weeks.
+        if !self.is_unregistered {
+            effects.push(Effect::Note(Note::SnapshotFailed));
+        }
+
+        match answer {
+            // Unsettled commands stay open until the next snapshot or their own time-out. Events do not wait for them.
+            None => {
+                self.pbx.retry_at = Some(cx.now.after_ms(SILENCE_RETRY_MS));
+                self.settle_in_silence(cx, effects);
+            }
+            // A repetition does not help if the PBX lacks the service or would answer in parts.
+            Some(Outcome::SnapshotDevice { .. }) => return self.request_known_calls(cx, effects),
+            Some(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => {
+                return self.request_known_calls(cx, effects);
+            }
+            Some(refusal) => {
+                self.pbx.retry_at = Some(self.pbx.retry_after(Some(&refusal), cx.now));
+                self.settle_without_snapshot(cx, effects);
+            }
+        }
+        self.sync_done(cx, effects);
     }
 
     fn sync_done(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {

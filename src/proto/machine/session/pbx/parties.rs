@@ -24,12 +24,14 @@ pub(crate) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unna
         keep_device(&mut call.calling, &known.calling);
         keep_device(&mut call.called, &known.called);
     }
+
     let is_outgoing = call.calling.as_device() == Some(line);
-    let remote = if is_outgoing { &call.called } else { &call.calling };
-    let mut names = known.map(|known| known.parties.clone()).unwrap_or_default();
     if call.local == LocalState::Alerting && !is_outgoing {
         return keep_caller(call, known, unnamed);
     }
+
+    let remote = if is_outgoing { &call.called } else { &call.calling };
+    let mut names = known.map(|known| known.parties.clone()).unwrap_or_default();
     if names.is_empty()
         && let Some(remote) = remote.as_device()
     {
@@ -37,6 +39,8 @@ pub(crate) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unna
     }
     // Events report no party for a caller without a number.
     let has_hidden_caller = names.is_empty() && !is_outgoing && call.parties.len() == 1;
+
+    // Each party that only the snapshot has takes a name that only the events have. A number is preferred to a trunk.
     let strangers: Vec<String> = call.parties.keys().filter(|party| !names.contains_key(*party)).cloned().collect();
     names.retain(|name, _| !call.parties.contains_key(name));
     for stranger in strangers {
@@ -51,9 +55,15 @@ pub(crate) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unna
             call.parties.retain(|_, state| !matches!(*state, LocalState::Connected | UNSTATED));
         }
     }
+
     // Events may have named one party twice: by its trunk, and then by its number.
-    if known.is_some_and(|known| known.parties.keys().any(|party| is_address(party))) && !call.parties.is_empty() {
-        call.parties.extend(names.into_iter().filter(|(name, _)| !is_address(name)));
+    let Some(known) = known else { return };
+    if known.parties.keys().any(|party| is_address(party)) && !call.parties.is_empty() {
+        for (name, state) in names {
+            if !is_address(&name) {
+                call.parties.insert(name, state);
+            }
+        }
     }
 }
 
@@ -82,9 +92,11 @@ pub(super) fn keep_ends(call: &mut Call, known: Option<&Call>) {
 
 /// While the phone rings, only its caller is reported. Clients take the Established of any party for their own answer.
 fn keep_caller(call: &mut Call, known: Option<&Call>, unnamed: &[String]) {
-    if known.is_none() && call.calling == DeviceRef::NotKnown {
-        let caller = call.parties.keys().find(|party| is_address(party) && !unnamed.contains(party));
-        call.calling = caller.map_or(DeviceRef::NotKnown, |caller| DeviceRef::device(caller.as_str()));
+    if known.is_none()
+        && call.calling == DeviceRef::NotKnown
+        && let Some(caller) = call.parties.keys().find(|party| is_address(party) && !unnamed.contains(party))
+    {
+        call.calling = DeviceRef::device(caller.as_str());
     }
     if let Some(known) = known
         && known.calling == call.calling

@@ -13,6 +13,8 @@ const READ_AGAIN_AFTER_MS: u64 = 5_000;
 /// A takeover is short, but moves all sessions at once. Their readings are spread over this time.
 const SPREAD_MS: u64 = 50_000;
 
+/// The progress of reading the phone's two settings.
+///
 /// ```text
 ///   Idle ──new monitor──▶ Due ──▶ DoNotDisturb ──▶ Forwarding ──▶ Idle
 ///                          ▲───────────┴── no answer ──┘
@@ -95,8 +97,15 @@ impl Session {
             Outcome::GetForwarding { list } => {
                 let forwarding_type = FORWARDING_TYPES[0].to_owned();
                 let active = list.iter().find(|item| item.on && item.forwarding_type == forwarding_type);
-                let (on, to) = (active.is_some(), active.and_then(|item| item.to.clone()));
-                (on || self.is_forwarded).then_some(EventBody::Forwarding { device, forwarding_type, on, to })
+                match active {
+                    Some(item) => {
+                        Some(EventBody::Forwarding { device, forwarding_type, on: true, to: item.to.clone() })
+                    }
+                    None if self.is_forwarded => {
+                        Some(EventBody::Forwarding { device, forwarding_type, on: false, to: None })
+                    }
+                    None => None,
+                }
             }
             _ => None,
         }
@@ -104,13 +113,13 @@ impl Session {
 
     /// A lasting refusal means that the phone has no such setting.
     pub(super) fn on_setting_read(&mut self, cx: Context<'_>, answer: Option<Outcome>, effects: &mut Vec<Effect>) {
-        let is_for_now = |failure: &Failure| failure.means_busy() || *failure == Failure::resource_out_of_service();
-        let Some(answer) = answer.filter(|answer| !matches!(answer, Outcome::Failed(failure) if is_for_now(failure)))
-        else {
-            self.pbx.failed_readings = self.pbx.failed_readings.saturating_add(1);
-            self.pbx.reading = Reading::Due(cx.now.after_ms(BUSY_RETRY.delay_ms(self.pbx.failed_readings.into())));
-            return;
-        };
+        let Some(answer) = answer else { return self.retry_reading(cx.now) };
+        if let Outcome::Failed(failure) = &answer
+            && (failure.means_busy() || *failure == Failure::resource_out_of_service())
+        {
+            return self.retry_reading(cx.now);
+        }
+
         if let (Some(xref), Some(body)) = (self.pbx.xref.clone(), self.change_in(cx, &answer)) {
             self.on_pbx_event(cx, Event { xref, body }, effects);
         }
@@ -119,5 +128,11 @@ impl Session {
             Reading::DoNotDisturb(_) => self.read_forwarding(cx, effects),
             _ => self.end_reading(),
         }
+    }
+
+    fn retry_reading(&mut self, now: Moment) {
+        self.pbx.failed_readings = self.pbx.failed_readings.saturating_add(1);
+        let delay_ms = BUSY_RETRY.delay_ms(self.pbx.failed_readings.into());
+        self.pbx.reading = Reading::Due(now.after_ms(delay_ms));
     }
 }

@@ -6,13 +6,26 @@
 use super::super::{Context, Session};
 use super::events::Early;
 use super::parties::{UNSTATED, keep_ends, keep_names, keep_states};
-use super::{Pbx, Snapshot, Sync, View};
-use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
+use super::{Names, Pbx, Snapshot, Sync, View};
+use crate::csta::{
+    CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, PartyInSnapshot, Service,
+};
 use crate::machine::call::{CALLS_MAX, Call, Calls};
 use crate::machine::device::name_in;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
+
+/// What an answer to SnapshotCall shows about the other parties, besides their states.
+#[derive(Default)]
+struct PartyDetails {
+    /// The parties for which it has only a connection.
+    unnamed: Vec<String>,
+    /// Each connection with its party.
+    connections: Vec<(String, String)>,
+    /// Each party with its display name.
+    display_names: Vec<(String, String)>,
+}
 
 impl Pbx {
     /// An answer has begun a call. The pending snapshot may be older than that call.
@@ -36,11 +49,11 @@ impl Session {
     /// perhaps with a ghost call, until the next event. Events received in the meantime are reported afterwards.
     pub(super) fn request_known_calls(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let device = cx.rules.device_id(&self.appearance);
-        let existing = self.calls.0.iter().map(|(id, call)| CallInSnapshot {
-            connection: ConnectionId::new(self.native_call(id), device.clone()),
-            states: vec![call.local],
-        });
-        let existing = existing.collect();
+        let mut existing = Vec::new();
+        for (id, call) in &self.calls.0 {
+            let connection = ConnectionId::new(self.native_call(id), device.clone());
+            existing.push(CallInSnapshot { connection, states: vec![call.local] });
+        }
         let snapshot = Snapshot { has_strangers: true, is_from_memory: true, ..Snapshot::default() };
         self.request_each_call(cx, existing, snapshot, effects);
     }
@@ -77,30 +90,16 @@ impl Session {
         snapshot: &mut Snapshot,
     ) {
         let id = self.client_call(&found.connection.call);
-        let own_state = match (found.states.first(), self.calls.0.get(&id)) {
-            (Some(stated), _) => *stated,
-            (None, Some(existing)) => existing.local,
-            (None, None) => LocalState::Connected,
-        };
-        let mut call = Call::new(own_state);
+        let mut call = Call::new(self.listed_state(&id, found));
         if snapshot.is_from_memory {
             match &answer {
                 // The parties include the monitored device, unless its connection was cleared.
                 Some(Outcome::SnapshotCall { parties, .. }) if !parties.is_empty() => call.local = LocalState::Null,
                 Some(Outcome::Failed(failure)) if failure.means_no_such_call() => return,
-                _ => {
-                    let is_refused_now = |failure: &Failure| *failure != Failure::service_not_supported();
-                    match &answer {
-                        None => snapshot.is_silent = true,
-                        Some(Outcome::Failed(failure)) if is_refused_now(failure) && self.pbx.retry_at.is_none() => {
-                            self.pbx.retry_at = Some(self.pbx.retry_after(answer.as_ref(), cx.now));
-                        }
-                        Some(_) => {}
-                    }
-                    snapshot.unverified.insert(id.clone());
-                }
+                _ => self.note_unverified(cx, &id, answer.as_ref(), snapshot),
             }
         }
+
         let mut is_stranger = !self.calls.contains(&id);
         if let Some(existing) = self.calls.0.get(&id) {
             call.calling = existing.calling.clone();
@@ -109,59 +108,34 @@ impl Session {
                 call.parties = existing.parties.clone();
             }
         }
+
         if let Some(Outcome::SnapshotCall { parties, calling, called, correlator }) = answer {
             let mut names = self.names(cx, std::slice::from_ref(&id));
             names.introduce_snapshot(calling.as_ref(), called.as_ref());
             // A device that is known from earlier events is kept if the snapshot omits it.
-            if let Some(calling) = calling.filter(|calling| *calling != DeviceRef::NotKnown) {
+            if let Some(calling) = calling
+                && calling != DeviceRef::NotKnown
+            {
                 call.calling = names.device(calling, Origin::Unknown);
             }
-            if let Some(called) = called.filter(|called| *called != DeviceRef::NotKnown) {
+            if let Some(called) = called
+                && called != DeviceRef::NotKnown
+            {
                 call.called = names.device(called, Origin::Unknown);
             }
-            let is_incoming = call.calling.as_device().is_some_and(|calling| calling != self.line);
-            is_stranger &= correlator.is_none() && !is_incoming;
-            let (mut unnamed, mut listed, mut display_names) = (Vec::new(), Vec::new(), Vec::new());
-            // SnapshotDevice does not name the parties, so its second state is certain only in a call of two.
-            let far_state = match found.states[..] {
-                [_, far] if parties.len() == 2 && far != LocalState::Null => Some(far),
-                _ => None,
-            };
-            for party in parties {
-                let device = match party.device {
-                    DeviceRef::Device(device) => device,
-                    DeviceRef::NotKnown | DeviceRef::Restricted => {
-                        unnamed.push(names.text(&party.connection.device, Origin::Unknown));
-                        party.connection.device.clone()
-                    }
-                };
-                if self.is_own_device(&device) {
-                    call.local = party.state.unwrap_or(own_state);
-                } else if !device.is_empty() && party.state != Some(LocalState::Null) {
-                    let state = match party.state.or(far_state) {
-                        // To the client, another party's connection that is being set up is ringing.
-                        Some(LocalState::Initiated) => LocalState::Alerting,
-                        Some(state) => state,
-                        None => UNSTATED,
-                    };
-                    let shown = names.text(&device, Origin::Unknown);
-                    let connection = names.text(&party.connection.device, Origin::Unknown);
-                    let shown = self.parties.party_at(&id, &connection).map_or(shown, str::to_owned);
-                    display_names.extend(name_in(&device).map(|name| (shown.clone(), name)));
-                    call.parties.insert(shown.clone(), state);
-                    listed.push((connection, shown));
-                }
-            }
+            is_stranger &= correlator.is_none() && !self.has_other_caller(&call);
+
+            let details = self.read_parties(&id, found, parties, names, &mut call);
             is_stranger &= !self.settle_by_intent(cx, correlator.as_deref(), &call, &found.connection);
             let known = self.calls.0.get(&id);
-            keep_names(&self.line, &mut call, known, &unnamed);
+            keep_names(&self.line, &mut call, known, &details.unnamed);
             keep_states(&mut call, known);
             keep_ends(&mut call, known);
-            self.parties.note_snapshot(&id, &call, &listed);
-            for (party, name) in display_names {
-                self.parties.note_name(&party, name);
-            }
+            self.parties.note_snapshot(&id, &call, &details.connections);
+            self.parties.note_names(details.display_names);
         }
+
+        // The bridged appearance of a call that another phone has answered must not ring again.
         if matches!(call.local, LocalState::Alerting | LocalState::Queued)
             && self.pbx.answered_elsewhere.contains(&id)
             && !self.calls.contains(&id)
@@ -174,6 +148,83 @@ impl Session {
         }
     }
 
+    /// The state of the phone's own connection, without the answer to SnapshotCall.
+    fn listed_state(&self, id: &str, found: &CallInSnapshot) -> LocalState {
+        match (found.states.first(), self.calls.0.get(id)) {
+            (Some(stated), _) => *stated,
+            (None, Some(existing)) => existing.local,
+            (None, None) => LocalState::Connected,
+        }
+    }
+
+    /// The PBX has neither confirmed nor denied this call. A refusal is retried, unless the service is not supported.
+    fn note_unverified(&mut self, cx: Context<'_>, id: &str, answer: Option<&Outcome>, snapshot: &mut Snapshot) {
+        snapshot.unverified.insert(id.to_owned());
+        snapshot.is_silent |= answer.is_none();
+        if let Some(Outcome::Failed(failure)) = answer
+            && *failure != Failure::service_not_supported()
+            && self.pbx.retry_at.is_none()
+        {
+            self.pbx.retry_at = Some(self.pbx.retry_after(answer, cx.now));
+        }
+    }
+
+    /// Translates the parties of an answer to SnapshotCall, and writes their states into `call`.
+    fn read_parties(
+        &self,
+        id: &str,
+        found: &CallInSnapshot,
+        parties: Vec<PartyInSnapshot>,
+        mut names: Names<'_>,
+        call: &mut Call,
+    ) -> PartyDetails {
+        // SnapshotDevice does not name the parties, so its second state is certain only in a call of two.
+        let far_state = match found.states[..] {
+            [_, far] if parties.len() == 2 && far != LocalState::Null => Some(far),
+            _ => None,
+        };
+
+        let mut details = PartyDetails::default();
+        for party in parties {
+            let device = match party.device {
+                DeviceRef::Device(device) => device,
+                DeviceRef::NotKnown | DeviceRef::Restricted => {
+                    details.unnamed.push(names.text(&party.connection.device, Origin::Unknown));
+                    party.connection.device.clone()
+                }
+            };
+            if self.is_own_device(&device) {
+                call.local = party.state.unwrap_or(self.listed_state(id, found));
+                continue;
+            }
+            if device.is_empty() || party.state == Some(LocalState::Null) {
+                continue;
+            }
+
+            let state = match party.state.or(far_state) {
+                // To the client, another party's connection that is being set up is ringing.
+                Some(LocalState::Initiated) => LocalState::Alerting,
+                Some(state) => state,
+                None => UNSTATED,
+            };
+            let shown = names.text(&device, Origin::Unknown);
+            let connection = names.text(&party.connection.device, Origin::Unknown);
+            // A connection keeps the party that its events have named.
+            let shown = self.parties.party_at(id, &connection).map_or(shown, str::to_owned);
+            if let Some(name) = name_in(&device) {
+                details.display_names.push((shown.clone(), name));
+            }
+            call.parties.insert(shown.clone(), state);
+            details.connections.push((connection, shown));
+        }
+        details
+    }
+
+    /// Whether the call is known to come from another device.
+    fn has_other_caller(&self, call: &Call) -> bool {
+        call.calling.as_device().is_some_and(|calling| calling != self.line)
+    }
+
     /// The snapshot is complete: settles open commands, reports the differences to the client, and continues
     /// with everything that waited.
     pub(super) fn on_snapshot_complete(&mut self, cx: Context<'_>, mut snapshot: Snapshot, effects: &mut Vec<Effect>) {
@@ -182,6 +233,7 @@ impl Session {
             self.pbx.busy_refusals = 0;
         }
         self.settle(cx, &mut snapshot, effects);
+
         let mut snapshot = snapshot.calls;
         // Calls that an answer began after the snapshot was taken; their events follow.
         for call in std::mem::take(&mut self.pbx.begun) {
@@ -195,22 +247,14 @@ impl Session {
             snapshot.apply(&self.line, &since.event);
         }
         self.hide_unanswered(&mut snapshot);
+
         if std::mem::take(&mut self.pbx.is_first_sync) && !cx.rules.switches(&self.dialog.user_agent).catch_up_events {
             self.calls = snapshot.clone();
             self.reported_calls = snapshot;
         } else {
-            for call in self.calls.0.keys().filter(|call| !snapshot.contains(call)).cloned().collect::<Vec<_>>() {
-                self.pbx.on_call_end(&call);
-            }
-            let events = reconcile(&self.line, &self.calls, &snapshot);
-            if !events.is_empty() {
-                effects.push(Effect::Note(Note::Reconciled { events: events.len() }));
-            }
-            for event in events {
-                self.report(cx, event, effects);
-            }
-            self.calls = snapshot;
+            self.report_differences(cx, snapshot, effects);
         }
+
         self.pbx_call_ids.retain(|ours, _| self.calls.contains(ours));
         self.pbx.view = View::Up;
         self.replay_synced(cx, effects);
@@ -220,25 +264,51 @@ impl Session {
         self.sync_done(cx, effects);
     }
 
+    /// Reports the events that lead from the session's calls to those of the snapshot.
+    fn report_differences(&mut self, cx: Context<'_>, snapshot: Calls, effects: &mut Vec<Effect>) {
+        for call in self.calls.0.keys() {
+            if !snapshot.contains(call) {
+                self.pbx.on_call_end(call);
+            }
+        }
+
+        let events = reconcile(&self.line, &self.calls, &snapshot);
+        if !events.is_empty() {
+            effects.push(Effect::Note(Note::Reconciled { events: events.len() }));
+        }
+        for event in events {
+            self.report(cx, event, effects);
+        }
+        self.calls = snapshot;
+    }
+
     /// Hides new outgoing calls while a MakeCall has no answer. One of them may be its call, and the client
     /// must receive that answer first. Another snapshot is requested afterwards.
     fn hide_unanswered(&mut self, snapshot: &mut Calls) {
         if !self.is_placing_call() {
             return;
         }
-        let is_incoming = |call: &Call| {
-            call.local == LocalState::Alerting || call.calling.as_device().is_some_and(|calling| calling != self.line)
-        };
         let before = snapshot.len();
-        snapshot.0.retain(|id, call| self.calls.contains(id) || is_incoming(call));
+        snapshot.0.retain(|id, call| {
+            let is_incoming = call.local == LocalState::Alerting || self.has_other_caller(call);
+            self.calls.contains(id) || is_incoming
+        });
         self.pbx.has_hidden |= snapshot.len() < before;
     }
 
     /// Reports the events that had to wait for the snapshot, and those of a call whose MakeCall it has settled.
     pub(super) fn replay_synced(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let since = std::mem::take(&mut self.pbx.since).into_iter().filter(|since| !since.is_reported);
-        let early = std::mem::take(&mut self.pbx.early).into_iter().map(|early| early.event);
-        for event in since.map(|since| since.event).chain(early) {
+        let mut events = Vec::new();
+        for since in std::mem::take(&mut self.pbx.since) {
+            if !since.is_reported {
+                events.push(since.event);
+            }
+        }
+        for early in std::mem::take(&mut self.pbx.early) {
+            events.push(early.event);
+        }
+
+        for event in events {
             if self.is_early(&event) {
                 self.pbx.early.push_back(Early { event, is_before_snapshot: true });
             } else {
