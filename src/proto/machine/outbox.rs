@@ -65,7 +65,7 @@ pub struct InFlight {
     pub wait_until: Moment,
 }
 
-/// See the diagram above.
+/// Whether the next request may be sent, or else what it waits for. The diagram above has the transitions.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Lane {
     #[default]
@@ -160,7 +160,10 @@ impl Outbox {
         if self.waiting.front() == Some(&Outgoing::RepairRoute) {
             return self.waiting.pop_front();
         }
-        self.returned.take().or_else(|| self.returned_next.pop_front()).or_else(|| self.waiting.pop_front())
+        if self.returned.is_some() {
+            return self.returned.take();
+        }
+        self.returned_next.pop_front().or_else(|| self.waiting.pop_front())
     }
 
     /// Drops the events of stopped monitors.
@@ -254,7 +257,9 @@ impl Outbox {
             lane => self.lane = lane,
         }
         let first = back.pop_front()?.outgoing;
-        back.into_iter().rev().for_each(|sent| self.returned_next.push_front(sent.outgoing));
+        for sent in back.into_iter().rev() {
+            self.returned_next.push_front(sent.outgoing);
+        }
         Some(first)
     }
 
@@ -264,9 +269,13 @@ impl Outbox {
             Lane::InFlight(flight) => Some(flight),
             _ => None,
         };
-        let later = self.unanswered.iter().chain(in_flight).filter(|other| other.cseq > sent.cseq);
-        let mut later = later.map(|later| &later.outgoing).chain(&self.returned_next).chain(&self.waiting);
-        later.any(|later| is_same_feature(&sent.outgoing, later))
+        for other in self.unanswered.iter().chain(in_flight) {
+            if other.cseq > sent.cseq && is_same_feature(&sent.outgoing, &other.outgoing) {
+                return true;
+            }
+        }
+        let mut unsent = self.returned_next.iter().chain(&self.waiting);
+        unsent.any(|later| is_same_feature(&sent.outgoing, later))
     }
 
     pub fn deadline(&self) -> Option<Moment> {

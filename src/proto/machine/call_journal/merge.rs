@@ -47,27 +47,16 @@ impl PhoneCall {
         // A link that has missed the beginning may not know who has called.
         let knows_no_caller = reported.whole.is_some() && reported.is_estimated && reported.number.is_empty();
         if reported.changes() > self.changes() && !knows_no_caller {
-            let is_other = self.number != reported.number || self.key != reported.key;
-            // A whole call has no event for a change. Its count keeps a slower link from erasing the caller.
-            if is_other || reported.whole.is_some() {
-                self.change = reported.change;
-            }
-            if self.number != reported.number || !reported.is_outgoing {
-                self.dialled.clear();
-            }
-            self.is_outgoing = reported.is_outgoing;
-            self.number.clone_from(&reported.number);
-            self.name.clone_from(&reported.name);
-            for (own, theirs) in self.of_whole_call(reported) {
-                own.clone_from(theirs);
-            }
+            self.replace_party(reported);
         }
+
         // Until a phone has shown the caller, the dial plan may still change the number's spelling.
         let is_last_report = reported.whole.is_some() && reported.ended_ms.is_some() && !reported.is_estimated;
         if is_last_report && self.changes() == 0 && !reported.number.is_empty() && self.number != reported.number {
             self.number.clone_from(&reported.number);
             self.name.clone_from(&reported.name);
         }
+
         if self.number.is_empty() && self.changes() == reported.changes() {
             self.number.clone_from(&reported.number);
         }
@@ -82,29 +71,55 @@ impl PhoneCall {
         }
     }
 
+    fn replace_party(&mut self, reported: &Self) {
+        let is_other = self.number != reported.number || self.key != reported.key;
+        // A whole call has no event for a change. Its count keeps a slower link from erasing the caller.
+        if is_other || reported.whole.is_some() {
+            self.change = reported.change;
+        }
+        if self.number != reported.number || !reported.is_outgoing {
+            self.dialled.clear();
+        }
+
+        self.is_outgoing = reported.is_outgoing;
+        self.number.clone_from(&reported.number);
+        self.name.clone_from(&reported.name);
+        for (own, theirs) in self.of_whole_call(reported) {
+            own.clone_from(theirs);
+        }
+    }
+
     fn add_facts(&mut self, reported: &Self) {
         self.update_party(reported);
         if self.key.is_empty() || self.key == reported.key {
             self.key.clone_from(&reported.key);
-            for (own, theirs) in self.of_whole_call(reported).into_iter().filter(|(own, _)| own.is_empty()) {
-                own.clone_from(theirs);
+            for (own, theirs) in self.of_whole_call(reported) {
+                if own.is_empty() {
+                    own.clone_from(theirs);
+                }
             }
         }
         if self.answered_by.is_empty() {
             self.answered_by.clone_from(&reported.answered_by);
         }
+
         let keeps_call_back = self.has_better_call_back_than(reported);
-        if let Some((own, theirs)) = self.whole.as_mut().zip(reported.whole.as_ref()) {
+        if let (Some(own), Some(theirs)) = (&mut self.whole, &reported.whole) {
             own.users.extend(theirs.users.iter().cloned());
             own.joined.clone_from(&theirs.joined);
             if !keeps_call_back {
                 own.call_back.clone_from(&theirs.call_back);
             }
         }
+
         self.leg.clone_from(&reported.leg);
-        // The clocks of two nodes may differ.
-        self.answered_ms = self.answered_ms.or(reported.answered_ms.map(|at_ms| at_ms.max(self.started_ms)));
-        if self.answered_ms.is_none() {
+        if self.answered_ms.is_some() {
+            return;
+        }
+        if let Some(at_ms) = reported.answered_ms {
+            // The clocks of two nodes may differ.
+            self.answered_ms = Some(at_ms.max(self.started_ms));
+        } else {
             self.result = reported.result;
             self.failure = reported.failure;
             self.has_failed = reported.has_failed;
@@ -141,9 +156,17 @@ impl Journal {
         if self.finished.iter().map(|finished| &finished.call).chain(&self.recent).any(|call| call.id == *id) {
             return Vec::new();
         }
-        let known = self.index_of(reported);
-        let before = known.map(|at| self.open[at].call.clone());
-        let Some(at) = known.or_else(|| self.begin_reported(reported, now)) else { return Vec::new() };
+
+        let mut before = None;
+        let at = if let Some(at) = self.index_of(reported) {
+            before = Some(self.open[at].call.clone());
+            at
+        } else if let Some(at) = self.begin_reported(reported, now) {
+            at
+        } else {
+            return Vec::new();
+        };
+
         let open = &mut self.open[at];
         open.pbx_id.clone_from(&reported.pbx_id);
         // A link that has just come up may report a call before the link that has seen its beginning.
@@ -151,6 +174,7 @@ impl Journal {
             open.source.clone_from(&reported.source);
         }
         open.call.add_facts(&reported.call);
+
         if let Some(ended_ms) = reported.call.ended_ms
             && !open.awaits_better_end_than(reported)
         {

@@ -321,21 +321,23 @@ impl Journal {
 
     /// Stores the present state of an entry. One that is neither new nor open has been ended by version 0.6.
     pub(super) fn put(&mut self, mut open: OpenCall, is_new: bool, now: Moment) -> Vec<CallEvent> {
-        let known = self.open.iter().position(|known| known.call.id == open.call.id);
-        let before = known.map(|at| self.open.remove(at).call);
-        match &before {
-            Some(before) => {
-                open.call.people.clone_from(&before.people);
-                open.call.answered_ms = before.answered_ms.or(open.call.answered_ms);
-            }
-            None if is_new && self.open.len() < OPEN_MAX => {}
-            None => return Vec::new(),
+        let mut before = None;
+        if let Some(at) = self.open.iter().position(|known| known.call.id == open.call.id) {
+            let known = self.open.remove(at).call;
+            open.call.people.clone_from(&known.people);
+            open.call.answered_ms = known.answered_ms.or(open.call.answered_ms);
+            before = Some(known);
+        } else if !is_new || self.open.len() >= OPEN_MAX {
+            return Vec::new();
         }
+
         let Some(ended_ms) = open.call.ended_ms else {
             let events = open.call.events_since(before.as_ref());
             self.open.push(open);
             return events;
         };
+
+        // A session of version 0.6 may still report the call, and must not begin it again.
         self.just_ended.retain(|ended| now.ms_from(ended.at) < OUTDATED_MS);
         self.just_ended.push(JustEnded { pbx_id: open.pbx_id.clone(), by: SessionId::new(LINK), at: now });
         keep_last(&mut self.just_ended, CALLS_MAX);
@@ -350,17 +352,24 @@ impl Journal {
 
     /// Ends a call that no link follows, unless one has reported it since.
     pub fn end_abandoned(&mut self, abandoned: &OpenCall, at: Moment) -> Option<CallEvent> {
-        let mut open = self.open.remove(self.open.iter().position(|open| open == abandoned)?);
+        let index = self.open.iter().position(|open| open == abandoned)?;
+        let mut open = self.open.remove(index);
         open.call.estimate_end();
         Some(if open.source.is_some() { self.finish(open, at, at) } else { self.end(open.call, at) })
     }
 
     /// Names the people of each call that is not in `before`.
     pub fn name_people(&mut self, before: Option<&Self>, person_at: impl Fn(&Address) -> Option<PersonId>) {
-        let known = before.iter().flat_map(|before| before.open.iter().map(|open| &open.call).chain(&before.recent));
-        let known: BTreeSet<&str> = known.map(|call| call.id.as_str()).collect();
-        let calls = self.open.iter_mut().map(|open| &mut open.call).chain(&mut self.recent);
-        for call in calls.filter(|call| !known.contains(call.id.as_str())) {
+        let mut known: BTreeSet<&str> = BTreeSet::new();
+        if let Some(before) = before {
+            known.extend(before.open.iter().map(|open| open.call.id.as_str()));
+            known.extend(before.recent.iter().map(|call| call.id.as_str()));
+        }
+
+        for call in self.open.iter_mut().map(|open| &mut open.call).chain(&mut self.recent) {
+            if known.contains(call.id.as_str()) {
+                continue;
+            }
             call.people = call.users.iter().filter_map(|user| person_at(&Address::of(user))).collect();
         }
     }

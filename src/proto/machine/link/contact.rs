@@ -71,8 +71,9 @@ impl Link {
     #[doc(hidden)]
     pub fn may_retry_early(&self) -> bool {
         use Trouble::{Broken, ClosedByPbx, ConnectFailed, ConnectTimedOut, HeartbeatMissed};
+        let Some(trouble) = self.last_trouble() else { return false };
         let is_network =
-            |error| matches!(error, &(ConnectFailed(_) | ConnectTimedOut | ClosedByPbx | Broken(_) | HeartbeatMissed));
-        self.next_try().is_some() && self.last_trouble().is_some_and(is_network)
+            matches!(trouble, ConnectFailed(_) | ConnectTimedOut | ClosedByPbx | Broken(_) | HeartbeatMissed);
+        is_network && self.next_try().is_some()
     }
 }

@@ -43,11 +43,14 @@ impl KeepAlive {
     pub(super) fn received(&mut self, now: Moment) {
         self.heartbeat.received(now);
         self.is_unresponsive = false;
-        (self.received_at, self.unanswered_since, self.awaited_since) = (now, None, None);
+        self.received_at = now;
+        self.unanswered_since = None;
+        self.awaited_since = None;
     }
 
     pub(super) fn deadline(&self) -> Moment {
-        self.reset_at.map_or(self.heartbeat.deadline(), |reset_at| reset_at.min(self.heartbeat.deadline()))
+        let heartbeat_at = self.heartbeat.deadline();
+        heartbeat_at.min(self.reset_at.unwrap_or(heartbeat_at))
     }
 }
 
@@ -105,6 +108,7 @@ impl Link {
             }
             _ => false,
         };
+
         let answers_heartbeat = self.quirks.answers_heartbeat;
         let Some(keep_alive) = self.keep_alive_mut() else { return Vec::new() };
         let mut effects = Vec::new();
@@ -116,6 +120,7 @@ impl Link {
             keep_alive.reset_at = Some(now.after_ms((keep_alive.duration_ms / 4).max(1)));
             effects.push(Effect::LinkRequest(LinkRequest::ResetTimer));
         }
+
         match keep_alive.heartbeat.beat(now) {
             // A PBX that never answered a heartbeat only counts as failed if it leaves services unanswered too.
             Beat::Dead if answers_heartbeat || keep_alive.is_unresponsive => {
@@ -143,17 +148,18 @@ impl Link {
         let keep_alive = self.keep_alive_mut()?;
         keep_alive.heartbeat.asked(now);
         keep_alive.awaited_since.get_or_insert(now);
-        Some(Effect::LinkRequest(if hides_status && keep_alive.duration_ms > 0 {
-            LinkRequest::ResetTimer
-        } else {
-            LinkRequest::AskStatus
-        }))
+        if hides_status && keep_alive.duration_ms > 0 {
+            return Some(Effect::LinkRequest(LinkRequest::ResetTimer));
+        }
+        Some(Effect::LinkRequest(LinkRequest::AskStatus))
     }
 
     pub(super) fn heartbeat_answered(&mut self, now: Moment) {
         self.quirks.answers_heartbeat = true;
         self.silence.heartbeat_answered();
-        if let Some(rtt_ms) = self.keep_alive_mut().and_then(|keep_alive| keep_alive.heartbeat.answered(now)) {
+        if let Some(keep_alive) = self.keep_alive_mut()
+            && let Some(rtt_ms) = keep_alive.heartbeat.answered(now)
+        {
             self.rtt_ms = Some(rtt_ms);
         }
     }

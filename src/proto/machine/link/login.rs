@@ -34,6 +34,7 @@ impl Link {
             }
             return Vec::new();
         }
+
         let mut keep_alive = KeepAlive::new(&self.timing, now);
         keep_alive.granted(duration_ms, now);
         keep_alive.heartbeat.asked(now);
@@ -58,17 +59,17 @@ impl Link {
     /// that it is out of service, or has answered such requests before. Then the link waits, and reports this once.
     pub(super) fn status_overdue(&mut self, now: Moment) -> Vec<Effect> {
         let State::Syncing { until, is_out_of_service, .. } = &mut self.state else { return Vec::new() };
-        let error = match (*is_out_of_service, self.quirks.answers_status) {
-            (true, _) => self.last_trouble.clone().unwrap_or(Trouble::SystemNotInService),
-            (false, Some(true)) => Trouble::StatusUnanswered,
-            (false, _) => {
-                self.quirks.answers_status = Some(false);
-                return self.synced(now);
-            }
+        let trouble = if *is_out_of_service {
+            self.last_trouble.clone().unwrap_or(Trouble::SystemNotInService)
+        } else if self.quirks.answers_status == Some(true) {
+            Trouble::StatusUnanswered
+        } else {
+            self.quirks.answers_status = Some(false);
+            return self.synced(now);
         };
         *until = None;
-        self.last_trouble = Some(error.clone());
-        vec![Effect::Waiting { trouble: error }]
+        self.last_trouble = Some(trouble.clone());
+        vec![Effect::Waiting { trouble }]
     }
 
     pub(super) fn status(&mut self, status: SystemStatus, now: Moment, jitter: Jitter) -> Vec<Effect> {

@@ -259,6 +259,7 @@ impl Link {
             // After an update, the system may no longer answer RequestSystemStatus.
             self.quirks.answers_status = None;
         }
+
         // Only `backoff_max_ms` of service reset the back-off, so a link that flaps is not tried at full speed.
         if let State::Up { since, .. } = self.state
             && now.ms_from(since) >= self.timing.backoff_max_ms
@@ -270,6 +271,7 @@ impl Link {
             if self.may_lock_account(&error) { self.rest.refused() } else { jitter.spread(self.backoff_ms()) };
         let next_try = if is_draining { None } else { Some(now.after_ms(pause_ms)) };
         self.tries = self.tries.saturating_add(1);
+
         self.state = State::Down { next_try };
         self.last_trouble = Some(error.clone());
         self.rtt_ms = None;
@@ -279,7 +281,8 @@ impl Link {
 
     /// Doubles with each attempt, up to `backoff_max_ms`. Jitter then shortens it.
     fn backoff_ms(&self) -> u64 {
-        let (first_ms, ceiling_ms) = (self.timing.backoff_min_ms.max(1), self.timing.backoff_max_ms.max(1));
+        let first_ms = self.timing.backoff_min_ms.max(1);
+        let ceiling_ms = self.timing.backoff_max_ms.max(1);
         Backoff { first_ms, ceiling_ms }.delay_ms(self.tries.saturating_add(1))
     }
 

@@ -32,9 +32,12 @@ impl Rest {
 
     /// Counts a refusal. Returns the time until the same password may be tried again.
     pub fn refused(&mut self) -> u64 {
-        let long_rests = self.refusals.checked_sub(self.is_alone.into());
         self.refusals = self.refusals.saturating_add(1);
-        long_rests.map_or(SHORT_MS, |before| LONG.delay_ms(before.saturating_add(1)))
+        let short_rests = u32::from(self.is_alone);
+        if self.refusals <= short_rests {
+            return SHORT_MS;
+        }
+        LONG.delay_ms(self.refusals - short_rests)
     }
 
     pub(super) fn accepted(&mut self) {

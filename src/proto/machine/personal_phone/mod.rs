@@ -277,12 +277,14 @@ impl PersonalPhone {
 
 /// The phones whose calls are a user's own: the chosen one, or else one for each line.
 pub fn own_phones(users: &Directory, user: &str, chosen: Option<&Choice>) -> Vec<Appearance> {
-    if let Some(phone) = chosen.and_then(|chosen| users.entry_of(user, chosen)) {
+    if let Some(chosen) = chosen
+        && let Some(phone) = users.entry_of(user, chosen)
+    {
         return vec![phone];
     }
     let mut phones: Vec<Appearance> = Vec::new();
-    for entry in users.appearances_of(user).filter(|entry| entry.licensed) {
-        if phones.iter().all(|phone| phone.line != entry.line) {
+    for entry in users.appearances_of(user) {
+        if entry.licensed && phones.iter().all(|phone| phone.line != entry.line) {
             phones.push(entry.into());
         }
     }

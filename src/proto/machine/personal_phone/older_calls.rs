@@ -80,16 +80,19 @@ pub fn convert(record: &PersonalPhone, calls: &[PhoneCall], now_ms: u64) -> Conv
         if Some(at_ms) <= record.marks.converted_ms {
             continue;
         }
+
         let age_ms = now_ms.saturating_sub(at_ms);
         if age_ms < MARKED_AFTER_MS {
             converted.again_ms = Some(now_ms);
             continue;
         }
+        // The mark must not pass a time for which an older node may still store a call.
         if age_ms < STORED_AFTER_MS {
             converted.again_ms.get_or_insert(at_ms + STORED_AFTER_MS);
         } else {
             converted.converted_ms = converted.converted_ms.max(Some(at_ms));
         }
+
         let is_settled = entry.is_some_and(|entry| record.is_settled(entry)) || has_talked_since(&call, calls);
         if call.key.is_empty() {
             call.key = format!("{:016x}", fingerprint(call.id.as_bytes()));
@@ -113,6 +116,7 @@ fn missed_calls<'a>(record: &'a PersonalPhone, calls: &[PhoneCall]) -> Vec<(Phon
             missed.push((call.clone(), None));
         }
     }
+
     for entry in entries {
         // The journal has another result, as when a colleague has answered.
         if calls.iter().any(|call| call.is_decided && is_about(call, &entry.id, entry.at_ms)) {
@@ -131,20 +135,28 @@ fn missed_calls<'a>(record: &'a PersonalPhone, calls: &[PhoneCall]) -> Vec<(Phon
 }
 
 fn has_talked_since(missed: &PhoneCall, calls: &[PhoneCall]) -> bool {
-    let mut later = calls.iter().filter(|call| call.started_ms > missed.started_ms && call.number == missed.number);
-    Tel::parse(&missed.number).is_ok()
-        && later.any(|call| matches!(call.result(), CallResult::Answered | CallResult::AnsweredElsewhere))
+    if Tel::parse(&missed.number).is_err() {
+        return false;
+    }
+    for call in calls {
+        let is_answered = matches!(call.result(), CallResult::Answered | CallResult::AnsweredElsewhere);
+        if is_answered && call.started_ms > missed.started_ms && call.number == missed.number {
+            return true;
+        }
+    }
+    false
 }
 
 /// Whether a converted call-back is about the same call as a stored one of the same caller and owner.
 pub fn is_copy(converted: &CallBack, stored: &CallBack) -> bool {
     let (one, other) = (&converted.call, &stored.call);
-    let is_entry_of = |entry: &PhoneCall, call: &PhoneCall| {
-        entry.id.starts_with(ENTRY_ID)
-            && (call.started_ms..=call.last_ms() + MARKED_AFTER_MS).contains(&entry.started_ms)
-    };
     let is_simultaneous = one.started_ms <= other.last_ms() && other.started_ms <= one.last_ms();
     one.key == other.key || is_simultaneous || is_entry_of(one, other) || is_entry_of(other, one)
+}
+
+/// Whether `entry` comes from a person's record alone, and was noted during `call` or just after it.
+fn is_entry_of(entry: &PhoneCall, call: &PhoneCall) -> bool {
+    entry.id.starts_with(ENTRY_ID) && (call.started_ms..=call.last_ms() + MARKED_AFTER_MS).contains(&entry.started_ms)
 }
 
 /// Deletes the older entries whose times the site no longer keeps.

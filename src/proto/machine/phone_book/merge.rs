@@ -104,10 +104,15 @@ impl Merging {
         {
             return false;
         }
-        [Spelling::Plain, Spelling::Long].into_iter().any(|spelling| {
-            let (one, other) = (fold(self.full_name(at), spelling), fold(&entry.person.name, spelling));
-            is_short_for(&one, &other) || is_short_for(&other, &one)
-        })
+
+        for spelling in [Spelling::Plain, Spelling::Long] {
+            let one = fold(self.full_name(at), spelling);
+            let other = fold(&entry.person.name, spelling);
+            if is_short_for(&one, &other) || is_short_for(&other, &one) {
+                return true;
+            }
+        }
+        false
     }
 }
 

@@ -59,6 +59,7 @@ impl PhoneBook {
     pub fn new(contacts: impl IntoIterator<Item = Contact>) -> Self {
         let mut people = merge(contacts);
         people.sort_by_cached_key(|contact| (fold(display_name(contact), Spelling::Plain), contact.sip.clone()));
+
         let mut book = Self::default();
         let mut keys: Vec<Sharer> = Vec::new();
         for (row, contact) in (0_u32..).zip(&people) {
@@ -69,9 +70,11 @@ impl PhoneBook {
         }
         book.people.shrink_to_fit();
         book.folded.shrink_to_fit();
+
         keys.sort_unstable();
         keys.dedup_by_key(|sharer| (sharer.hash, sharer.row));
         book.index(&keys, &people);
+
         let rows = (0_u32..).zip(&people).filter(|(_, contact)| !contact.sip.is_empty());
         book.users = rows.map(|(row, _)| row).collect();
         book.users.sort_by_key(|row| &people[*row as usize].person.department);
@@ -80,7 +83,8 @@ impl PhoneBook {
 
     /// Decides whom each number or address names. `all` is sorted.
     fn index(&mut self, all: &[Sharer], people: &[Contact]) {
-        let (mut keys, mut shared_names) = (Vec::new(), Vec::new());
+        let mut keys = Vec::new();
+        let mut shared_names = Vec::new();
         for with_key in all.chunk_by(|one, other| one.hash == other.hash) {
             let hash = with_key[0].hash;
             let callers = sharers::callers(with_key, people);
@@ -114,7 +118,9 @@ impl PhoneBook {
     /// number of all. Those with words that begin so come first, each in order of names.
     pub fn find(&self, search: &str, max: usize) -> (Vec<Contact>, usize) {
         let search = Search::new(search);
-        let (mut first, mut later, mut total) = (Vec::new(), Vec::new(), 0);
+        let mut first = Vec::new();
+        let mut later = Vec::new();
+        let mut total = 0;
         for row in 0..self.len() {
             let text = self.folded.text(row);
             if search.finds(text) {
@@ -137,8 +143,12 @@ impl PhoneBook {
         place: impl Fn(&Contact) -> Place,
     ) -> (Vec<Contact>, usize) {
         let search = Search::new(search);
-        let fitting = (0..self.len()).filter(|row| search.finds(self.folded.text(*row)));
-        let mut found: Vec<(Place, usize)> = fitting.map(|row| (place(&self.contact(row)), row)).collect();
+        let mut found = Vec::new();
+        for row in 0..self.len() {
+            if search.finds(self.folded.text(row)) {
+                found.push((place(&self.contact(row)), row));
+            }
+        }
         found.sort_unstable();
         let total = found.len();
         (found.into_iter().take(max).map(|(_, row)| self.contact(row)).collect(), total)
@@ -158,8 +168,13 @@ impl PhoneBook {
     /// The person with this SIP address or number. `None`: it is unknown, or several people have it.
     #[doc(hidden)]
     pub fn contact_of(&self, address_or_number: &str) -> Option<Contact> {
-        let by = |key: fn(&str) -> Option<String>| self.row_of(&key(address_or_number)?);
-        Some(self.contact(by(address_key).or_else(|| by(number_key))?))
+        if let Some(address) = address_key(address_or_number)
+            && let Some(row) = self.row_of(&address)
+        {
+            return Some(self.contact(row));
+        }
+        let row = self.row_of(&number_key(address_or_number)?)?;
+        Some(self.contact(row))
     }
 
     /// All people with a SIP address, beginning with those of this department.
@@ -203,8 +218,8 @@ impl From<ListedUser> for Contact {
         let line = Tel::parse(&user.appearance.line).ok();
         // The context is one of Lync, and so are all callers.
         let number = line.map(|line| Tel { phone_context: None, ..line }.shown());
-        let (sip, phones) = (user.appearance.sip, vec![user.appearance.device]);
-        Self { person: user.person, sip, numbers: number.into_iter().collect(), phones }
+        let phones = vec![user.appearance.device];
+        Self { person: user.person, sip: user.appearance.sip, numbers: number.into_iter().collect(), phones }
     }
 }
 
@@ -225,8 +240,11 @@ fn folded(contact: &Contact) -> String {
         let plain = fold(part, Spelling::Plain);
         text.push(' ');
         text.push_str(&plain);
-        let long = (!part.is_ascii()).then(|| fold(part, Spelling::Long));
-        if let Some(long) = long.filter(|long| *long != plain) {
+        if part.is_ascii() {
+            continue;
+        }
+        let long = fold(part, Spelling::Long);
+        if long != plain {
             text.push(' ');
             text.push_str(&long);
         }

@@ -23,7 +23,8 @@ pub struct Namesakes {
 impl Namesakes {
     /// Notes an entry of the contact at this position.
     pub fn insert(&mut self, at: usize, person: &Person, keys: &[String]) {
-        let (name, mail) = (name_key(&person.name), person.mail.to_lowercase());
+        let name = name_key(&person.name);
+        let mail = person.mail.to_lowercase();
         for key in keys {
             self.by_key.insert((hash_of(&(&name, key)), at));
             self.by_mail.entry(hash_of(&(&name, key, &mail))).or_insert(at);
@@ -35,12 +36,15 @@ impl Namesakes {
 
     /// The position of the contact that this entry belongs to.
     pub fn find(&self, person: &Person, keys: &[String]) -> Option<usize> {
-        let (name, mail) = (name_key(&person.name), person.mail.to_lowercase());
+        let name = name_key(&person.name);
+        let mail = person.mail.to_lowercase();
         for key in keys {
             if let Some(at) = self.by_mail.get(&hash_of(&(&name, key, &mail))) {
                 return Some(*at);
             }
         }
+
+        // If one side has no mail address, name and key are enough, provided that only one contact has both.
         for key in keys {
             let hash = hash_of(&(&name, key));
             let mut found = self.by_key.range((hash, 0)..=(hash, usize::MAX));

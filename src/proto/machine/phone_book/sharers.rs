@@ -21,12 +21,18 @@ pub(super) struct Sharer {
 
 impl Sharer {
     pub fn all_of(contact: &Contact, row: u32) -> Vec<Self> {
-        let sharer = |key: &str, is_behind| Self { hash: hash_of(key), row, is_behind };
-        let mut all: Vec<Self> = address_key(&contact.sip).iter().map(|key| sharer(key, false)).collect();
-        for key in contact.numbers.iter().filter_map(|number| number_key(number)) {
-            all.push(sharer(&key, false));
-            if let Some(end) = key.find(';').filter(|end| end + 1 < key.len()) {
-                all.push(sharer(&key[..=end], true));
+        let mut all = Vec::new();
+        if let Some(key) = address_key(&contact.sip) {
+            all.push(Self { hash: hash_of(&key), row, is_behind: false });
+        }
+        for number in &contact.numbers {
+            let Some(key) = number_key(number) else { continue };
+            all.push(Self { hash: hash_of(&key), row, is_behind: false });
+            // A number with an extension is also listed without it.
+            if let Some(end) = key.find(';')
+                && end + 1 < key.len()
+            {
+                all.push(Self { hash: hash_of(&key[..=end]), row, is_behind: true });
             }
         }
         all
@@ -79,12 +85,15 @@ pub(super) fn company<'p>(sharers: &[Sharer], people: &'p [Contact]) -> Option<&
     let mut company = sharers[0].contact(people).person.department.as_str();
     for sharer in sharers {
         let department = &sharer.contact(people).person.department;
-        while !department
-            .strip_prefix(company)
-            .is_some_and(|rest| rest.is_empty() || rest.starts_with(DEPARTMENT_AFTER))
-        {
+        while !is_within(department, company) {
             company = company.rsplit_once(DEPARTMENT_AFTER)?.0;
         }
     }
-    Some(company).filter(|company| !company.is_empty())
+    if company.is_empty() { None } else { Some(company) }
+}
+
+/// Whether `department` is this company or a part of it.
+fn is_within(department: &str, company: &str) -> bool {
+    let Some(rest) = department.strip_prefix(company) else { return false };
+    rest.is_empty() || rest.starts_with(DEPARTMENT_AFTER)
 }

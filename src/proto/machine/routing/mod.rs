@@ -79,7 +79,10 @@ impl<H: Clone> Router<H> {
     pub fn direct(&self, message: &Message) -> Option<&H> {
         let session = our_tag(message)?;
         let actor = self.running.get(session.as_str())?;
-        (!self.queues.has(&session) && !self.relays.has(&session)).then_some(actor)
+        if self.queues.has(&session) || self.relays.has(&session) {
+            return None;
+        }
+        Some(actor)
     }
 
     /// Routes a message for which [`Router::direct`] has no actor.
@@ -92,7 +95,7 @@ impl<H: Clone> Router<H> {
     ) -> Vec<Effect<H>> {
         // Any node may receive a request of another kind of dialog, and its tag can look like a session's.
         let is_for_session = DialogKind::of(&message) == DialogKind::Session;
-        if let Some(session) = self.session_of(&message).filter(|_| is_for_session) {
+        if is_for_session && let Some(session) = self.session_of(&message) {
             return self.step(view, &session, Input::Received { sequence, flow, message });
         }
         if message.method().is_none() {
@@ -129,8 +132,9 @@ impl<H: Clone> Router<H> {
             Input::Confirmed { is_current: true } => self.queues.confirmed(session),
             Input::Confirmed { is_current: false } => {
                 drop(self.queues.finish(session));
-                let first = self.queues.pop(session);
-                effects.extend(first.map(|first| first.refused(NotRouted::Later(TryLater::NoQuorum))));
+                if let Some(first) = self.queues.pop(session) {
+                    effects.push(first.refused(NotRouted::Later(TryLater::NoQuorum)));
+                }
             }
             Input::Moved => {}
         }
@@ -204,7 +208,9 @@ impl<H: Clone> Router<H> {
             match self.location(view, session) {
                 _ if is_late => {
                     let reason = self.not_routed(view, session);
-                    effects.extend(self.queues.pop(session).map(|first| first.refused(reason)));
+                    if let Some(first) = self.queues.pop(session) {
+                        effects.push(first.refused(reason));
+                    }
                 }
                 Location::SigningIn | Location::SwitchingOver => return,
                 Location::Starting => return effects.push(Effect::Start { session: session.clone() }),
@@ -220,7 +226,8 @@ impl<H: Clone> Router<H> {
                     }
                     let Some(first) = self.queues.relay(session, node, view.now()) else { return };
                     self.relays.begin(session, first, node, view.now());
-                    let (sequence, flow, text) = (first.sequence, first.flow, first.message.to_bytes());
+                    let Queued { sequence, flow, .. } = *first;
+                    let text = first.message.to_bytes();
                     return effects.push(Effect::Relay { session: session.clone(), sequence, node, flow, text });
                 }
                 Location::Ended { has_ended: false } if view.has_peers() && !self.queues.is_confirmed(session) => {
@@ -229,8 +236,9 @@ impl<H: Clone> Router<H> {
                     return effects.push(Effect::Confirm { session: session.clone() });
                 }
                 Location::Ended { has_ended } => {
-                    let first = self.queues.pop(session);
-                    effects.extend(first.and_then(|first| first.without_dialog(has_ended, view.has_peers())));
+                    if let Some(first) = self.queues.pop(session) {
+                        effects.extend(first.without_dialog(has_ended, view.has_peers()));
+                    }
                 }
             }
         }
@@ -323,7 +331,10 @@ impl<H: Clone> Router<H> {
     pub fn session_of(&self, message: &Message) -> Option<SessionId> {
         if let Some(tag) = our_tag(message) {
             let is_id = tag.len() == TAG_BYTES && tag.bytes().all(|byte| byte.is_ascii_hexdigit());
-            return (is_id || self.running.contains_key(tag.as_str())).then(|| SessionId::new(tag));
+            if !is_id && !self.running.contains_key(tag.as_str()) {
+                return None;
+            }
+            return Some(SessionId::new(tag));
         }
         if !is_out_of_dialog(message) {
             return None;
@@ -367,10 +378,11 @@ impl<H: Clone> Router<H> {
 
     /// A switchover of this session begins or ends. [`Input::Moved`] follows its end.
     pub fn switches_over(&mut self, session: &SessionId, is_under_way: bool) {
-        match is_under_way {
-            true => self.switching_over.insert(session.clone()),
-            false => self.switching_over.remove(session),
-        };
+        if is_under_way {
+            self.switching_over.insert(session.clone());
+        } else {
+            self.switching_over.remove(session);
+        }
     }
 
     pub fn is_switching_over(&self, session: &SessionId) -> bool {

@@ -76,9 +76,11 @@ impl Relays {
             return;
         }
         if let Some(relayed) = self.find(session, *flow, message) {
-            (relayed.node, relayed.since) = (node, now);
+            relayed.node = node;
+            relayed.since = now;
             return relayed.goes_on_to(Stage::InHand);
         }
+
         let (Ok(call_id), Ok(cseq)) = (message.headers.call_id(), message.headers.cseq()) else { return };
         if self.count < RELAYED_MAX {
             let relayed = Relayed {
@@ -107,29 +109,33 @@ impl Relays {
 
     /// Whether the request was answered, so that it need not be routed again.
     pub fn is_answered(&mut self, session: &SessionId, queued: &Queued) -> bool {
-        let relayed = self.find(session, queued.flow, &queued.message);
-        relayed.is_some_and(|relayed| matches!(relayed.stage, Stage::Answered))
+        let Some(relayed) = self.find(session, queued.flow, &queued.message) else { return false };
+        relayed.is_answered()
     }
 
     /// Whether the request was relayed and has no response, so that its owner may have carried it out.
     pub fn is_unsettled(&self, session: &str, flow: FlowId, request: &Message) -> bool {
-        let mut relayed = self.by_session.get(session).into_iter().flatten();
-        relayed.any(|one| one.is_that(flow, request) && !matches!(one.stage, Stage::Answered))
+        let Some(relayed) = self.by_session.get(session) else { return false };
+        relayed.iter().any(|one| one.is_that(flow, request) && !one.is_answered())
     }
 
     /// The flow of a request that an owner has received, and that waits for this response. A copy from another front
     /// end has another Via, and needs its own response.
     pub fn flow_awaiting(&self, session: &SessionId, response: &Message) -> Option<FlowId> {
-        let awaits_it = |one: &&Relayed| match &one.stage {
-            Stage::WithOwner(queued) => one.is_that(one.flow, response) && branch(&queued.message) == branch(response),
-            Stage::InHand | Stage::Answered => false,
-        };
-        self.by_session.get(session)?.iter().rfind(awaits_it).map(|one| one.flow)
+        for relayed in self.by_session.get(session)?.iter().rev() {
+            let Stage::WithOwner(queued) = &relayed.stage else { continue };
+            if relayed.is_that(relayed.flow, response) && branch(&queued.message) == branch(response) {
+                return Some(relayed.flow);
+            }
+        }
+        None
     }
 
     /// A request was received on this flow. If it is a retransmission, it may be answered again.
     pub fn received(&mut self, session: &SessionId, flow: FlowId, request: &Message) {
-        if let Some(relayed) = self.find(session, flow, request).filter(|one| matches!(one.stage, Stage::Answered)) {
+        if let Some(relayed) = self.find(session, flow, request)
+            && relayed.is_answered()
+        {
             relayed.stage = Stage::InHand;
         }
     }
@@ -138,16 +144,19 @@ impl Relays {
         if self.is_empty() || response.status().is_none_or(|status| status < 200) {
             return true;
         }
-        let session = response.headers.to().ok().and_then(|to| to.tag().map(SessionId::new));
-        session.is_none_or(|session| self.answered(&session, now, flow, response))
+        let Ok(to) = response.headers.to() else { return true };
+        let Some(tag) = to.tag() else { return true };
+        self.answered(&SessionId::new(tag), now, flow, response)
     }
 
     /// Notes the response to a request, if that was relayed. False: it had one before.
     pub fn answered(&mut self, session: &SessionId, now: Moment, flow: FlowId, response: &Message) -> bool {
         let Some(relayed) = self.find(session, flow, response) else { return true };
+        let is_first = !relayed.is_answered();
+        relayed.stage = Stage::Answered;
         relayed.since = now;
         relayed.has_timed_out |= response.status() == Some(504);
-        !matches!(std::mem::replace(&mut relayed.stage, Stage::Answered), Stage::Answered)
+        is_first
     }
 
     pub fn is_sweep_due(&self, now: Moment) -> bool {
@@ -160,8 +169,8 @@ impl Relays {
         let now = view.now();
         self.next_sweep = now.after_ms(SWEEP_MS);
         let mut due = Vec::new();
-        self.by_session.retain(|session, relayed| {
-            relayed.retain_mut(|one| {
+        for (session, relayed) in &mut self.by_session {
+            for one in relayed.iter_mut() {
                 if one.is_due(view)
                     && let Stage::WithOwner(queued) = std::mem::replace(&mut one.stage, Stage::InHand)
                 {
@@ -170,10 +179,11 @@ impl Relays {
                         due.push((session.clone(), Queued { since: now, ..queued }));
                     }
                 }
-                !one.is_forgotten(now)
-            });
-            !relayed.is_empty()
-        });
+            }
+            relayed.retain(|one| !one.is_forgotten(now));
+        }
+
+        self.by_session.retain(|_, relayed| !relayed.is_empty());
         self.count = self.by_session.values().map(Vec::len).sum();
         due
     }
@@ -193,8 +203,12 @@ impl Relayed {
             && client_branch(other) == self.branch
     }
 
+    fn is_answered(&self) -> bool {
+        matches!(self.stage, Stage::Answered)
+    }
+
     fn goes_on_to(&mut self, next: Stage) {
-        if !matches!(self.stage, Stage::Answered) {
+        if !self.is_answered() {
             self.stage = next;
         }
     }

@@ -84,7 +84,8 @@ impl People {
 
     #[doc(hidden)]
     pub fn with_employee_ids<'p>(people: impl IntoIterator<Item = (&'p Person, Option<&'p str>)>) -> Self {
-        let (mut rows, mut is_any_known) = (TextRows::default(), false);
+        let mut rows = TextRows::default();
+        let mut is_any_known = false;
         for (person, employee_id) in people {
             is_any_known |= *person != Person::default() || employee_id.is_some();
             rows.push(person.texts().into_iter().chain(employee_id));
@@ -95,7 +96,10 @@ impl People {
 
     /// The texts of one person, and then the employee id if the file has one. `None`: nothing is known.
     pub fn texts(&self, row: usize) -> Option<impl Iterator<Item = &str>> {
-        self.0.fields(row).any(|text| !text.is_empty()).then(|| self.0.fields(row))
+        if self.0.fields(row).all(str::is_empty) {
+            return None;
+        }
+        Some(self.0.fields(row))
     }
 
     pub fn get(&self, row: usize) -> Person {
