@@ -7,7 +7,7 @@ use super::problem::Problem;
 use super::profile::PROFILES_MAX;
 use super::reader::Lines;
 use super::sip::TlsVersion;
-use super::{Config, ListenAddress, TrunkPeer};
+use super::{Config, ListenAddress, Network, TrunkPeer};
 
 /// Most SIP listeners of a node.
 const LISTENERS_MAX: usize = 16;
@@ -136,7 +136,8 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
 }
 
 fn tls(config: &Config, found: &mut Vec<Problem>) {
-    let (listen, tls) = (&config.sip.listen, &config.sip.tls);
+    let listen = &config.sip.listen;
+    let tls = &config.sip.tls;
     if let Some(address) = listen.iter().find(|address| address.security.is_secure()) {
         let files = [
             ("cert", &tls.cert, "needs a certificate"),
@@ -195,9 +196,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
 fn trunk_sides(config: &Config, found: &mut Vec<Problem>) {
     let peers = if config.trunk.is_on() { config.trunk.peers.as_slice() } else { &[] };
     for (n, peer) in peers.iter().enumerate() {
-        let mut rivals = peers[..n].iter().filter(|other| other.side != peer.side && !differ_by_tls(peer, other));
-        let shared = |other: &TrunkPeer| peer.sources().into_iter().find(|network| other.sources().contains(network));
-        let Some((other, network)) = rivals.find_map(|other| Some((other, shared(other)?))) else { continue };
+        let Some((other, network)) = shared_network(peer, &peers[..n]) else { continue };
         let key = if peer.networks.is_empty() { "address" } else { "networks" };
         found.push(
             Problem::fault("network_of_both_sides", format!("trunk.peers[{n}].{key}"))
@@ -206,6 +205,21 @@ fn trunk_sides(config: &Config, found: &mut Vec<Problem>) {
                 .remedy("name each peer's own addresses in networks, or use TLS for one of the two"),
         );
     }
+}
+
+/// The first peer of the other side whose connections look like those of `peer`, with the network that both have.
+fn shared_network<'a>(peer: &TrunkPeer, others: &'a [TrunkPeer]) -> Option<(&'a TrunkPeer, Network)> {
+    for other in others {
+        if other.side == peer.side || differ_by_tls(peer, other) {
+            continue;
+        }
+        for network in peer.sources() {
+            if other.sources().contains(&network) {
+                return Some((other, network));
+            }
+        }
+    }
+    None
 }
 
 /// Whether a certificate shows which of the two has connected.
@@ -239,10 +253,13 @@ fn bounds(config: &Config, found: &mut Vec<Problem>) {
         let problem = Problem::fault("range", "sip.contact_port").value("0");
         found.push(problem.allowed("allowed is a port from 1 to 65535").remedy("leave the key out, or name the port"));
     }
-    let is_token = |text: &str, more: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c));
+
     let words =
         [("sip.contact_user", &sip.contact_user, "-_.!~*'()&=+$,?/"), ("sip.phone_context", &sip.phone_context, "-.+")];
-    for (key, text, more) in words.into_iter().filter(|(_, text, more)| !is_token(text, more)) {
+    for (key, text, more) in words {
+        if text.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c)) {
+            continue;
+        }
         found.push(
             Problem::fault("form", key)
                 .value(format!("{text:?}"))
@@ -261,7 +278,9 @@ fn profiles(config: &Config, found: &mut Vec<Problem>) {
             let problem = problem("too_many_profiles").allowed(format!("at most {PROFILES_MAX} profiles are held"));
             found.push(problem.remedy("remove some; the longest matching prefix wins"));
         }
-        if let Some(grace_s) = profile.refresh_grace_s.filter(|grace_s| *grace_s > 3600) {
+        if let Some(grace_s) = profile.refresh_grace_s
+            && grace_s > 3600
+        {
             found.push(
                 Problem::fault("range", format!("profile[{n}].refresh_grace_s"))
                     .value(grace_s.to_string())

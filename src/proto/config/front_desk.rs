@@ -17,7 +17,10 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             ("queue_log_in_code", &link.queue_log_in_code),
             ("queue_pause_code", &link.queue_pause_code),
         ];
-        for (key, _) in codes.iter().filter(|(_, code)| code.as_deref().is_some_and(|code| !is_dialable(code))) {
+        for (key, code) in codes {
+            if code.as_deref().is_none_or(is_dialable) {
+                continue;
+            }
             let problem = Problem::fault("form", format!("cti[{n}].{key}")).allowed("it has only digits, * and #");
             found.push(problem.remedy("enter what a person dials at the phone"));
         }

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use super::Config;
+use super::address::ListenAddress;
 use super::problem::Problem;
 use super::reader::settings;
 use super::value::choice;
@@ -53,6 +54,12 @@ pub fn is_shareable(address: IpAddr) -> bool {
     !(is_special || address.is_unspecified() || address.is_multicast() || address.is_loopback())
 }
 
+/// Whether this listener accepts connections to the virtual IP. `[::]` also accepts IPv4.
+fn answers_at(listener: &ListenAddress, ip: IpAddr) -> bool {
+    let Ok(host) = listener.host.parse::<IpAddr>() else { return false };
+    host.is_unspecified() && (host.is_ipv6() || ip.is_ipv4())
+}
+
 pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     let Some(ip) = config.pair_address.ip else { return };
     let fault = |rule| Problem::fault(rule, "pair_address.ip").value(format!("\"{ip}\""));
@@ -67,9 +74,8 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     for (section, listeners) in
         [("sip", &config.sip.listen), ("phone_page", &config.phone_page.listen), ("trunk", &config.trunk.listen)]
     {
-        let is_everywhere = |host: IpAddr| host.is_unspecified() && (host.is_ipv6() || ip.is_ipv4());
-        let mut outward = listeners.iter().filter(|listener| !listener.is_loopback()).peekable();
-        if outward.peek().is_some() && !outward.any(|listener| listener.host.parse().is_ok_and(is_everywhere)) {
+        let is_local_only = listeners.iter().all(ListenAddress::is_loopback);
+        if !is_local_only && !listeners.iter().any(|listener| answers_at(listener, ip)) {
             let any = if ip.is_ipv4() { "0.0.0.0" } else { "[::]" };
             let problem = Problem::warning("not_at_pair_address", format!("{section}.listen"));
             let problem = problem.allowed(format!("it does not answer at the virtual IP {ip}"));

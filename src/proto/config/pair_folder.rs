@@ -110,11 +110,14 @@ impl Config {
     #[doc(hidden)]
     pub fn unlisted_voters(&self) -> io::Result<Vec<Voter>> {
         let Some(folder) = PairFolder::of(self) else { return Ok(Vec::new()) };
-        let is_unlisted = |machine: &Machine| self.cluster.voter.iter().all(|voter| voter.id != machine.number);
-        let voter = |Machine { number, address, is_witness }| {
+        let mut unlisted = Vec::new();
+        for Machine { number, address, is_witness } in folder.machines()? {
+            if self.cluster.voter.iter().any(|voter| voter.id == number) {
+                continue;
+            }
             let role = if is_witness { VoterRole::Witness } else { VoterRole::Data };
-            Voter { id: number, address, role, ..Voter::default() }
-        };
-        Ok(folder.machines()?.into_iter().filter(is_unlisted).map(voter).collect())
+            unlisted.push(Voter { id: number, address, role, ..Voter::default() });
+        }
+        Ok(unlisted)
     }
 }

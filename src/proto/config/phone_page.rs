@@ -126,7 +126,9 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
                 .remedy("write it as \"https://crm.contoso.com/find?phone={number}\""),
         );
     }
-    if page.redirect_port.is_some_and(|port| port == 0 || page.listen.iter().any(|address| address.port == port)) {
+    if let Some(port) = page.redirect_port
+        && (port == 0 || page.listen.iter().any(|address| address.port == port))
+    {
         found.push(
             Problem::fault("range", "phone_page.redirect_port")
                 .allowed("a port from 1 to 65535 on which the page itself does not listen")

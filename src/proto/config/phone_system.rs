@@ -65,9 +65,15 @@ impl PhoneSystem {
 
     /// The phone system of a scheme, and whether the link uses TLS.
     pub(super) fn of_scheme(scheme: &str) -> Option<(Self, bool)> {
-        let by = |plain: &str| Self::all().into_iter().find(|system| system.0.scheme == plain);
-        let secure = || by(scheme.strip_suffix('s')?).map(|system| (system, true));
-        by(scheme).map(|system| (system, false)).or_else(secure)
+        if let Some(system) = Self::with_scheme(scheme) {
+            return Some((system, false));
+        }
+        let system = Self::with_scheme(scheme.strip_suffix('s')?)?;
+        Some((system, true))
+    }
+
+    fn with_scheme(scheme: &str) -> Option<Self> {
+        Self::all().into_iter().find(|system| system.0.scheme == scheme)
     }
 }
 

@@ -194,9 +194,8 @@ impl<'i> Input<'i> {
             );
             return;
         }
-        let distance = |candidate: &str| strsim::damerau_levenshtein(name, candidate);
-        let near = siblings.iter().copied().min_by_key(|candidate| distance(candidate));
-        let near = near.filter(|candidate| distance(candidate) <= 2.max(name.len() / 3));
+
+        let near = similar_key(name, siblings);
         let elsewhere = self.key_paths.iter().find(|path| path.rsplit('.').next() == Some(name));
         let problem = problem.allowed("there is no such key");
         self.report(match (near, elsewhere) {
@@ -207,16 +206,28 @@ impl<'i> Input<'i> {
     }
 }
 
+/// The key of which `name` is most probably a misspelling.
+fn similar_key(name: &str, keys: &[&'static str]) -> Option<&'static str> {
+    let nearest = keys.iter().copied().min_by_key(|key| strsim::damerau_levenshtein(name, key))?;
+    let distance_max = (name.len() / 3).max(2);
+    if strsim::damerau_levenshtein(name, nearest) <= distance_max { Some(nearest) } else { None }
+}
+
 /// `dmcc://user:secret@host` as `dmcc://user:***@host`. A URL's query is left out, too.
 fn without_password(text: &str) -> Cow<'_, str> {
-    let found = text.split_once("://").and_then(|(scheme, rest)| {
-        let (login, host) = rest.rsplit_once('@')?;
-        let (user, _) = login.split_once(':')?;
-        Some(format!("{scheme}://{user}:***@{host}"))
-    });
-    let text = found.map_or(Cow::Borrowed(text), Cow::Owned);
-    let url = text.split_once('?').filter(|(url, _)| url.contains('/')).map(|(url, _)| format!("{url}?***"));
-    url.map_or(text, Cow::Owned)
+    let mut shown = Cow::Borrowed(text);
+    if let Some((scheme, rest)) = text.split_once("://")
+        && let Some((login, host)) = rest.rsplit_once('@')
+        && let Some((user, _)) = login.split_once(':')
+    {
+        shown = Cow::Owned(format!("{scheme}://{user}:***@{host}"));
+    }
+    if let Some((url, _)) = shown.split_once('?')
+        && url.contains('/')
+    {
+        return Cow::Owned(format!("{url}?***"));
+    }
+    shown
 }
 
 /// A table that is being read. [`Reader::finish`] reports every key that was not requested as unknown.

@@ -119,12 +119,15 @@ impl Trunk {
 
     /// Certificates for listeners and connections: the trunk's own, or those of `[sip.tls]`.
     pub fn tls(&self, general: &Tls) -> Tls {
-        let or = |specific: &Option<PathBuf>, general: &Option<PathBuf>| specific.clone().or_else(|| general.clone());
-        let (cert, key) = match self.cert {
-            Some(_) => (self.cert.clone(), self.key.clone()),
-            None => (general.cert.clone(), general.key.clone()),
-        };
-        Tls { cert, key, ca: or(&self.ca, &general.ca), ..general.clone() }
+        let mut tls = general.clone();
+        if self.cert.is_some() {
+            tls.cert.clone_from(&self.cert);
+            tls.key.clone_from(&self.key);
+        }
+        if self.ca.is_some() {
+            tls.ca.clone_from(&self.ca);
+        }
+        tls
     }
 
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
@@ -290,8 +293,8 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
             );
         }
         credentials(peer, key, found);
-        if let Some(link) =
-            peer.link.as_ref().filter(|link| config.cti.iter().all(|configured| configured.name != **link))
+        if let Some(link) = &peer.link
+            && config.cti.iter().all(|configured| configured.name != *link)
         {
             found.push(
                 Problem::fault("peer_link", key("link"))
@@ -319,8 +322,9 @@ fn credentials(peer: &TrunkPeer, key: impl Fn(&str) -> String, found: &mut Vec<P
                 .remedy("name user, and password_file or password_env; or remove them"),
         );
     }
-    let is_unfit = |letter: char| letter.is_control() || matches!(letter, '"' | '\\');
-    if let Some(user) = peer.user.as_ref().filter(|user| user.contains(is_unfit)) {
+    if let Some(user) = &peer.user
+        && (user.contains(char::is_control) || user.contains(['"', '\\']))
+    {
         found.push(
             Problem::fault("form", key("user"))
                 .value(format!("{user:?}"))

@@ -194,13 +194,13 @@ impl<T: Setting> Setting for Vec<T> {
             return None;
         }
         let allowed = T::allowed();
-        let elements = array.iter().enumerate().map(|(n, element)| {
+        // Every element is read, even after a wrong one.
+        let mut elements = Vec::new();
+        for (n, element) in array.iter().enumerate() {
             let key = format!("{key}[{n}]");
             input.note_element(&key, &element.span());
-            T::read(input, element, &key, &allowed)
-        });
-        // Every element is read, even after a wrong one.
-        let elements: Vec<Option<T>> = elements.collect();
+            elements.push(T::read(input, element, &key, &allowed));
+        }
         elements.into_iter().collect()
     }
 

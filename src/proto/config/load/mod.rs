@@ -79,32 +79,39 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines, LaterKeys
         let problem = Problem::fault("syntax", "").at(Some(input.line(&span)));
         let problem = Problem { column: Some(input.column(&span)), ..problem };
         let line = text.lines().nth(input.line(&span) - 1).unwrap_or_default();
-        let is_guess = file.is_guess && !line.is_ascii();
-        let encoding =
-            is_guess.then_some(("the file's encoding is unknown, so this line may be misread", SAVE_AS_UTF8));
-        input.report(match encoding.or_else(|| probable_mistake(line)) {
+        let mistake = if file.is_guess && !line.is_ascii() {
+            Some(("the file's encoding is unknown, so this line may be misread", SAVE_AS_UTF8))
+        } else {
+            probable_mistake(line)
+        };
+        input.report(match mistake {
             Some((allowed, hint)) => problem.allowed(allowed).remedy(hint),
             None => problem
                 .allowed(format!("this is not valid TOML: {}", error.message()))
                 .remedy("correct the line; see toml.io"),
         });
     }
+
     let span = document.span();
     let document = Spanned::new(span, DeValue::Table(document.into_inner()));
     let found = T::read(&input, &document, "", "a table").unwrap_or_default();
     let (mut problems, lines, later) = input.finish();
-    let broken: Vec<_> = problems.iter().filter(|problem| problem.rule == "syntax").map(|p| p.line).collect();
-    if let Some(first) = broken.iter().min() {
-        // After a syntax error, other problems may be wrong. Keys that the parser skipped are not missing, a
-        // misread line has a wrong value, and keys after an invalid table header belong to another table.
-        problems.retain(|p| match p.rule {
-            "syntax" => true,
-            "missing" => false,
-            "unknown_key" => p.line < *first,
-            _ => !broken.contains(&p.line),
-        });
-    }
+    drop_follow_on_problems(&mut problems);
     (found, problems, lines, later)
+}
+
+/// After a syntax error, other problems may be wrong. Keys that the parser skipped are not missing, a misread line has a
+/// wrong value, and keys after an invalid table header belong to another table.
+fn drop_follow_on_problems(problems: &mut Vec<Problem>) {
+    let broken: Vec<_> =
+        problems.iter().filter(|problem| problem.rule == "syntax").map(|problem| problem.line).collect();
+    let Some(first) = broken.iter().min() else { return };
+    problems.retain(|problem| match problem.rule {
+        "syntax" => true,
+        "missing" => false,
+        "unknown_key" => problem.line < *first,
+        _ => !broken.contains(&problem.line),
+    });
 }
 
 /// The probable mistake in a line that is not TOML, and its remedy.
@@ -146,7 +153,10 @@ pub(super) fn load_file(path: &Path) -> (Checked, Option<String>) {
     };
     let mut checked = examine_text(&text);
     checked.config.rebase(path.parent().unwrap_or(Path::new("")));
-    (checked, (text.text.len() <= CONFIG_BYTES_MAX).then(|| text.text.replace('\u{a0}', " ")))
+    if text.text.len() > CONFIG_BYTES_MAX {
+        return (checked, None);
+    }
+    (checked, Some(text.text.replace('\u{a0}', " ")))
 }
 
 /// Reads one byte more than allowed, which shows that a file is too long.

@@ -33,9 +33,14 @@ impl KeyRing {
 
     /// The keys in the text of one or more key files. `None`: it has none, or a line that is no key.
     pub fn parse(text: &str) -> Option<Self> {
-        let is_key = |line: &str| BASE64_STANDARD.decode(line).is_ok_and(|bytes| bytes.len() == 32);
-        let keys = text.split_whitespace().map(|line| is_key(line).then(|| Key(line.to_owned())));
-        keys.collect::<Option<BTreeSet<Key>>>().filter(|keys| !keys.is_empty()).map(Self)
+        let mut keys = BTreeSet::new();
+        for line in text.split_whitespace() {
+            if BASE64_STANDARD.decode(line).ok()?.len() != 32 {
+                return None;
+            }
+            keys.insert(Key(line.to_owned()));
+        }
+        if keys.is_empty() { None } else { Some(Self(keys)) }
     }
 
     pub fn add(&mut self, other: Self) {
@@ -73,7 +78,8 @@ impl Key {
 
     /// Returns a name, too. The same content gets the same name, which reveals nothing without the key.
     pub(super) fn seal(&self, mut content: Vec<u8>) -> io::Result<(String, Sealed)> {
-        let (name, nonce) = (short(&self.derive("name", &content)), random::<NONCE_LEN>()?);
+        let name = short(&self.derive("name", &content));
+        let nonce = random::<NONCE_LEN>()?;
         self.cipher()
             .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(&name), &mut content)
             .map_err(|_| io::ErrorKind::FileTooLarge)?;
