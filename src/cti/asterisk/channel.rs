@@ -91,6 +91,8 @@ impl Presentation {
     }
 }
 
+/// The progress of a [`Dial`].
+///
 /// ```text
 /// Pending ──► Answered ──► Over      both channels are in bridges
 ///    └──────► Cancelled              refused, given up, or answered by another channel
@@ -123,8 +125,15 @@ pub struct Dial {
 
 impl Dial {
     pub fn new(line_number: Option<&str>, state: DialState) -> Self {
-        let (line_number, presentation) = (line_number.map(Arc::from), Presentation::Unknown);
-        Self { by: None, state, line_number, dialled_as: None, presentation, is_handed_on: false, forwarded_by: None }
+        Self {
+            by: None,
+            state,
+            line_number: line_number.map(Arc::from),
+            dialled_as: None,
+            presentation: Presentation::Unknown,
+            is_handed_on: false,
+            forwarded_by: None,
+        }
     }
 }
 
@@ -180,7 +189,8 @@ pub struct Channel {
 impl Channel {
     /// From a `Newchannel` event or a row of `Status`.
     pub fn begun(block: &Block) -> Self {
-        let (id, name) = (block.get("Uniqueid"), block.get("Channel"));
+        let id = block.get("Uniqueid");
+        let name = block.get("Channel");
         let stage = Stage::from_state(block.get("ChannelState"));
         let dialled = match Purpose::of(id) {
             Some(Purpose::Call(_)) => Some(block.variable("LYNCPIN_DIALLED")),
@@ -190,10 +200,16 @@ impl Channel {
             None => None,
         };
         let dialled = dialled.map(|dialled| number(dialled).unwrap_or_default());
-        let kind = match (Purpose::of(id), name.strip_prefix("Local/").and_then(|rest| rest.split_once('@'))) {
-            (Some(Purpose::Replaces(_)), Some((device, _))) => Kind::Pjsip(device.into()),
-            _ => Kind::from_name(name),
+        // A hold channel is a Local channel, but counts as one of the device after which it is named.
+        let kind = if let Some(Purpose::Replaces(_)) = Purpose::of(id)
+            && let Some(rest) = name.strip_prefix("Local/")
+            && let Some((device, _)) = rest.split_once('@')
+        {
+            Kind::Pjsip(device.into())
+        } else {
+            Kind::from_name(name)
         };
+
         let caller_name: Arc<str> = unescaped(given(block.get("CallerIDName"))).into();
         Self {
             id: id.into(),
@@ -295,12 +311,19 @@ pub fn unescaped(name: &str) -> Cow<'_, str> {
     if !name.contains('\\') {
         return name.into();
     }
-    let mut rest = name.chars();
-    let next = || match rest.next()? {
-        '\\' => rest.next().map(|escaped| if escaped.is_ascii_alphabetic() { ' ' } else { escaped }),
-        plain => Some(plain),
-    };
-    std::iter::from_fn(next).collect()
+    let mut plain = String::new();
+    let mut is_escaped = false;
+    for character in name.chars() {
+        if is_escaped {
+            plain.push(if character.is_ascii_alphabetic() { ' ' } else { character });
+            is_escaped = false;
+        } else if character == '\\' {
+            is_escaped = true;
+        } else {
+            plain.push(character);
+        }
+    }
+    plain.into()
 }
 
 #[cfg(test)]

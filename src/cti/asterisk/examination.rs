@@ -107,11 +107,17 @@ impl Examination {
         // All questions come first, because each one makes the plan start again.
         let device_context = planner.endpoint_context(device)?;
         let contacts = planner.contacts(device)?;
-        let obeys = contacts.first().map_or(Ok(true), |phone| planner.contact_obeys(device, phone.user_agent))?;
+        let obeys = match contacts.first() {
+            Some(phone) => planner.contact_obeys(device, phone.user_agent)?,
+            None => true,
+        };
         let bills_ring_time = !planner.dials_on_local_channel(device)?;
         let is_undecided = planner.link.forward_outside.is_empty() && planner.has_forwarding(device)?;
+
         let advise = |text: String| self.report(Finding::Advice(format!("phone {device}: {text}")));
-        if let Some(context) = planner.link.context_for_all().filter(|context| *context != device_context) {
+        if let Some(context) = planner.link.context_for_all()
+            && context != device_context
+        {
             advise(format!(
                 "dial_context widens its rights if {context} allows more than its own context {device_context}. \
                  Its user can then dial, transfer and forward to numbers that the phone may not call. Remove \
@@ -132,6 +138,7 @@ impl Examination {
         for side_effect in [SideEffect::Redirect, SideEffect::Transfer] {
             self.report(Finding::Advice(describe(side_effect, &planner.link.side_effects)));
         }
+
         if !obeys && let Some(plain) = contacts.first() {
             advise(
                 "it is not known to have remote control. While the client holds a call, the phone shows it as active"

@@ -55,20 +55,22 @@ pub fn taking_from(hold_channel: &Channel, channels: &Channels, originate: Actio
 
 /// The call that rings at the phone for this hold channel.
 pub fn ringing_recall<'a>(hold_channel: &Channel, channels: &'a Channels) -> Option<&'a Channel> {
-    channels
-        .get(&replacement_id(&hold_channel.id))
-        .filter(|recall| hold_channel.is_hold_channel() && recall.stage < Stage::Up)
+    if !hold_channel.is_hold_channel() {
+        return None;
+    }
+    let recall = channels.get(&replacement_id(&hold_channel.id))?;
+    if recall.stage < Stage::Up { Some(recall) } else { None }
 }
 
 /// Rings the phone for a kept call, if it is idle. Both nodes may do so, because Asterisk refuses an id that is in use.
 pub fn recall(hold_channel: &Channel, channels: &Channels) -> Vec<Action> {
     let Some(device) = hold_channel.device() else { return Vec::new() };
-    let oldest = channels.of_device(device).next();
-    if !channels.of_device(device).all(Channel::is_hold_channel)
-        || oldest.is_some_and(|oldest| oldest.id != hold_channel.id)
-    {
+    let is_idle = channels.of_device(device).all(Channel::is_hold_channel);
+    let is_oldest = channels.of_device(device).next().is_none_or(|oldest| oldest.id == hold_channel.id);
+    if !is_idle || !is_oldest {
         return Vec::new();
     }
+
     let mut originate = Action::new("Originate")
         .with("Channel", &format!("PJSIP/{device}"))
         .with("Async", "true")
@@ -76,8 +78,8 @@ pub fn recall(hold_channel: &Channel, channels: &Channels) -> Vec<Action> {
         .with("ChannelId", &replacement_id(&hold_channel.id))
         .with("Variable", NO_FORWARDING);
     // The hold channel's own connected number is not used, because it may be withheld.
-    if let Some(DeviceRef::Device(number)) =
-        channels.reach(hold_channel).parties().next().map(|party| name_of(hold_channel, party))
+    if let Some(party) = channels.reach(hold_channel).parties().next()
+        && let DeviceRef::Device(number) = name_of(hold_channel, party)
     {
         originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={}", unmarked(&number)));
     }

@@ -191,7 +191,8 @@ impl AsteriskDriver {
     }
 
     fn interpret(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
-        let (event, id) = (block.get("Event"), block.get("ActionID"));
+        let event = block.get("Event");
+        let id = block.get("ActionID");
         if let Some(examination) = &mut self.examination {
             examination.received(event, block, now);
         }
@@ -226,6 +227,7 @@ impl AsteriskDriver {
         }
     }
 
+    /// Applies an event to the channels, and passes the change to the monitors, the whole calls and the jobs.
     fn channel_event(&mut self, event: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         // Its readable parts still apply.
         outputs.extend(lost_events::unreadable(event, block));
@@ -235,30 +237,20 @@ impl AsteriskDriver {
         if let ("DialEnd" | "BridgeLeave" | "Hangup", Some(whole_calls)) = (event, &mut self.whole_calls) {
             whole_calls.before_loss(block.get("Uniqueid"), event == "Hangup", &self.channels, now);
         }
+
         let Some(change) = self.channels.apply(event, block, now) else { return };
         self.follow_up(event, block, &change, now, outputs);
         match event {
             "Newchannel" => self.on_new_channel(block, outputs),
             "Hangup" => outputs.extend(self.note_hangup(block.get("Uniqueid"), now)),
             "DialEnd" if block.get("DialStatus") == "ANSWER" => {
-                outputs.extend(self.on_own_call_answered(block).into_iter().chain(self.on_answer(block)));
+                outputs.extend(self.on_own_call_answered(block));
+                outputs.extend(self.on_answer(block));
             }
-            "BlindTransfer" if block.get("Result") == "Success" => {
-                if let Some(calls) = &mut self.whole_calls {
-                    calls.sent_on(block);
-                }
-                let id = block.get("TransfererUniqueid");
-                let call = self.channels.get(id).map_or(original(id), |channel| &channel.call);
-                if let Kind::Pjsip(device) = Kind::from_name(block.get("TransfererChannel")) {
-                    self.monitors.sends(&device, call, block.get("Extension"));
-                } else if let Some(phone) = self.channels.stood_in_for(id)
-                    && let Some(device) = phone.device()
-                {
-                    self.monitors.sends(device, &phone.call, block.get("Extension"));
-                }
-            }
+            "BlindTransfer" if block.get("Result") == "Success" => self.on_blind_transfer(block),
             _ => {}
         }
+
         if let "Newchannel" | "Newstate" = event
             && let Some(channel) = self.channels.get(block.get("Uniqueid"))
             && matches!(channel.purpose(), Some(Purpose::Call(_)))
@@ -266,23 +258,44 @@ impl AsteriskDriver {
         {
             self.monitors.initiated(channel, outputs);
         }
-        outputs.extend(change.ended.as_ref().and_then(|(channel, _)| self.monitors.ask_for_target(channel)));
-        if let Some((refused, USER_BUSY)) = &change.ended {
-            self.refused_as_busy(&refused.id, now);
+        if let Some((ended, cause)) = &change.ended {
+            outputs.extend(self.monitors.ask_for_target(ended));
+            if *cause == USER_BUSY {
+                self.refused_as_busy(&ended.id, now);
+            }
         }
         if let "Newchannel" | "Hangup" = event
             && let Kind::Pjsip(device) = Kind::from_name(block.get("Channel"))
         {
             outputs.extend(self.monitors.ask_for_user(&device));
         }
+
         self.changed(&change, now, outputs);
-        if let ("DialBegin" | "MusicOnHoldStart", Some(whole_calls)) = (event, &mut self.whole_calls) {
-            outputs.extend(
-                self.channels.get(block.get("Uniqueid")).and_then(|channel| whole_calls.ask_for_queue(channel)),
-            );
+        if let "DialBegin" | "MusicOnHoldStart" = event
+            && let Some(whole_calls) = &mut self.whole_calls
+            && let Some(channel) = self.channels.get(block.get("Uniqueid"))
+        {
+            outputs.extend(whole_calls.ask_for_queue(channel));
         }
         if event == "OriginateResponse" {
             self.originated(block, now, outputs);
+        }
+    }
+
+    /// Notes the target, so that the end of the call at the transferring phone is reported as a transfer.
+    fn on_blind_transfer(&mut self, block: &Block) {
+        if let Some(calls) = &mut self.whole_calls {
+            calls.sent_on(block);
+        }
+
+        let id = block.get("TransfererUniqueid");
+        if let Kind::Pjsip(device) = Kind::from_name(block.get("TransfererChannel")) {
+            let call = self.channels.get(id).map_or(original(id), |channel| &channel.call);
+            self.monitors.sends(&device, call, block.get("Extension"));
+        } else if let Some(phone) = self.channels.stood_in_for(id)
+            && let Some(device) = phone.device()
+        {
+            self.monitors.sends(device, &phone.call, block.get("Extension"));
         }
     }
 
@@ -318,16 +331,24 @@ impl AsteriskDriver {
         }
         let is_new_phone = *channel.number == **device && !self.phones.has_called(device);
         let is_wanted = self.link.talk_events == TalkEvents::Auto && (self.monitors.is_served(device) || is_new_phone);
-        is_wanted.then(|| ask(read_on(&channel.name, phones::ADDRESS), PHONE_ADDRESS, &channel.id))
+        if !is_wanted {
+            return None;
+        }
+        Some(ask(read_on(&channel.name, phones::ADDRESS), PHONE_ADDRESS, &channel.id))
     }
 
     /// A phone's `200 OK` may show that it has remote control. Asterisk answers nothing else until its SIP threads have
     /// found the address, which delays ringing calls. So an endpoint that has shown remote control is not asked again.
     fn on_answer(&self, block: &Block) -> Option<Output> {
-        let channel = self.channels.get(block.get("DestUniqueid")).filter(|channel| !channel.is_hold_channel())?;
-        let device = channel.device().filter(|device| !self.phones.has_offered_remote_control(device))?;
-        let is_wanted = self.link.talk_events == TalkEvents::Auto && self.monitors.is_served(device);
-        is_wanted.then(|| ask(read_on(&channel.name, phones::ADDRESS), ANSWER_ADDRESS, &channel.id))
+        let channel = self.channels.get(block.get("DestUniqueid"))?;
+        let device = channel.device()?;
+        if channel.is_hold_channel() || self.phones.has_offered_remote_control(device) {
+            return None;
+        }
+        if self.link.talk_events != TalkEvents::Auto || !self.monitors.is_served(device) {
+            return None;
+        }
+        Some(ask(read_on(&channel.name, phones::ADDRESS), ANSWER_ADDRESS, &channel.id))
     }
 
     /// The first list of channels is complete. The ping after the questions about them completes the log-in.
@@ -362,6 +383,7 @@ impl AsteriskDriver {
         }
     }
 
+    /// Routes a response by its ActionID. That of a question is its kind, a slash, and its channel or device.
     fn answered(&mut self, id: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         if id == login::BRIDGES {
             return self.channels.begin_list();
@@ -373,25 +395,28 @@ impl AsteriskDriver {
                     PHONE_ADDRESS => (phones::ALLOW_EVENTS, PHONE_EVENTS),
                     _ => (phones::ANSWER_ALLOW_EVENTS, ANSWER_EVENTS),
                 };
-                let device = self.channels.get(channel).and_then(|channel| channel.device());
-                if device.is_some_and(|device| self.phones.begins_to_read(device, address, header, now)) {
+                if let Some(device) = self.channels.device_at(channel)
+                    && self.phones.begins_to_read(device, address, header, now)
+                {
                     outputs.push(ask(read_on(channel, header), next, channel));
                 }
             }
             (Some((PHONE_EVENTS, channel)), Ok(events)) => {
                 let kind = if phones::allows_talk(events) { PHONE_OBEYS } else { PHONE_IS_PLAIN };
-                let device = self.channels.get(channel).and_then(|channel| channel.device());
-                outputs.extend(device.map(|device| ask(read_on(channel, phones::USER_AGENT), kind, device)));
+                if let Some(device) = self.channels.device_at(channel) {
+                    outputs.push(ask(read_on(channel, phones::USER_AGENT), kind, device));
+                }
             }
             // Many phones list their events in requests only, so an answer without them shows nothing.
             (Some((ANSWER_EVENTS, channel)), Ok(events)) if phones::allows_talk(events) => {
-                let device = self.channels.get(channel).and_then(|channel| channel.device());
-                outputs
-                    .extend(device.map(|device| ask(read_on(channel, phones::ANSWER_USER_AGENT), PHONE_OBEYS, device)));
+                if let Some(device) = self.channels.device_at(channel) {
+                    outputs.push(ask(read_on(channel, phones::ANSWER_USER_AGENT), PHONE_OBEYS, device));
+                }
             }
             (Some((kind @ (PHONE_OBEYS | PHONE_IS_PLAIN), device)), Ok(user_agent)) => {
-                let store = self.phones.learn(device, user_agent, kind == PHONE_OBEYS);
-                outputs.extend(store.map(|store| Output::WriteToAct(store.written(UNANSWERED))));
+                if let Some(store) = self.phones.learn(device, user_agent, kind == PHONE_OBEYS) {
+                    outputs.push(Output::WriteToAct(store.written(UNANSWERED)));
+                }
             }
             (Some((monitors::USER, device)), Ok(user)) => {
                 self.monitors.logged_in(device, user, &self.channels, now, outputs);
@@ -443,14 +468,14 @@ impl AsteriskDriver {
         outputs.extend(self.login.answered(id, block, now));
         if id == login::MODULES_CHECKED {
             outputs.extend(self.dial_context.ask());
-            outputs.extend(self.queue_list.is_some().then(QueueList::question));
-        }
-        match (id, &mut self.examination) {
-            (login::LISTED, _) if self.link.read_names || self.survey.is_requested => self.survey.begin(now),
-            (login::MODULES_CHECKED, Some(examination)) => {
+            if self.queue_list.is_some() {
+                outputs.push(QueueList::question());
+            }
+            if let Some(examination) = &mut self.examination {
                 outputs.push(examination.begin(&self.login.missing_modules, now));
             }
-            _ => {}
+        } else if id == login::LISTED && (self.link.read_names || self.survey.is_requested) {
+            self.survey.begin(now);
         }
     }
 }
@@ -505,30 +530,28 @@ impl Driver for AsteriskDriver {
     }
 
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
-        let answer = |outcome: Outcome| vec![Output::Received(Received::Answer { ticket, outcome })];
-        let outputs = match service {
-            Service::RequestSystemStatus { .. } => {
-                answer(Outcome::RequestSystemStatus { system_status: "normal".to_owned() })
-            }
+        let outcome = match service {
+            Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },
             Service::GetCstaFeatures { line: None } => {
-                answer(Outcome::GetCstaFeatures { features: plan::offered(&self.link.astdb) })
+                Outcome::GetCstaFeatures { features: plan::offered(&self.link.astdb) }
             }
             Service::MonitorStop { xref } => {
                 if self.monitors.stop(xref) {
-                    answer(Outcome::MonitorStop)
+                    Outcome::MonitorStop
                 } else {
-                    answer(Outcome::Failed(Failure::invalid_monitor_cross_ref_id()))
+                    Outcome::Failed(Failure::invalid_monitor_cross_ref_id())
                 }
             }
-            Service::SnapshotDevice { device } => answer(self.snapshot_device(device, now)),
-            Service::SnapshotCall { call } => answer(self.snapshot_call(call, now)),
+            Service::SnapshotDevice { device } => self.snapshot_device(device, now),
+            Service::SnapshotCall { call } => self.snapshot_call(call, now),
+            // The driver cannot answer any other service from its own state.
             service => {
                 let mut outputs = Vec::new();
                 self.begin(ticket, Job::new(service.clone()), now, &mut outputs);
-                outputs
+                return Ok(self.finish_outputs(outputs));
             }
         };
-        Ok(self.finish_outputs(outputs))
+        Ok(self.finish_outputs(vec![Output::Received(Received::Answer { ticket, outcome })]))
     }
 
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
@@ -540,13 +563,20 @@ impl Driver for AsteriskDriver {
     }
 
     fn deadline(&self) -> Option<Moment> {
-        let of_jobs = self.jobs.values().filter_map(|job| job.until).min();
-        let of_examination = self.examination.as_ref().and_then(Examination::deadline);
-        let of_calls = [of_jobs, self.monitors.deadline(), self.checks.deadline(), self.stand_ins.deadline()];
-        let of_link = [self.login.deadline(), self.survey.deadline(), self.dial_context.deadline(), of_examination];
-        let of_whole_calls = self.whole_calls.as_ref().and_then(WholeCalls::deadline);
-        let others = [of_whole_calls, self.interruptions.deadline(), self.missing_channels.deadline()];
-        of_calls.into_iter().chain(of_link).chain(others).flatten().min()
+        let deadlines = [
+            self.jobs.values().filter_map(|job| job.until).min(),
+            self.monitors.deadline(),
+            self.checks.deadline(),
+            self.stand_ins.deadline(),
+            self.login.deadline(),
+            self.survey.deadline(),
+            self.dial_context.deadline(),
+            self.examination.as_ref().and_then(Examination::deadline),
+            self.whole_calls.as_ref().and_then(WholeCalls::deadline),
+            self.interruptions.deadline(),
+            self.missing_channels.deadline(),
+        ];
+        deadlines.into_iter().flatten().min()
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {

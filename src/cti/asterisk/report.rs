@@ -18,7 +18,7 @@ use super::channels::{Channels, End};
 use super::number::number;
 use super::party::marked;
 use super::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
-use super::view::{ANONYMOUS, Leg, Legs};
+use super::view::{ANONYMOUS, Leg, Legs, is_up};
 
 /// How a device's channel ended, by call id.
 pub type Endings = BTreeMap<String, Ending>;
@@ -55,6 +55,7 @@ pub fn events(device: &str, channels: &Channels, before: &Legs, after: &mut Legs
             report.ended(id, leg, endings.get(*id).cloned().unwrap_or_default());
         }
     }
+
     for (id, leg) in &*after {
         match before.get(id) {
             Some(old) if report.reported.contains(id) => {
@@ -69,12 +70,15 @@ pub fn events(device: &str, channels: &Channels, before: &Legs, after: &mut Legs
             _ => {}
         }
     }
+
     let Report { reported, mut events, .. } = report;
     if let Some(id) = joined
         && let (Some(leg), Some(call)) = (after.get_mut(&id), reported.0.get(&id))
     {
-        (leg.call.calling, leg.call.called) = (call.calling.clone(), call.called.clone());
+        leg.call.calling = call.calling.clone();
+        leg.call.called = call.called.clone();
     }
+
     let mut rest = reconcile(device, &reported, &calls(after));
     // A party leaves after its successor has come. A client may end a call that has no other party.
     rest.sort_by_key(
@@ -115,33 +119,16 @@ impl Report<'_> {
     /// Reports that this device has joined two of its calls. It has left both (transfer), or is in one with
     /// the parties of both (conference). Returns the call that has become a conference.
     fn joined_by_device(&mut self, gone: &[(&String, &Leg)], after: &Legs) -> Option<String> {
-        let remote = |leg: &Leg| leg.remote.iter().find_map(|remote| self.channels.get(remote));
-        if let [(first, one), (second, other)] = gone {
-            let is_joined =
-                remote(one).zip(remote(other)).is_some_and(|(one, other)| self.channels.are_connected(one, other));
-            if is_joined {
-                let one_held = one.call.local == LocalState::Hold;
-                let ((held, old), (active, new)) =
-                    if one_held { ((first, one), (second, other)) } else { ((second, other), (first, one)) };
-                let parties = old.call.parties.keys().chain(new.call.parties.keys());
-                let connections = rows(active, parties.map(String::as_str));
-                let transferred_to = first_party(new);
-                self.report(EventBody::Transferred {
-                    primary: self.local_connection(held),
-                    secondary: Some(self.local_connection(active)),
-                    transferring: DeviceRef::device(self.device),
-                    transferred_to,
-                    connections,
-                    local: Some(LocalState::Null),
-                    cause: "transfer".into(),
-                });
-                return None;
-            }
+        if let &[one, other] = gone
+            && self.are_parties_connected(one.1, other.1)
+        {
+            let (held, active) = if one.1.call.local == LocalState::Hold { (one, other) } else { (other, one) };
+            self.transferred(held, active);
+            return None;
         }
+
         for (id, leg) in gone {
-            let joined = after
-                .iter()
-                .find(|(_, now)| now.remote.len() > 1 && leg.remote.iter().any(|remote| now.remote.contains(remote)));
+            let joined = after.iter().find(|(_, now)| is_conference_with_party_of(now, leg));
             let Some((into, now)) = joined else { continue };
             let parties = std::iter::once(self.device).chain(now.call.parties.keys().map(String::as_str));
             self.report(EventBody::Conferenced {
@@ -158,10 +145,35 @@ impl Report<'_> {
         None
     }
 
+    /// Whether the other parties of two calls are now in one call.
+    fn are_parties_connected(&self, one: &Leg, other: &Leg) -> bool {
+        let (Some(one), Some(other)) = (self.remote_channel(one), self.remote_channel(other)) else { return false };
+        self.channels.are_connected(one, other)
+    }
+
+    /// The first channel of another party that still exists.
+    fn remote_channel(&self, leg: &Leg) -> Option<&Channel> {
+        leg.remote.iter().find_map(|remote| self.channels.get(remote))
+    }
+
+    /// Reports this device's attended transfer.
+    fn transferred(&mut self, (held_id, held): (&String, &Leg), (active_id, active): (&String, &Leg)) {
+        let parties = held.call.parties.keys().chain(active.call.parties.keys());
+        self.report(EventBody::Transferred {
+            primary: self.local_connection(held_id),
+            secondary: Some(self.local_connection(active_id)),
+            transferring: DeviceRef::device(self.device),
+            transferred_to: first_party(active),
+            connections: rows(active_id, parties.map(String::as_str)),
+            local: Some(LocalState::Null),
+            cause: "transfer".into(),
+        });
+    }
+
     /// Reports that the device has left this call, and why.
     fn ended(&mut self, id: &str, leg: &Leg, ending: Ending) {
         let connection = self.local_connection(id);
-        let is_answered = matches!(leg.call.local, LocalState::Connected | LocalState::Hold);
+        let is_answered = is_up(leg.call.local);
         let sent_to = self.new_destination(leg, &ending).map(|to| marked(&to, Origin::Called));
         if is_answered && let Some(to) = &sent_to {
             return self.report(EventBody::Transferred {
@@ -186,10 +198,11 @@ impl Report<'_> {
                 cause: "redirected".into(),
             });
         }
+
+        // An outgoing call that was refused gets Failed before it is cleared.
         let is_prompt = leg.call.local == LocalState::Initiated;
         let is_refused = is_refusal(ending.cause) && (is_prompt || leg.call.calling.as_device() == Some(self.device));
-        let was_answered =
-            leg.call.parties.values().any(|state| matches!(state, LocalState::Connected | LocalState::Hold));
+        let was_answered = leg.call.parties.values().copied().any(is_up);
         let is_reported = leg.call.parties.values().any(|state| *state == LocalState::Fail);
         if is_refused && !was_answered && !is_reported {
             let failing = if is_prompt { self.device } else { leg.call.called.as_device().unwrap_or_default() };
@@ -219,7 +232,7 @@ impl Report<'_> {
         if leg.call.local != LocalState::Alerting || ending.cause == ANSWERED_ELSEWHERE {
             return None;
         }
-        let caller = leg.remote.iter().find_map(|remote| self.channels.get(remote))?;
+        let caller = self.remote_channel(leg)?;
         let ringing = self.channels.ringing_for(caller);
         let next = ringing.into_iter().find(|other| other.moved_at >= ending.at && !other.is_called_line())?;
         number(&next.number).map(Arc::from)
@@ -261,33 +274,44 @@ impl Report<'_> {
 
     /// Reports that another party has replaced the other end (transfer), or has joined it (conference).
     fn joined_by_others(&mut self, id: &str, old: &Leg, new: &Leg) {
-        let is_up = |leg: &Leg| matches!(leg.call.local, LocalState::Connected | LocalState::Hold);
         let Some((party, LocalState::Connected | LocalState::Hold)) = only_party(old) else { return };
         let Some((first, state)) = new.call.parties.iter().find(|(other, _)| *other != party) else { return };
-        // Without a channel and without ringing, the new party is only the application that was dialled.
-        if !is_up(old) || !is_up(new) || (new.remote.is_empty() && *state != LocalState::Alerting) {
+        if !is_up(old.call.local) || !is_up(new.call.local) {
             return;
         }
-        let local_device = self.device;
-        let connections = rows(id, std::iter::once(local_device).chain(new.call.parties.keys().map(String::as_str)));
+        // Without a channel and without ringing, the new party is only the application that was dialled.
+        if new.remote.is_empty() && *state != LocalState::Alerting {
+            return;
+        }
+
+        let connections = rows(id, std::iter::once(self.device).chain(new.call.parties.keys().map(String::as_str)));
         let primary = ConnectionId::new(id, party);
-        let (by, added, local) = (device_ref(party), device_ref(first), Some(new.call.local));
-        self.report(if new.call.parties.contains_key(party) {
-            let (secondary, cause) = (None, "conference".into());
-            EventBody::Conferenced { primary, secondary, conferencing: by, added, connections, local, cause }
-        } else {
-            let (secondary, cause) = (None, "transfer".into());
-            EventBody::Transferred {
+        if new.call.parties.contains_key(party) {
+            self.report(EventBody::Conferenced {
                 primary,
-                secondary,
-                transferring: by,
-                transferred_to: added,
+                secondary: None,
+                conferencing: device_ref(party),
+                added: device_ref(first),
                 connections,
-                local,
-                cause,
-            }
-        });
+                local: Some(new.call.local),
+                cause: "conference".into(),
+            });
+        } else {
+            self.report(EventBody::Transferred {
+                primary,
+                secondary: None,
+                transferring: device_ref(party),
+                transferred_to: device_ref(first),
+                connections,
+                local: Some(new.call.local),
+                cause: "transfer".into(),
+            });
+        }
     }
+}
+
+fn is_conference_with_party_of(leg: &Leg, former: &Leg) -> bool {
+    leg.remote.len() > 1 && former.remote.iter().any(|remote| leg.remote.contains(remote))
 }
 
 pub fn only_party(leg: &Leg) -> Option<(&str, LocalState)> {
@@ -319,14 +343,22 @@ pub fn rows<'a>(id: &str, parties: impl Iterator<Item = &'a str>) -> Vec<Connect
 /// Adds the cause of a refusal, which `reconcile` does not have.
 fn name_refusal(event: &mut EventBody, channels: &Channels, after: &Legs) {
     let EventBody::Failed { connection, cause: reason, .. } = event else { return };
-    let Some(device_channel) = after.get(&connection.call).and_then(|leg| channels.get(&leg.local)) else { return };
+    let Some(leg) = after.get(&connection.call) else { return };
+    let Some(device_channel) = channels.get(&leg.local) else { return };
     *reason = cause(refusal_for(channels, device_channel)).into();
 }
 
 /// Why the call of this channel has failed (Q.850).
 pub fn refusal_for(channels: &Channels, device_channel: &Channel) -> u16 {
-    let refusal = |end: &End| if let End::DialPlan(channel) = end { channel.route.as_ref()?.refusal } else { None };
-    channels.reach(device_channel).ends.iter().find_map(refusal).unwrap_or(USER_BUSY)
+    for end in channels.reach(device_channel).ends {
+        if let End::DialPlan(channel) = end
+            && let Some(route) = &channel.route
+            && let Some(refusal) = route.refusal
+        {
+            return refusal;
+        }
+    }
+    USER_BUSY
 }
 
 /// Sets the cause when a phone rings in a call that was answered before.
@@ -341,7 +373,8 @@ fn name_late_ringing(event: &mut EventBody, after: &Legs) {
 /// Names the phone that has forwarded a call to this device.
 fn name_forwarding(event: &mut EventBody, channels: &Channels, after: &Legs) {
     if let EventBody::Delivered { connection, last_redirection, .. } = event
-        && let Some(device_channel) = after.get(&connection.call).and_then(|leg| channels.get(&leg.local))
+        && let Some(leg) = after.get(&connection.call)
+        && let Some(device_channel) = channels.get(&leg.local)
         && let Some(number) = channels.forwarded_by(device_channel)
     {
         *last_redirection = RedirectionRef::NumberDialed(number.to_owned());

@@ -30,6 +30,8 @@ const DIALLING: [&str; 3] = ["dial", "retrydial", "followme"];
 const REJECTIONS: [&str; 8] =
     ["invalid", "cannot-complete", "check-number", "noservice", "not-in-service", "wrong-number", "no-route", "denied"];
 
+/// How far a [`Route`] has got. It never goes back.
+///
 /// ```text
 /// Dialling ──► Ringing ──► Answered
 ///     └───────────┴──────► Failed
@@ -97,7 +99,9 @@ impl Route {
     }
 
     pub fn dials(&mut self) {
-        (self.refusal, self.unclear_since, self.was_idle) = (None, None, false);
+        self.refusal = None;
+        self.unclear_since = None;
+        self.was_idle = false;
     }
 
     /// The channel is up, and runs this application.
@@ -105,14 +109,13 @@ impl Route {
         let application = application.to_ascii_lowercase();
         let is_idle = application.is_empty() || application.starts_with("appdial");
         let was_idle = std::mem::replace(&mut self.was_idle, is_idle);
-        let only_rings = || data.split(',').nth(1).is_some_and(|options| options.contains('r'));
         match application.as_str() {
             "busy" => self.fails(USER_BUSY),
             "congestion" => self.fails(UNALLOCATED_NUMBER),
             "playtones" if data.contains("busy") || data.contains("congestion") => self.fails(USER_BUSY),
             // At the end of an extension, Asterisk plays the tone for the last refusal.
             _ if is_idle && was_idle && self.refusal.is_some() => self.fails(USER_BUSY),
-            "queue" if only_rings() => self.reaches(Progress::Ringing),
+            "queue" if plays_ringback(data) => self.reaches(Progress::Ringing),
             "queue" => self.reaches(Progress::Answered),
             "wait" if data.parse().is_ok_and(|seconds: f64| seconds >= ANSWERED_WAIT_S) => {
                 self.reaches(Progress::Answered);
@@ -122,8 +125,12 @@ impl Route {
             other if ANSWERING.split_whitespace().any(|candidate| candidate == other) => {
                 self.reaches(Progress::Answered)
             }
-            _ if self.unclear_since.get_or_insert(now).after_ms(UNCLEAR_MS) <= now => self.reaches(Progress::Answered),
-            _ => {}
+            _ => {
+                let since = *self.unclear_since.get_or_insert(now);
+                if since.after_ms(UNCLEAR_MS) <= now {
+                    self.reaches(Progress::Answered);
+                }
+            }
         }
     }
 
@@ -139,6 +146,11 @@ impl Route {
             self.progress = Progress::Failed;
         }
     }
+}
+
+/// Whether these arguments of `Queue` have the option `r`, with which the caller hears ringing instead of music.
+fn plays_ringback(arguments: &str) -> bool {
+    arguments.split(',').nth(1).is_some_and(|options| options.contains('r'))
 }
 
 /// Whether these arguments of `Playback` tell the caller that the number is wrong or barred.

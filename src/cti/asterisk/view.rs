@@ -36,6 +36,19 @@ pub struct Leg {
     pub has_renamed_party: bool,
 }
 
+impl Leg {
+    /// The call of this channel, without any party yet.
+    pub fn new(channel: &Channel, state: LocalState) -> Self {
+        Self {
+            local: channel.id.clone(),
+            call: Call::new(state),
+            remote: Vec::new(),
+            was_answered: false,
+            has_renamed_party: false,
+        }
+    }
+}
+
 /// By call id.
 pub type Legs = BTreeMap<String, Leg>;
 
@@ -56,7 +69,9 @@ pub fn view(channels: &Channels, device: &str, now: Moment) -> View {
         }
         if by_call.len() < CALLS_MAX || by_call.contains_key(&*channel.call) {
             let best = by_call.entry(&channel.call).or_insert(channel);
-            *best = std::cmp::max_by_key(channel, *best, |one| precedence(one));
+            if precedence(channel) > precedence(best) {
+                *best = channel;
+            }
         }
     }
     let legs = by_call.into_iter().map(|(id, channel)| (id.to_owned(), viewer.leg(channel))).collect();
@@ -66,7 +81,13 @@ pub fn view(channels: &Channels, device: &str, now: Moment) -> View {
 /// The call of one channel, which may also be an outside line. It has no leg until the call has reached it.
 pub fn view_of(channels: &Channels, channel: &Channel, now: Moment) -> (Option<Leg>, Option<Moment>) {
     let mut viewer = Viewer { channels, device: device_of(channel), now, settles_at: None };
-    (viewer.is_reported(channel).then(|| viewer.leg(channel)), viewer.settles_at)
+    let leg = if viewer.is_reported(channel) { Some(viewer.leg(channel)) } else { None };
+    (leg, viewer.settles_at)
+}
+
+/// Whether a connection is connected or on hold.
+pub fn is_up(state: LocalState) -> bool {
+    matches!(state, LocalState::Connected | LocalState::Hold)
 }
 
 /// The endpoint, or for another channel driver the channel's name without its serial number.
@@ -92,8 +113,13 @@ struct Viewer<'a> {
 }
 
 impl<'a> Viewer<'a> {
+    /// The view is not settled until `ms` after `since`.
     fn wait(&mut self, since: Option<Moment>, ms: u64) {
-        self.settles_at = self.settles_at.max(since.map(|since| since.after_ms(ms)).filter(|at| *at > self.now));
+        let Some(since) = since else { return };
+        let until = since.after_ms(ms);
+        if until > self.now {
+            self.settles_at = self.settles_at.max(Some(until));
+        }
     }
 
     fn wait_for(&mut self, presentation: Presentation) {
@@ -126,19 +152,14 @@ impl<'a> Viewer<'a> {
             Stage::Up if self.channels.is_holding(channel) => LocalState::Hold,
             Stage::Calling | Stage::Up | Stage::Busy => LocalState::Connected,
         };
-        let mut leg = Leg {
-            local: channel.id.clone(),
-            call: Call::new(local),
-            remote: Vec::new(),
-            was_answered: false,
-            has_renamed_party: false,
-        };
+        let mut leg = Leg::new(channel, local);
         if local == LocalState::Initiated {
             return leg;
         }
         if channel.dial_is(DialState::Cancelled) {
             self.wait(channel.moved_at, MOVE_TIMEOUT_MS);
         }
+
         let parties = self.parties(channel, &mut leg.remote);
         leg.has_renamed_party = leg.remote.iter().any(|id| self.channels.get(id).is_some_and(|party| party.is_renamed));
         let device = DeviceRef::device(self.device);
@@ -151,10 +172,13 @@ impl<'a> Viewer<'a> {
         if channel.lacks_dialled() {
             self.wait(channel.moved_at, EVENT_TIMEOUT_MS);
         }
-        let key = |(name, state): (DeviceRef, _)| (name.as_device().unwrap_or(ANONYMOUS).to_owned(), state);
-        leg.call.parties = parties.into_iter().take(PARTIES_MAX).map(key).collect();
-        let talks = |state: &LocalState| matches!(state, LocalState::Connected | LocalState::Hold);
-        leg.was_answered = talks(&local) && (channel.dialled.is_none() || leg.call.parties.values().any(talks));
+
+        for (name, state) in parties.into_iter().take(PARTIES_MAX) {
+            leg.call.parties.insert(name.as_device().unwrap_or(ANONYMOUS).to_owned(), state);
+        }
+        // A caller's own connection is connected before the answer.
+        let is_party_up = leg.call.parties.values().copied().any(is_up);
+        leg.was_answered = is_up(local) && (channel.dialled.is_none() || is_party_up);
         leg
     }
 
@@ -164,26 +188,29 @@ impl<'a> Viewer<'a> {
         let is_alone = ends.len() == 1;
         let mut parties = Vec::new();
         for end in ends {
-            parties.extend(match end {
+            match end {
                 // Two calls of this device are being joined. One of its channels is about to end.
                 End::Party(other) if other.device() == device_channel.device() && !is_alone => {
                     let joins = self.channels.bridged_with(device_channel).filter_map(|member| member.moved_at).max();
                     self.wait(joins, EVENT_TIMEOUT_MS);
-                    None
                 }
                 End::Party(other) => {
                     remote.push(other.id.clone());
                     self.wait_for(other.presentation);
                     let state = if self.channels.is_holding(other) { LocalState::Hold } else { LocalState::Connected };
-                    Some((name_of(device_channel, other), state))
+                    parties.push((name_of(device_channel, other), state));
                 }
                 End::DialPlan(channel) => {
                     remote.extend(self.channels.ringing_for(channel).iter().map(|ringing| ringing.id.clone()));
-                    self.in_dial_plan(device_channel, channel)
-                        .filter(|(name, _)| is_alone || name.as_device().is_some())
+                    let Some((name, state)) = self.in_dial_plan(device_channel, channel) else { continue };
+                    if is_alone || name.as_device().is_some() {
+                        parties.push((name, state));
+                    }
                 }
-            });
+            }
         }
+
+        // While the phone rings, its caller is the number that Asterisk has sent to it.
         if device_channel.stage < Stage::Up
             && device_channel.dialled.is_none()
             && let Some(dial) = &device_channel.dial
@@ -193,6 +220,7 @@ impl<'a> Viewer<'a> {
                 parties = vec![(caller, LocalState::Connected)];
             }
         }
+
         for (name, _) in &mut parties {
             if name.as_device().map(unmarked) == Some(self.device) {
                 *name = DeviceRef::NotKnown;

@@ -69,6 +69,11 @@ fn is_progress_hidden(channel: &Channel) -> bool {
         && channel.route.as_ref().is_some_and(|route| route.is_open())
 }
 
+/// Whether this channel exists only because Asterisk holds a call for a phone.
+fn is_hold(channel: &Channel) -> bool {
+    matches!(channel.purpose(), Some(Purpose::Holds(_)))
+}
+
 impl AsteriskDriver {
     pub(super) fn follow_up(
         &mut self,
@@ -89,90 +94,112 @@ impl AsteriskDriver {
             }
             self.check_later(id, now);
         }
+
         if let "Unhold" | "Hangup" = event {
             self.interruptions.on_resume(&change.devices, &self.channels);
         }
-        match (event, &change.ended) {
-            ("BridgeLeave" | "Hangup", _) => {
-                for device in &change.devices {
-                    for channel in self.channels.of_device(device) {
-                        if let Some(hold) = self.channels.hold_of(channel) {
-                            self.checks.add(&hold.id, now.after_ms(FIRST_CHECK_MS));
-                        }
-                    }
-                }
-            }
-            // The phone's own key ends both holds. Ours outlasts its `Hold`, for which a bridge of three plays no music.
-            ("Unhold", _) => {
-                let id = block.get("Uniqueid");
-                let is_served = self.channels.get(id).is_some_and(|channel| self.is_served(channel));
-                if let Some(hold) = self.channels.get_mut(&hold_id(id)) {
-                    hold.is_resumed = true;
-                    self.checks.postpone(&hold.id, now.after_ms(UNSERVED_AFTER_MS));
-                    out.extend(is_served.then(|| act(hang_up(&hold.name, NORMAL_CLEARING))));
-                }
-            }
-            ("DialEnd", _) if block.get("Uniqueid").is_empty() => out.extend(self.stop_forward(block)),
-            ("BridgeEnter", _) => {
+        match event {
+            "BridgeLeave" | "Hangup" => self.check_holds_later(change, now),
+            "Unhold" => self.on_unhold(block.get("Uniqueid"), now, out),
+            "DialEnd" if block.get("Uniqueid").is_empty() => out.extend(self.stop_forward(block)),
+            "BridgeEnter" => {
                 if let Some(Purpose::Replaces(replaced)) = Purpose::of(block.get("Uniqueid"))
                     && self.channels.get(replaced).is_some_and(Channel::is_hold_channel)
                 {
                     out.push(act(hang_up(replaced, NORMAL_CLEARING)));
                 }
             }
-            ("ParkedCall", _) => self.stand_ins.on_parked(block, now),
+            "ParkedCall" => self.stand_ins.on_parked(block, now),
             _ => {}
         }
-        let Some((ended, _)) = &change.ended else { return };
+        if let Some((ended, _)) = &change.ended {
+            self.clean_up_after(ended, now, out);
+        }
+    }
+
+    /// A hold at one of the changed devices may have lost a party.
+    fn check_holds_later(&mut self, change: &Change, now: Moment) {
+        for device in &change.devices {
+            for channel in self.channels.of_device(device) {
+                if let Some(hold) = self.channels.hold_of(channel) {
+                    self.checks.add(&hold.id, now.after_ms(FIRST_CHECK_MS));
+                }
+            }
+        }
+    }
+
+    /// The phone's own key ends both holds. Ours outlasts its `Hold`, for which a bridge of three plays no music.
+    fn on_unhold(&mut self, id: &str, now: Moment, out: &mut Vec<Output>) {
+        let is_served = self.is_served(id);
+        let Some(hold) = self.channels.get_mut(&hold_id(id)) else { return };
+        hold.is_resumed = true;
+        self.checks.postpone(&hold.id, now.after_ms(UNSERVED_AFTER_MS));
+        if is_served {
+            out.push(act(hang_up(&hold.name, NORMAL_CLEARING)));
+        }
+    }
+
+    /// Ends what has existed only for a channel that has hung up.
+    fn clean_up_after(&mut self, ended: &Channel, now: Moment, out: &mut Vec<Output>) {
         self.stand_ins.on_hangup(ended, now);
         self.interruptions.on_hangup(ended, &self.channels, now);
-        let at_device = ended.device().into_iter().flat_map(|device| self.channels.of_device(device));
-        for kept in at_device.filter(|channel| channel.is_hold_channel()) {
-            self.checks.postpone(&kept.id, now.after_ms(RECALL_AFTER_MS));
+
+        // A kept call rings only after the phone has been idle for the whole time.
+        if let Some(device) = ended.device() {
+            for channel in self.channels.of_device(device) {
+                if channel.is_hold_channel() {
+                    self.checks.postpone(&channel.id, now.after_ms(RECALL_AFTER_MS));
+                }
+            }
         }
-        out.extend(
-            hold_channel::ringing_recall(ended, &self.channels).map(|call| act(hang_up(&call.id, NORMAL_CLEARING))),
-        );
-        out.extend(self.channels.hold_of(ended).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))));
+
+        if let Some(recall) = hold_channel::ringing_recall(ended, &self.channels) {
+            out.push(act(hang_up(&recall.id, NORMAL_CLEARING)));
+        }
+        if let Some(hold) = self.channels.hold_of(ended) {
+            out.push(act(hang_up(&hold.id, NORMAL_CLEARING)));
+        }
         // Only the node that serves the phone does this. A late action of another one could undo the next hold.
         if let Some(Purpose::Holds(held)) = ended.purpose()
-            && self.channels.get(held).is_some_and(|channel| self.is_served(channel))
+            && self.is_served(held)
         {
             out.push(act(mute(held, false)));
         }
     }
 
-    fn is_served(&self, channel: &Channel) -> bool {
-        channel.device().is_some_and(|device| self.monitors.is_served(device))
+    /// Whether a session of this node monitors the device of the channel with this id.
+    fn is_served(&self, id: &str) -> bool {
+        self.channels.device_at(id).is_some_and(|device| self.monitors.is_served(device))
     }
 
     pub(super) fn check_later(&mut self, id: &ChannelId, now: Moment) {
-        let is_due =
-            |channel: &Channel| is_progress_hidden(channel) || matches!(channel.purpose(), Some(Purpose::Holds(_)));
-        match self.channels.get(id) {
-            Some(channel) if channel.is_hold_channel() => self.checks.add(id, now.after_ms(RECALL_AFTER_MS)),
-            Some(channel) if is_due(channel) => self.checks.add(id, now.after_ms(FIRST_CHECK_MS)),
-            _ => {}
+        let Some(channel) = self.channels.get(id) else { return };
+        if channel.is_hold_channel() {
+            self.checks.add(id, now.after_ms(RECALL_AFTER_MS));
+        } else if is_progress_hidden(channel) || is_hold(channel) {
+            self.checks.add(id, now.after_ms(FIRST_CHECK_MS));
         }
     }
 
+    /// Asks whether a party's number may be shown. For a ringing phone, it also asks about the number that it was sent.
     fn request_presentation(&mut self, id: &str, now: Moment, outputs: &mut Vec<Output>) {
-        let is_reported = |channel: &&mut Channel| {
-            let is_prompt = matches!(channel.purpose(), Some(Purpose::Call(_))) && channel.stage < Stage::Up;
-            channel.is_party() && !channel.is_called_line() && !is_prompt
-        };
-        let Some(channel) = self.channels.get_mut(id).filter(is_reported) else { return };
-        let ringing =
-            channel.dial.as_mut().filter(|dial| dial.state == DialState::Pending && channel.dialled.is_none());
-        let questions = [
-            ringing.map(|dial| (&mut dial.presentation, SENT_NUMBER, "CONNECTEDLINE(num-pres)")),
-            Some((&mut channel.presentation, OWN_NUMBER, "CALLERID(num-pres)")),
-        ];
-        for (presentation, kind, function) in questions.into_iter().flatten() {
-            if *presentation == Presentation::Unknown {
-                *presentation = Presentation::Requested(now);
-                outputs.push(ask(read_on(&channel.name, function), kind, id));
-            }
+        let Some(channel) = self.channels.get_mut(id) else { return };
+        let is_prompt = matches!(channel.purpose(), Some(Purpose::Call(_))) && channel.stage < Stage::Up;
+        if !channel.is_party() || channel.is_called_line() || is_prompt {
+            return;
+        }
+
+        if channel.dialled.is_none()
+            && let Some(dial) = &mut channel.dial
+            && dial.state == DialState::Pending
+            && dial.presentation == Presentation::Unknown
+        {
+            dial.presentation = Presentation::Requested(now);
+            outputs.push(ask(read_on(&channel.name, "CONNECTEDLINE(num-pres)"), SENT_NUMBER, id));
+        }
+        if channel.presentation == Presentation::Unknown {
+            channel.presentation = Presentation::Requested(now);
+            outputs.push(ask(read_on(&channel.name, "CALLERID(num-pres)"), OWN_NUMBER, id));
         }
     }
 
@@ -182,11 +209,16 @@ impl AsteriskDriver {
         if !block.get("Forward").starts_with("PJSIP/") {
             return None;
         }
-        let forwarder = self.channels.get(block.get("DestUniqueid")).filter(|channel| channel.purpose().is_some())?;
-        let is_forwarded =
-            |other: &&Channel| other.purpose().is_none() && other.dial_is(DialState::Pending) && !other.is_attached();
-        let device = forwarder.device()?;
-        Some(act(hang_up(&self.channels.of_device(device).filter(is_forwarded).last()?.id, NORMAL_CLEARING)))
+        let forwarder = self.channels.get(block.get("DestUniqueid"))?;
+        let (Some(_), Some(device)) = (forwarder.purpose(), forwarder.device()) else { return None };
+
+        let mut newest = None;
+        for other in self.channels.of_device(device) {
+            if other.purpose().is_none() && other.dial_is(DialState::Pending) && !other.is_attached() {
+                newest = Some(other);
+            }
+        }
+        Some(act(hang_up(&newest?.id, NORMAL_CLEARING)))
     }
 
     pub(super) fn check_channels(&mut self, now: Moment, outputs: &mut Vec<Output>) {
@@ -223,7 +255,6 @@ impl AsteriskDriver {
         let Some(Purpose::Holds(held)) = hold.purpose() else { return false };
         let Some(channel) = self.channels.get(held) else { return true };
         let channel = self.channels.stand_in(channel);
-        let is_hold = |member: &Channel| matches!(member.purpose(), Some(Purpose::Holds(_)));
         hold.bridge.is_some() && (channel.bridge != hold.bridge || self.channels.bridged_with(channel).all(is_hold))
     }
 

@@ -133,6 +133,7 @@ impl Channels {
                 channel.rename();
             }
         }
+
         let fields = [
             (&mut channel.caller_name, "CallerIDName"),
             (&mut channel.connected, "ConnectedLineNum"),
@@ -145,6 +146,7 @@ impl Channels {
                 *current = text.into();
             }
         }
+
         let stage = Stage::from_state(block.get("ChannelState"));
         if stage <= channel.stage {
             return;
@@ -201,11 +203,13 @@ impl Channels {
             called.connected = presented.into();
         }
         called.moved_at = Some(now);
+
         let has_rung = called.has_rung;
         let is_own_number = *called.number == *presented;
         self.read_sent_presentation(called_id, presented, block, "DestChanVariable");
         // The phone of a call from the client shows the number that it will call.
         self.set_dialled(called_id, if is_own_number { "" } else { presented });
+
         let Some(caller) = self.all.get_mut(id) else { return };
         match &mut caller.route {
             Some(route) if !route.is_over => route.dials(),
@@ -239,6 +243,7 @@ impl Channels {
         {
             caller.follows_forwarding_of = number(block.get("DestCallerIDNum")).map(Arc::from);
         }
+
         let call_of_caller = self.get(id).map(|caller| caller.linked.clone());
         let Some(called) = self.all.get_mut(called_id) else { return };
         // The first list finds no caller for a phone that was handed another call while it rang.
@@ -248,6 +253,7 @@ impl Channels {
         {
             dial.is_handed_on |= call_of_caller.is_some_and(|call| call != called.linked);
         }
+
         // A channel that picks up a call has no DialBegin.
         let dial = called.dial.get_or_insert_with(|| Dial::new(None, DialState::Pending));
         if status == "ANSWER" {
@@ -291,9 +297,13 @@ impl Channels {
         let (Some(caller), Some(called)) = (self.get(caller_id), self.get(called_id)) else { return };
         let dialled_as = self.destination(caller);
         let is_phone = called.is_party() && !called.is_called_line() && called.dialled.is_none();
-        let alias = number(presented).filter(|presented| is_phone && **presented != *caller.number).map(Arc::from);
+        let alias = match number(presented) {
+            Some(presented) if is_phone && *presented != *caller.number => Some(Arc::from(presented)),
+            _ => None,
+        };
         let is_withheld = called.dial.as_ref().is_some_and(|dial| dial.presentation == Presentation::Withheld);
         let connected = called.connected.clone();
+
         let first_id = self.first_caller(called).map(|first| first.id.clone());
         if is_phone
             && let Some(first_id) = first_id
@@ -305,6 +315,7 @@ impl Channels {
                 first.presentation = Presentation::Withheld;
             }
         }
+
         if let Some(called) = self.all.get_mut(called_id)
             && let Some(dial) = &mut called.dial
         {
@@ -339,15 +350,27 @@ impl Channels {
         if block.get("BridgeType") == "parking" {
             channel.parking_space = None;
         }
-        if let Some(route) = channel.route.as_mut().filter(|route| !route.is_open()) {
+        if let Some(route) = &mut channel.route
+            && !route.is_open()
+        {
             route.is_over = true;
         }
-        let moved = self.get(id).into_iter().flat_map(|channel| self.bridged_with(channel).chain([channel]));
-        for id in moved.map(|channel| channel.id.clone()).collect::<Vec<_>>() {
-            self.all.entry(id).and_modify(|channel| channel.moved_at = Some(now));
-        }
+
+        self.note_move_in_bridge(id, now);
         self.set_bridge(id, None);
         self.close_dials(id, true);
+    }
+
+    /// This channel and all others in its bridge lose a neighbour now.
+    fn note_move_in_bridge(&mut self, id: &str, now: Moment) {
+        let Some(channel) = self.get(id) else { return };
+        let mut moved = vec![channel.id.clone()];
+        moved.extend(self.bridged_with(channel).map(|other| other.id.clone()));
+        for id in moved {
+            if let Some(channel) = self.all.get_mut(&id) {
+                channel.moved_at = Some(now);
+            }
+        }
     }
 
     /// An answered dial connects two channels until both are in bridges, or one has left its bridge.
@@ -365,7 +388,7 @@ impl Channels {
         }
         for called in over {
             self.set_caller(&called, None);
-            if let Some(dial) = self.all.get_mut(&called).and_then(|called| called.dial.as_mut()) {
+            if let Some(dial) = self.dial_mut(&called) {
                 dial.state = DialState::Over;
             }
         }
@@ -399,7 +422,7 @@ impl Channels {
             let number = self.get(id).and_then(|former| self.number_dialled(former)).unwrap_or_default();
             for called in called {
                 self.set_caller(&called, Some(transferee.into()));
-                if let Some(dial) = self.all.get_mut(&called).and_then(|called| called.dial.as_mut()) {
+                if let Some(dial) = self.dial_mut(&called) {
                     dial.is_handed_on = true;
                 }
                 if let Some(transferee) = self.all.get_mut(transferee) {
@@ -463,6 +486,10 @@ impl Channels {
         if let Some(channel) = self.all.get_mut(id) {
             channel.route.take_if(|route| route.is_over);
         }
+    }
+
+    fn dial_mut(&mut self, id: &str) -> Option<&mut Dial> {
+        self.all.get_mut(id)?.dial.as_mut()
     }
 
     pub fn route_mut(&mut self, id: &str) -> Option<&mut Route> {

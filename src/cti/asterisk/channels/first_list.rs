@@ -60,8 +60,11 @@ impl Channels {
         let Some(mut list) = self.list.take() else { return };
         if !list.ended.contains(id) && !self.all.contains_key(id) {
             self.begin(block);
-            let bridge = Some(block.get("BridgeID")).filter(|bridge| !bridge.is_empty());
-            self.set_bridge(id, bridge.map(|bridge| (bridge, list.bridges.get(bridge).copied().unwrap_or_default())));
+            let bridge = match block.get("BridgeID") {
+                "" => None,
+                name => Some((name, list.bridges.get(name).copied().unwrap_or_default())),
+            };
+            self.set_bridge(id, bridge);
             self.note_if_parked(block);
             if let Some(channel) = self.all.get_mut(id) {
                 list.read(channel, block, now);
@@ -72,11 +75,24 @@ impl Channels {
 
     pub fn end_list(&mut self) -> Listed {
         let list = self.list.take().unwrap_or_default();
-        let callers: Vec<_> =
-            list.called.iter().filter_map(|id| Some((id, list.caller_of(self, self.get(id)?)?))).collect();
+        self.restore_dials(&list);
+        Listed { possible_holders: self.possible_holders(&list.on_hold), channels: list.rows }
+    }
+
+    fn restore_dials(&mut self, list: &FirstList) {
+        let mut callers = Vec::new();
+        for id in &list.called {
+            if let Some(called) = self.get(id)
+                && let Some(caller) = list.caller_of(self, called)
+            {
+                callers.push((id, caller));
+            }
+        }
+        // A destination is found through several dials. So all callers are set first, and removed only at the end.
         for (id, caller) in &callers {
             self.set_caller(id, Some(caller.clone()));
         }
+
         for (id, caller) in callers {
             let dialled_as = self.get(&caller).and_then(|caller| self.destination(caller));
             let is_bridged = self.get(&caller).is_some_and(|caller| caller.bridge.is_some());
@@ -90,22 +106,33 @@ impl Channels {
                 dial.state = DialState::Over;
             }
         }
+
         for id in &list.called {
             if self.get(id).is_some_and(|called| called.dial_is(DialState::Over)) {
                 self.set_caller(id, None);
             }
         }
-        let held = list.on_hold.iter().filter_map(|id| self.all.get(id));
-        let holders = held
-            .flat_map(|held| self.bridged_with(held))
-            .filter(|other| other.device().is_some() && !other.is_hold_channel());
-        Listed { possible_holders: holders.map(|holder| holder.id.clone()).collect(), channels: list.rows }
+    }
+
+    /// The devices' channels that share a bridge with one that is on hold.
+    fn possible_holders(&self, on_hold: &[ChannelId]) -> BTreeSet<ChannelId> {
+        let mut holders = BTreeSet::new();
+        for id in on_hold {
+            let Some(held) = self.get(id) else { continue };
+            for other in self.bridged_with(held) {
+                if other.device().is_some() && !other.is_hold_channel() {
+                    holders.insert(other.id.clone());
+                }
+            }
+        }
+        holders
     }
 }
 
 impl FirstList {
     fn read(&mut self, channel: &mut Channel, block: &Block, now: Moment) {
-        let (application, data) = (block.get("Application"), block.get("Data"));
+        let application = block.get("Application");
+        let data = block.get("Data");
         self.rows.push(channel.id.clone());
         channel.presentation = Presentation::from_value(block.variable("CALLERID(num-pres)"));
         if block.variable("CHANNEL(onhold)") == "1" {
@@ -122,6 +149,7 @@ impl FirstList {
             self.called.push(channel.id.clone());
             return;
         }
+
         if is_dialling(application) {
             self.callers.entry(block.get("Linkedid").into()).or_default().push((channel.id.clone(), data.into()));
         }

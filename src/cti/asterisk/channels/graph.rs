@@ -62,7 +62,11 @@ impl Channels {
                 if neighbour.is_party() {
                     reach.ends.push(End::Party(neighbour));
                 }
-                open.extend(self.other_half(neighbour).filter(|half| visited.insert(&*half.id)));
+                if let Some(half) = self.other_half(neighbour)
+                    && visited.insert(&*half.id)
+                {
+                    open.push(half);
+                }
             }
         }
         reach
@@ -90,16 +94,29 @@ impl Channels {
 
     /// The stand-ins that are no longer connected with this device. Each is returned only once.
     pub fn take_left_stand_ins(&mut self, device: &str) -> Vec<ChannelId> {
-        let is_at_device = |channel: &Channel| channel.device().is_some_and(|other| **other == *device);
-        let first_halves = self.locals.values().filter_map(|id| self.get(id));
-        let left =
-            first_halves.filter(|half| is_first_half(half, device) && !self.connected_with(half).any(is_at_device));
-        let stand_ins = left.filter_map(|half| self.other_half(half)).filter(|stand_in| !stand_in.is_released);
-        let ids: Vec<ChannelId> = stand_ins.map(|stand_in| stand_in.id.clone()).collect();
+        let mut ids = Vec::new();
+        for id in self.locals.values() {
+            let Some(half) = self.get(id) else { continue };
+            if !is_first_half(half, device) || self.is_next_to_device(half, device) {
+                continue;
+            }
+            if let Some(stand_in) = self.other_half(half)
+                && !stand_in.is_released
+            {
+                ids.push(stand_in.id.clone());
+            }
+        }
+
         for id in &ids {
-            self.all.entry(id.clone()).and_modify(|stand_in| stand_in.is_released = true);
+            if let Some(stand_in) = self.get_mut(id) {
+                stand_in.is_released = true;
+            }
         }
         ids
+    }
+
+    fn is_next_to_device(&self, channel: &Channel, device: &str) -> bool {
+        self.connected_with(channel).filter_map(Channel::device).any(|other| **other == *device)
     }
 
     /// The phone's channel whose stand-in has this id.
@@ -110,12 +127,16 @@ impl Channels {
 
     /// The phones and lines that this channel is calling, also through Local pairs.
     pub fn ringing_for<'a>(&'a self, caller: &'a Channel) -> Vec<&'a Channel> {
-        let (mut ringing, mut open) = (Vec::new(), vec![(caller, 0)]);
+        let mut ringing = Vec::new();
+        let mut open = vec![(caller, 0)];
         while let Some((caller, hops)) = open.pop() {
             for called in self.called_by(caller).filter(|called| called.dial_is(DialState::Pending)) {
-                match self.other_half(called) {
-                    Some(half) if hops < HOPS_MAX => open.push((half, hops + 1)),
-                    _ => ringing.extend(Some(called).filter(|called| called.is_party())),
+                if hops < HOPS_MAX
+                    && let Some(half) = self.other_half(called)
+                {
+                    open.push((half, hops + 1));
+                } else if called.is_party() {
+                    ringing.push(called);
                 }
             }
         }
@@ -130,16 +151,23 @@ impl Channels {
             }
             let Some(caller) = self.caller_of(called) else { return Some(called) };
             let Some(half) = self.other_half(caller) else { return Some(caller) };
-            called = Some(half).filter(|half| half.bridge.is_none())?;
+            if half.bridge.is_some() {
+                return None;
+            }
+            called = half;
         }
         None
     }
 
     /// The number of the last phone that has redirected the call on its way to this channel.
-    pub fn forwarded_by<'a>(&'a self, called: &'a Channel) -> Option<&'a str> {
-        let earlier = |called: &&'a Channel| self.other_half(self.caller_of(called)?);
-        let mut way = std::iter::successors(Some(called), earlier).take(HOPS_MAX);
-        way.find_map(|called| called.dial.as_ref()?.forwarded_by.as_deref())
+    pub fn forwarded_by<'a>(&'a self, mut called: &'a Channel) -> Option<&'a str> {
+        for _ in 0..HOPS_MAX {
+            if let Some(number) = called.dial.as_ref()?.forwarded_by.as_deref() {
+                return Some(number);
+            }
+            called = self.other_half(self.caller_of(called)?)?;
+        }
+        None
     }
 
     /// The number for which this channel is in the dial plan. Behind a Local pair, that is the number which the
@@ -152,13 +180,19 @@ impl Channels {
                 break;
             }
             let Some(half) = self.other_half(channel) else { break };
-            if let Some(number) = half.dial.as_ref().and_then(|dial| dial.dialled_as.clone()) {
-                return Some(number);
+            if let Some(dial) = &half.dial
+                && dial.dialled_as.is_some()
+            {
+                return dial.dialled_as.clone();
             }
             let Some(caller) = self.caller_of(half) else { break };
             channel = caller;
         }
-        let route = channel.route.as_ref().filter(|route| !route.number.is_empty())?;
+
+        let route = channel.route.as_ref()?;
+        if route.number.is_empty() {
+            return None;
+        }
         Some(Destination { digits: route.number.clone(), origin: route.origin })
     }
 
@@ -169,8 +203,12 @@ impl Channels {
 
     /// Whether both are in one call, which may still ring at one of them.
     pub fn are_connected(&self, one: &Channel, other: &Channel) -> bool {
-        let reaches = |from: &Channel, to: &Channel| self.reach(from).parties().any(|party| party.id == to.id);
-        reaches(one, other) || reaches(other, one)
+        self.reaches_party(one, other) || self.reaches_party(other, one)
+    }
+
+    /// Whether `to` is among the parties in the [`Self::reach`] of `from`.
+    pub fn reaches_party(&self, from: &Channel, to: &Channel) -> bool {
+        self.reach(from).parties().any(|party| party.id == to.id)
     }
 
     /// Adds the devices whose calls may look different when this channel changes.
@@ -187,7 +225,9 @@ impl Channels {
             for next in self.connected_with(channel).chain(self.called_by(channel)).chain(self.other_half(channel)) {
                 if visited.insert(&*next.id) {
                     devices.extend(next.device().cloned());
-                    open.extend(Some(next).filter(|next| !next.is_party()));
+                    if !next.is_party() {
+                        open.push(next);
+                    }
                 }
             }
         }

@@ -58,6 +58,11 @@ impl Channels {
         self.all.get(id)
     }
 
+    /// The endpoint of the channel with this id.
+    pub fn device_at(&self, id: &str) -> Option<&Arc<str>> {
+        self.get(id)?.device()
+    }
+
     /// The caller must not change the channel's bridge or caller.
     pub fn get_mut(&mut self, id: &str) -> Option<&mut Channel> {
         self.all.get_mut(id)
@@ -93,8 +98,13 @@ impl Channels {
 
     /// The other channels in its bridge with which it is connected.
     pub fn bridged_with<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Channel> {
-        let bridge = channel.bridge.as_ref().and_then(|bridge| self.bridges.get(bridge));
-        let members = bridge.filter(|bridge| bridge.kind != BridgeKind::Holding).map(|bridge| &bridge.members);
+        let mut members = None;
+        if let Some(name) = &channel.bridge
+            && let Some(bridge) = self.bridges.get(name)
+            && bridge.kind != BridgeKind::Holding
+        {
+            members = Some(&bridge.members);
+        }
         self.listed(members).filter(|other| other.id != channel.id)
     }
 

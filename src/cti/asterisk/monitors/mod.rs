@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use lyncpin_proto::csta::{DeviceRef, Event, EventBody, LocalState};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::call::{CALLS_MAX, Call};
+use lyncpin_proto::machine::call::CALLS_MAX;
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::party::Party;
 
@@ -57,7 +57,8 @@ impl Monitors {
 
     /// Whether a session of this node monitors the device. Only then does this node act on its channels unasked.
     pub fn is_served(&self, device: &str) -> bool {
-        self.all.get(device).is_some_and(|monitor| monitor.xrefs.iter().any(|xref| !self.standby.contains(xref)))
+        let Some(monitor) = self.all.get(device) else { return false };
+        monitor.xrefs.iter().any(|xref| !self.standby.contains(xref))
     }
 
     pub fn set_standby(&mut self, xref: &str, is_standby: bool) {
@@ -75,7 +76,9 @@ impl Monitors {
         let monitor = self.all.entry(device.clone()).or_insert_with(|| {
             let mut view = calls_of(&device, &endpoint, channels, now);
             keep_names(&Legs::new(), &mut view.legs);
-            self.due.extend(view.settles_at.map(|at| (at, device.clone())));
+            if let Some(at) = view.settles_at {
+                self.due.insert((at, device.clone()));
+            }
             Monitor { reported: view.legs, ..Monitor::default() }
         });
         monitor.endpoint = endpoint;
@@ -103,7 +106,9 @@ impl Monitors {
 
     /// Records that the device has sent its call to another number.
     pub fn sends(&mut self, device: &str, call: &str, to: &str) {
-        if let Some(monitor) = self.all.get_mut(device).filter(|monitor| monitor.reported.contains_key(call)) {
+        if let Some(monitor) = self.all.get_mut(device)
+            && monitor.reported.contains_key(call)
+        {
             monitor.endings.entry(call.to_owned()).or_default().sent_to = Some(to.into());
         }
     }
@@ -111,38 +116,29 @@ impl Monitors {
     /// Reports a call from the client at once. The client gets its id in the response, so it must also get its
     /// end, however short the call is.
     pub fn initiated(&mut self, channel: &Channel, outputs: &mut Vec<Output>) {
-        let Some((device, monitor)) = channel.device().and_then(|device| Some((device, self.all.get_mut(device)?)))
-        else {
-            return;
-        };
+        let Some(device) = channel.device() else { return };
+        let Some(monitor) = self.all.get_mut(device) else { return };
         if monitor.reported.len() < CALLS_MAX && !monitor.reported.contains_key(&*channel.call) {
-            let call = Call::new(LocalState::Initiated);
-            monitor.reported.insert(
-                channel.call.to_string(),
-                Leg {
-                    local: channel.id.clone(),
-                    call,
-                    remote: Vec::new(),
-                    was_answered: false,
-                    has_renamed_party: false,
-                },
-            );
+            monitor.reported.insert(channel.call.to_string(), Leg::new(channel, LocalState::Initiated));
             monitor.report(&initiated(&channel.call, device, "makeCall"), outputs);
         }
     }
 
     pub fn changed(&mut self, channels: &Channels, change: &Change, now: Moment, outputs: &mut Vec<Output>) {
         if let Some((channel, cause)) = &change.ended
-            && let Some(monitor) = channel.device().and_then(|device| self.all.get_mut(device))
+            && let Some(device) = channel.device()
+            && let Some(monitor) = self.all.get_mut(device)
             && monitor.reported.get(&*channel.call).is_some_and(|leg| leg.local == channel.id)
         {
             let ending = monitor.endings.entry(channel.call.to_string()).or_default();
             *ending = Ending { cause: *cause, sent_to: ending.sent_to.take(), at: channel.moved_at };
         }
+
         for device in &change.devices {
-            let Some(monitor) = self.all.get_mut(device).filter(|monitor| monitor.collects_until.is_none()) else {
+            let Some(monitor) = self.all.get_mut(device) else { continue };
+            if monitor.collects_until.is_some() {
                 continue;
-            };
+            }
             if change.is_partial {
                 let at = now.after_ms(SETTLE_MS);
                 monitor.collects_until = Some(at);
@@ -158,9 +154,12 @@ impl Monitors {
     }
 
     pub fn tick(&mut self, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
-        while self.due.first().is_some_and(|(at, _)| *at <= now) {
+        while let Some(at) = self.deadline()
+            && at <= now
+        {
             let Some((_, device)) = self.due.pop_first() else { return };
-            if self.all.get(&device).is_some_and(|monitor| monitor.collects_until.is_none_or(|at| at <= now)) {
+            let Some(monitor) = self.all.get(&device) else { continue };
+            if monitor.collects_until.is_none_or(|until| until <= now) {
                 self.check(&device, channels, now, outputs);
             }
         }
@@ -175,6 +174,7 @@ impl Monitors {
             self.due.insert((at, device.clone()));
             return;
         }
+
         keep_names(&monitor.reported, &mut view.legs);
         if view.legs == monitor.reported {
             return;
@@ -201,11 +201,13 @@ fn keep_names(reported: &Legs, legs: &mut Legs) {
         }
         // The events of the own connection report the caller. An event for another one would look like an answer.
         let is_nameless_caller = leg.call.calling.as_device().is_none()
-            && only_party(leg).is_some_and(|(party, _)| party == ANONYMOUS)
+            && matches!(only_party(leg), Some((ANONYMOUS, _)))
             && before.is_none_or(|before| before.call.parties.is_empty());
         if is_nameless_caller || leg.call.local == LocalState::Alerting {
-            let caller = leg.call.calling.as_device().map(|caller| (caller.to_owned(), LocalState::Connected));
-            leg.call.parties = caller.into_iter().collect();
+            leg.call.parties.clear();
+            if let Some(caller) = leg.call.calling.as_device() {
+                leg.call.parties.insert(caller.to_owned(), LocalState::Connected);
+            }
         }
     }
 }
@@ -216,14 +218,7 @@ fn keep_origins(before: &Leg, leg: &mut Leg) {
         if leg.call.parties.contains_key(former) {
             continue;
         }
-        let was = Party::parse(former, Origin::Caller);
-        let successor = leg.call.parties.keys().find(|name| {
-            let now = Party::parse(name, Origin::Caller);
-            now.device == was.device
-                && !is_clarified(was.origin, now.origin)
-                && !before.call.parties.contains_key(*name)
-        });
-        if let Some(name) = successor.cloned()
+        if let Some(name) = name_with_other_mark(former, before, leg)
             && let Some(state) = leg.call.parties.remove(&name)
         {
             leg.call.parties.insert(former.clone(), state);
@@ -231,13 +226,22 @@ fn keep_origins(before: &Leg, leg: &mut Leg) {
     }
 }
 
+/// A new party of `leg` that differs from `former` only in its origin, and does not clarify it.
+fn name_with_other_mark(former: &str, before: &Leg, leg: &Leg) -> Option<String> {
+    let was = Party::parse(former, Origin::Caller);
+    for name in leg.call.parties.keys() {
+        let now = Party::parse(name, Origin::Caller);
+        let is_new = !before.call.parties.contains_key(name);
+        if is_new && now.device == was.device && !is_clarified(was.origin, now.origin) {
+            return Some(name.clone());
+        }
+    }
+    None
+}
+
 fn keep_names_of(before: &Leg, leg: &mut Leg) {
     keep_origins(before, leg);
-    let keep = |before: &DeviceRef, now: &mut DeviceRef| {
-        if *before != DeviceRef::NotKnown {
-            now.clone_from(before);
-        }
-    };
+
     // The same party keeps its name, also if the dial plan changes its caller ID.
     if let (Some((name, LocalState::Connected | LocalState::Hold)), Some((_, state))) =
         (only_party(before), only_party(leg))
@@ -248,19 +252,23 @@ fn keep_names_of(before: &Leg, leg: &mut Leg) {
     {
         leg.call.parties = [(name.to_owned(), state)].into();
     }
+
     // If the caller transfers the call to a phone that still rings, the transferred party is the caller from then on.
     let is_transferred =
         leg.call.local == LocalState::Alerting && !leg.remote.is_empty() && leg.remote != before.remote;
-    if !is_transferred {
-        keep(&before.call.calling, &mut leg.call.calling);
+    if !is_transferred && before.call.calling != DeviceRef::NotKnown {
+        leg.call.calling.clone_from(&before.call.calling);
     }
-    keep(&before.call.called, &mut leg.call.called);
+    if before.call.called != DeviceRef::NotKnown {
+        leg.call.called.clone_from(&before.call.called);
+    }
     leg.was_answered |= before.was_answered;
 }
 
 impl Monitor {
     fn report(&self, event: &EventBody, outputs: &mut Vec<Output>) {
-        let of = |xref: &String| Output::Received(Received::Event(Event { xref: xref.clone(), body: event.clone() }));
-        outputs.extend(self.xrefs.iter().map(of));
+        for xref in &self.xrefs {
+            outputs.push(Output::Received(Received::Event(Event { xref: xref.clone(), body: event.clone() })));
+        }
     }
 }

@@ -25,13 +25,11 @@ impl Planner<'_> {
         let (leg, _) = self.leg(call)?;
         let rings = |channel: &&Channel| channel.stage < Stage::Up && channel.dial_is(DialState::Pending);
         let ringing = self.preferred(self.channels_of(call).filter(rings).collect())?;
-        let (device_channel, by_asterisk) = match (leg.call.local, ringing) {
-            (LocalState::Alerting, Some(device_channel)) => {
-                (device_channel, fallback(self.pick_up(&leg, device_channel, &call.device))?)
-            }
-            (LocalState::Initiated, Some(device_channel)) => {
-                (device_channel, Err(Failure::request_incompatible_with_device().into()))
-            }
+        let Some(device_channel) = ringing else { return Err(Failure::no_call_to_answer().into()) };
+
+        let by_asterisk = match leg.call.local {
+            LocalState::Alerting => fallback(self.pick_up(&leg, device_channel, &call.device))?,
+            LocalState::Initiated => Err(Failure::request_incompatible_with_device().into()),
             _ => return Err(Failure::no_call_to_answer().into()),
         };
         let answer = if self.obeys(device_channel)? {
@@ -39,6 +37,8 @@ impl Planner<'_> {
         } else {
             by_asterisk?
         };
+
+        // The phone's active call is put on hold first.
         let mut steps = Vec::new();
         for (id, other) in view(self.channels, &call.device, self.now).legs {
             if other.call.local == LocalState::Connected {

@@ -107,17 +107,20 @@ impl Planner<'_> {
             return self.return_to_phone(&leg, channel, &call.device, follows_clear);
         }
         let mut steps = self.release(channel);
-        if channel.is_held {
-            let resumed = Goal::Resumed(channel.id.clone());
-            let by_asterisk = fallback(self.replace_held(&leg, channel, &call.device))?;
-            if self.obeys(channel)? {
-                steps.push(Step::Command(notify(channel, "talk"), resumed, by_asterisk));
-            } else if follows_clear {
-                // The other call must not end unless this one can be resumed.
-                steps.push(Step::AwaitPhone(resumed, Ok(by_asterisk?)));
-            } else {
-                steps.extend(by_asterisk?);
-            }
+        if !channel.is_held {
+            return Ok(steps);
+        }
+
+        // The phone itself holds the call.
+        let resumed = Goal::Resumed(channel.id.clone());
+        let by_asterisk = fallback(self.replace_held(&leg, channel, &call.device))?;
+        if self.obeys(channel)? {
+            steps.push(Step::Command(notify(channel, "talk"), resumed, by_asterisk));
+        } else if follows_clear {
+            // The other call must not end unless this one can be resumed.
+            steps.push(Step::AwaitPhone(resumed, Ok(by_asterisk?)));
+        } else {
+            steps.extend(by_asterisk?);
         }
         Ok(steps)
     }

@@ -67,7 +67,8 @@ impl<'a> Planner<'a> {
             (_, []) => self.send_again(&first, &second, &held.device)?,
             ([], _) => self.send_again(&second, &first, &held.device)?,
             (one, other) => {
-                self.may_leave(first.local).and_then(|()| self.may_leave(second.local))?;
+                self.may_leave(first.local)?;
+                self.may_leave(second.local)?;
                 let join = if let ([one], [other]) = (one, other) {
                     self.connect(one, other)?
                 } else {
@@ -76,8 +77,9 @@ impl<'a> Planner<'a> {
                 [join, end([first.local, second.local], NORMAL_CLEARING)].concat()
             }
         };
-        let parties: Vec<&str> =
-            [&first, &second].iter().flat_map(|side| side.leg.call.parties.keys()).map(String::as_str).collect();
+
+        let parties = first.leg.call.parties.keys().chain(second.leg.call.parties.keys());
+        let parties: Vec<&str> = parties.map(String::as_str).collect();
         let transferred = ConnectionId::new(active.call.as_str(), parties.last().copied().unwrap_or_default());
         let connections = rows(&active.call, parties.into_iter());
         Ok((steps, Finish::Is(Outcome::TransferCall { transferred, connections })))
@@ -96,17 +98,24 @@ impl<'a> Planner<'a> {
     /// the running `Dial` or `Queue`. So that call ends, and the caller is sent to the same number: ring time,
     /// voicemail and fallbacks apply as for any call.
     fn send_again(&self, caller: &Side<'a>, target: &Side<'a>, device: &str) -> Steps {
-        let number = self.channels.number_dialled(target.stand_in);
-        let number = number.as_deref().filter(|number| self.stays_inside(target, number));
-        let (Some(number), false) = (number, caller.peers.is_empty()) else {
+        let Some(number) = self.channels.number_dialled(target.stand_in) else {
             return Err(Failure::request_incompatible_with_connection().into());
         };
-        let send = self.send_to(caller, self.context(device)?, number)?;
+        if !self.stays_inside(target, &number) || caller.peers.is_empty() {
+            return Err(Failure::request_incompatible_with_connection().into());
+        }
+
+        let send = self.send_to(caller, self.context(device)?, &number)?;
         let held = ConnectionId::new(&*caller.local.call, device);
         let mut steps = [vec![Step::ResumeOnFailure(held)], end([target.local], ANSWERED_ELSEWHERE)].concat();
         let ringing = self.channels.ringing_for(target.stand_in);
-        steps.extend(ringing.iter().map(|phone| Step::Until(Goal::Ended(phone.id.clone()))));
-        steps.extend((!ringing.is_empty()).then_some(Step::Pause(FREE_AFTER_MS)));
+        for phone in &ringing {
+            steps.push(Step::Until(Goal::Ended(phone.id.clone())));
+        }
+        if !ringing.is_empty() {
+            steps.push(Step::Pause(FREE_AFTER_MS));
+        }
+
         let (Some(space), [peer]) = (&target.stand_in.parking_space, &caller.peers[..]) else {
             return Ok([steps, send].concat());
         };
@@ -164,6 +173,8 @@ impl<'a> Planner<'a> {
         let Some(caller) = self.channels.caller_of(channel) else {
             return Err(Failure::invalid_connection_state().into());
         };
+
+        // A redirect would also take the caller from the other members of a group or queue.
         let [application] = self.ask([read_on(&caller.id, "CHANNEL(appname)")])?;
         let mut is_for_others = application.eq_ignore_ascii_case("Queue");
         for called in self.channels.called_by(caller).filter(|called| called.dial_is(DialState::Pending)) {
@@ -172,15 +183,20 @@ impl<'a> Planner<'a> {
         if is_for_others {
             self.allowed(SideEffect::Redirect)?;
         }
+
         let context = self.context_of_call(channel, "FORWARD_CONTEXT")?;
         if !self.takes_caller(context, to, caller)? {
             return Err(Failure::invalid_destination().into());
         }
+
         let redirect = Action::new("Redirect").with("Channel", &caller.id).with("Context", context).with("Exten", to);
         let sent = Step::Sent(call.call.clone(), to.to_owned());
+        let mut actions = Vec::new();
         // As after the phone's own forwarding. A provider and a mailbox identify the user by it.
-        let redirecting = self.extension(&call.device)?.map(|user| set_on(&caller.id, "CALLERID(rdnis)", &user));
-        let actions = redirecting.into_iter().chain([redirect.with("Priority", "1")]).collect();
+        if let Some(user) = self.extension(&call.device)? {
+            actions.push(set_on(&caller.id, "CALLERID(rdnis)", &user));
+        }
+        actions.push(redirect.with("Priority", "1"));
         Ok(vec![Step::Send(actions), sent, Step::Until(Goal::Ended(channel.id.clone()))])
     }
 
@@ -194,11 +210,14 @@ impl<'a> Planner<'a> {
             return Err(Failure::request_incompatible_with_connection().into());
         }
         self.may_leave(first.local)?;
+
+        // The held call's channel ends, and its recording with it.
         let [ends, stays] =
             self.ask([first.stand_in, second.stand_in].map(|channel| read_on(&channel.id, "MIXMONITOR_FILENAME")))?;
         if !ends.is_empty() && stays.is_empty() {
             self.allowed(SideEffect::Transfer)?;
         }
+
         let steps = [self.join(second.local, first.stand_in)?, end([first.local], NORMAL_CLEARING)].concat();
         let parties = first.leg.call.parties.keys().chain(second.leg.call.parties.keys()).map(String::as_str);
         let connections = rows(&active.call, std::iter::once(&*active.device).chain(parties));

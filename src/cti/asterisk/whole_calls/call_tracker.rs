@@ -112,7 +112,20 @@ impl OpenPart {
     }
 
     fn talks_to(&self, leg: &Leg, channels: &Channels) -> bool {
-        leg.remote.iter().filter_map(|id| channels.get(id)).any(|other| Some(&other.call) == self.remote.as_ref())
+        self.is_party_among(&leg.remote, channels)
+    }
+
+    /// Whether one of these channels belongs to the part's other party.
+    fn is_party_among<'a>(&self, ids: impl IntoIterator<Item = &'a ChannelId>, channels: &Channels) -> bool {
+        let Some(remote) = &self.remote else { return false };
+        for id in ids {
+            if let Some(channel) = channels.get(id)
+                && channel.call == *remote
+            {
+                return true;
+            }
+        }
+        false
     }
 
     /// Another channel of the same phone that reaches this part's party. In a conference, one channel of the phone
@@ -139,6 +152,10 @@ impl OpenPart {
 impl CallTracker {
     pub fn new(id: &str, first: &Channel, order: u64, is_partial: bool, now: Moment) -> Self {
         let is_caller = first.dialled.is_some();
+        let mut origin = None;
+        if is_caller {
+            origin = Some((first.id.clone(), party(&first.number, &first.caller_name, &first.first_name)));
+        }
         Self {
             call: WholeCall { id: id.to_owned(), is_partial, started_at: now, ..WholeCall::default() },
             reported: None,
@@ -154,7 +171,7 @@ impl CallTracker {
             parts: Vec::new(),
             connected: BTreeSet::new(),
             met: BTreeSet::new(),
-            origin: is_caller.then(|| (first.id.clone(), party(&first.number, &first.caller_name, &first.first_name))),
+            origin,
             origin_cause: 0,
             awaits_caller_until: None,
             is_from_outside: is_caller && first.purpose().is_none() && !is_extension(&first.number),
@@ -255,12 +272,14 @@ impl CallTracker {
         if was_called && is_after_answer && !matches!(member.lending, Lending::Lent) {
             self.unanswered_at.insert(device_of(channel).to_owned());
         }
+
         self.channels.remove(&channel.id);
         self.rung_in_time.remove(&channel.id);
         self.last_hang_up = now;
         if self.is_caller(&channel.id) {
             self.origin_cause = cause;
         }
+
         for at in 0..self.parts.len() {
             let open = &mut self.parts[at];
             if open.part.leg != *channel.call {
@@ -288,9 +307,13 @@ impl CallTracker {
             open.part.changes += 1;
             self.parts.push(open);
         }
-        if self.call.answer.is_none() && other.call.answer.is_some() {
-            self.call.answer = other.call.answer.clone().map(|answer| Answer { at: now, ..answer });
+        if self.call.answer.is_none()
+            && let Some(answer) = &other.call.answer
+        {
+            self.call.answer = Some(Answer { at: now, by: answer.by.clone() });
         }
+
+        // A call that was never reported needs no end.
         other.reported.as_ref()?;
         other.call.joined.clone_from(&self.call.id);
         other.call.end = Some(End { at: now, result: CallResult::AnsweredElsewhere, failure: None });
@@ -305,6 +328,7 @@ impl CallTracker {
                 self.connected.insert(channel.call.clone());
             }
         }
+
         self.follow_ended_legs(&legs, channels, now);
         for (channel, leg) in legs.values() {
             if let (Some(leg), Some(member)) = (leg, members.get(&channel.id)) {
@@ -313,19 +337,24 @@ impl CallTracker {
         }
         self.name_caller(channels, members);
         self.confirm_numbers();
+
         if self.channels.is_empty() {
             let ends_at = self.ends_at();
             if ends_at <= now {
-                self.call.is_abandoned = self.has_queue && self.is_waiting;
-                self.call.transferred_to = std::mem::take(&mut self.transferred_to);
-                self.call.unanswered_at = std::mem::take(&mut self.unanswered_at);
-                self.call.end = Some(End { at: self.last_hang_up, result: self.result(), failure: self.failure });
+                self.end();
             } else {
                 again_at = Some(ends_at);
             }
         }
         self.end_waiting_parts(now);
         again_at
+    }
+
+    fn end(&mut self) {
+        self.call.is_abandoned = self.has_queue && self.is_waiting;
+        self.call.transferred_to = std::mem::take(&mut self.transferred_to);
+        self.call.unanswered_at = std::mem::take(&mut self.unanswered_at);
+        self.call.end = Some(End { at: self.last_hang_up, result: self.result(), failure: self.failure });
     }
 
     /// When a call without channels is reported as ended.
@@ -338,6 +367,8 @@ impl CallTracker {
         self.last_hang_up.after_ms(wait_ms).max(self.awaits_caller_until.unwrap_or_default())
     }
 
+    /// The call's legs, and when the first unsettled one settles. Of a leg's channels, the reportable one with the
+    /// highest [`precedence`] counts.
     fn legs<'a>(
         &self,
         channels: &'a Channels,
@@ -424,6 +455,7 @@ impl CallTracker {
         let own = self.parts_of(channel, is_outgoing, now);
         for at in own.iter().copied() {
             let open = &mut self.parts[at];
+            // The call that seemed outgoing has picked up an incoming one.
             if open.part.is_outgoing && member.has_fetched && own.len() == 1 && open.remote.is_none() {
                 open.part.is_outgoing = false;
                 open.part.answered_at = None;
@@ -431,20 +463,21 @@ impl CallTracker {
             }
             let is_feature = is_outgoing && member.is_fetching == Some(true) && leg.remote.is_empty();
             open.is_hidden = open.reported.is_none() && (is_feature || matches!(member.lending, Lending::Lent));
+
             // The other party of a conference has left it.
             if own.len() > 1 && !open.talks_to(leg, channels) {
                 open.end(CallResult::Answered, now);
                 continue;
             }
             // In a consultation by key presses, the phone's one channel leaves its party waiting.
-            let mut of_call = self.channels.iter().filter_map(|id| channels.get(id));
             let is_party_waiting = open.part.answered_at.is_some()
                 && !open.talks_to(leg, channels)
-                && of_call.any(|other| Some(&other.call) == open.remote.as_ref());
+                && open.is_party_among(&self.channels, channels);
             if !is_party_waiting {
                 follow_party(open, channel, leg, channels);
                 open.unconfirmed_number = unconfirmed_number(channel);
             }
+
             if leg.call.parties.values().any(|state| *state == LocalState::Fail) {
                 open.failure = Some(CallFailure::from_cause(cause(refusal_for(channels, channel))));
             }
@@ -455,6 +488,8 @@ impl CallTracker {
                 self.answer(at, now);
             }
         }
+
+        // A conference room has no part that could answer.
         if is_outgoing && leg.was_answered && self.call.answer.is_none() && channels.reach(channel).has_room {
             self.call.answer = Some(Answer { at: now, by: String::new() });
         }
@@ -493,16 +528,22 @@ impl CallTracker {
     /// The indexes of the parts on this channel's leg. There is at least one afterwards.
     fn parts_of(&mut self, channel: &Channel, is_outgoing: bool, now: Moment) -> Vec<usize> {
         let leg = &*channel.call;
-        let on_leg = |at: &usize| self.parts[*at].part.leg == leg && self.parts[*at].part.end.is_none();
-        let own: Vec<usize> = (0..self.parts.len()).filter(on_leg).collect();
+        let mut own = Vec::new();
+        for (at, open) in self.parts.iter().enumerate() {
+            if open.part.leg == leg && open.part.end.is_none() {
+                own.push(at);
+            }
+        }
         if !own.is_empty() {
             return own;
         }
+
         let device = device_of(channel);
         let line_number = channel.dial.as_ref().and_then(|dial| dial.line_number.as_deref());
         let address = line_number.unwrap_or(device);
-        let rings_again = |open: &OpenPart| open.is_waiting && open.address == address && !is_outgoing;
-        let at = if let Some(at) = self.parts.iter().position(rings_again) {
+        // A phone that rings again continues its waiting part.
+        let waiting = self.parts.iter().position(|open| open.is_waiting && open.address == address);
+        let at = if !is_outgoing && let Some(at) = waiting {
             at
         } else {
             let part =
@@ -527,16 +568,22 @@ impl CallTracker {
             return;
         }
         open.part.answered_at = Some(now);
-        if !open.part.is_outgoing {
-            let answer = Answer { at: now, by: open.address.clone() };
-            self.call.answer.get_or_insert_with(|| answer.clone());
-            self.last_answer = Some(answer);
-            self.before_answer.clone_from(&self.channels);
-            self.before_answer.extend(self.parts.iter().map(|open| ChannelId::from(open.part.leg.as_str())));
-            self.is_waiting = false;
-            self.transferred_to.clear();
-            self.unanswered_at.clear();
+        if open.part.is_outgoing {
+            return;
         }
+
+        let answer = Answer { at: now, by: open.address.clone() };
+        if self.call.answer.is_none() {
+            self.call.answer = Some(answer.clone());
+        }
+        self.last_answer = Some(answer);
+        self.before_answer.clone_from(&self.channels);
+        self.before_answer.extend(self.parts.iter().map(|open| ChannelId::from(open.part.leg.as_str())));
+
+        // The caller has reached a person, so the earlier attempts no longer count as unanswered.
+        self.is_waiting = false;
+        self.transferred_to.clear();
+        self.unanswered_at.clear();
     }
 
     /// The dial plan may add the outside line to the caller ID, or remove the country code.
@@ -561,11 +608,13 @@ impl CallTracker {
                 self.call.changes += 1;
             }
         }
+
         // A slow or new link may have missed what the first phone has shown. Then a later phone counts.
         let has_missed_caller = self.call.caller.number.is_empty() && (self.call.changes > 0 || self.call.is_partial);
         if has_missed_caller && let Some(caller) = self.shown_caller() {
             self.call.caller = caller;
         }
+
         let is_settled = self.call.is_partial && self.call.answer.is_some() && !self.call.caller.number.is_empty();
         if self.call.changes > 0 || is_settled {
             return;
@@ -591,8 +640,9 @@ impl CallTracker {
         if self.call.changes == 0 || caller.number.is_empty() {
             return;
         }
-        for open in self.parts.iter_mut().filter(|open| open.is_waiting && open.part.other.number.is_empty()) {
-            if open.unconfirmed_number.as_deref() == Some(caller.number.as_str()) {
+        for open in &mut self.parts {
+            let lacks_caller = open.is_waiting && open.part.other.number.is_empty();
+            if lacks_caller && open.unconfirmed_number.as_deref() == Some(caller.number.as_str()) {
                 open.part.other.clone_from(caller);
             }
         }
@@ -657,25 +707,29 @@ impl CallTracker {
         // A phone may ring before its group is known.
         let has_new_group = self.reported.as_ref().is_some_and(|reported| reported.group != self.call.group);
         let mut parts = Vec::new();
-        for open in self.parts.iter_mut().filter(|open| !open.is_hidden) {
-            if has_new_group || open.reported.as_ref() != Some(&open.part) {
-                if let Some(remote) = &open.remote {
-                    self.met.insert((remote.clone(), open.part.device.clone()));
-                }
-                open.reported = Some(open.part.clone());
-                parts.push(open.part.clone());
+        for open in &mut self.parts {
+            let has_changed = has_new_group || open.reported.as_ref() != Some(&open.part);
+            if open.is_hidden || !has_changed {
+                continue;
             }
+            if let Some(remote) = &open.remote {
+                self.met.insert((remote.clone(), open.part.device.clone()));
+            }
+            open.reported = Some(open.part.clone());
+            parts.push(open.part.clone());
         }
         self.parts.retain(|open| open.part.end.is_none());
         self.call.ringing = self.ringing();
+
         let is_new = self.reported.as_ref() != Some(&self.call);
+        // A call's first report needs a part.
         if parts.is_empty() && !(is_new && self.reported.is_some()) {
             return None;
         }
-        let is_decided = |call: &WholeCall| call.answer.is_some() || call.end.is_some();
-        let before = self.reported.replace(self.call.clone());
+        let was_decided = self.reported.as_ref().is_some_and(is_decided);
+        self.reported = Some(self.call.clone());
         Some(CallNews::Changed(Box::new(CallChange {
-            is_decided: is_decided(&self.call) && !before.as_ref().is_some_and(is_decided),
+            is_decided: is_decided(&self.call) && !was_decided,
             call: self.call.clone(),
             legs: self.parts.iter().map(|open| open.part.leg.clone()).collect(),
             parts,
@@ -684,11 +738,14 @@ impl CallTracker {
     }
 }
 
+fn is_decided(call: &WholeCall) -> bool {
+    call.answer.is_some() || call.end.is_some()
+}
+
 /// A channel reaches its caller as soon as it is dialled, but the caller reaches it only after the dial has succeeded.
 fn is_connected(channel: &Channel, channels: &Channels) -> bool {
     let reach = channels.reach(channel);
-    let reaches_it = |other: &Channel| channels.reach(other).parties().any(|party| party.id == channel.id);
-    reach.has_room || reach.parties().any(reaches_it)
+    reach.has_room || reach.parties().any(|other| channels.reaches_party(other, channel))
 }
 
 /// See [`OpenPart::unconfirmed_number`].
@@ -722,6 +779,7 @@ fn follow_party(open: &mut OpenPart, channel: &Channel, leg: &Leg, channels: &Ch
         _ if open.part.is_outgoing => party(leg.call.called.as_device().unwrap_or_default(), "", ""),
         _ => party(leg.call.calling.as_device().unwrap_or_default(), &channel.connected_name, ""),
     };
+
     if other.number != open.part.other.number || is_clarified(open.part.other.origin, other.origin) {
         open.part.changes += u32::from(open.reported.is_some());
     }

@@ -13,9 +13,20 @@ pub(super) fn party(text: &str, name: &str, first_name: &str) -> NamedParty {
     let Some(number) = number(device) else { return NamedParty::default() };
     let (label, name) = split(number, name.trim(), first_name.trim());
     let label = label.trim_end_matches([':', '-', '|', '+', ' ']);
-    let if_name =
-        |text: &str| if is_name(text) { text.trim().chars().take(NAME_CHARS_MAX).collect() } else { String::new() };
-    NamedParty { number: number.to_owned(), origin, is_as_arrived: false, name: if_name(name), label: if_name(label) }
+    NamedParty {
+        number: number.to_owned(),
+        origin,
+        is_as_arrived: false,
+        name: name_or_empty(name),
+        label: name_or_empty(label),
+    }
+}
+
+fn name_or_empty(text: &str) -> String {
+    if !is_name(text) {
+        return String::new();
+    }
+    text.trim().chars().take(NAME_CHARS_MAX).collect()
 }
 
 /// Returns the label and the name. FreePBX names a caller without a name by the number, and then adds the label.
@@ -26,11 +37,20 @@ fn split<'a>(number: &str, name: &'a str, first_name: &'a str) -> (&'a str, &'a 
         if let Some(label) = name.strip_suffix(number) {
             return (label, "");
         }
-        if let Some(label) = name.strip_suffix(first_name).filter(|label| !label.is_empty() && !first_name.is_empty()) {
+        if !first_name.is_empty()
+            && let Some(label) = name.strip_suffix(first_name)
+            && !label.is_empty()
+        {
             return (label, first_name);
         }
     }
-    name.rsplit_once(':').filter(|(_, rest)| name != first_name || !is_name(rest)).unwrap_or(("", name))
+
+    let Some((label, rest)) = name.rsplit_once(':') else { return ("", name) };
+    // The dial plan has added nothing, so the colon is a part of the name.
+    if name == first_name && is_name(rest) {
+        return ("", name);
+    }
+    (label, rest)
 }
 
 #[cfg(test)]

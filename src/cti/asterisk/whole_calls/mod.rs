@@ -113,18 +113,17 @@ impl WholeCalls {
         let Some(member) = self.members.get_mut(id) else { return };
         member.is_hanging_up = is_hanging_up;
         let call = member.call.clone();
-        if self.trackers.get(&call).is_some_and(|tracker| tracker.due.is_some() || is_hanging_up) {
+        let Some(tracker) = self.trackers.get(&call) else { return };
+        if tracker.due.is_some() || is_hanging_up {
             self.check(call, channels, now);
         }
     }
 
     /// A phone has joined two of its calls. If the second one still rings or waits, no bridge shows that.
     pub fn transferred(&mut self, block: &Block, now: Moment) {
-        let call_of = |field| self.by_link.get(block.get(field)).cloned();
-        if let (Some(held), Some(second)) = (call_of("OrigTransfererLinkedid"), call_of("SecondTransfererLinkedid"))
-            && held != second
-            && block.get("Result") == "Success"
-        {
+        let Some(held) = self.by_link.get(block.get("OrigTransfererLinkedid")).cloned() else { return };
+        let Some(second) = self.by_link.get(block.get("SecondTransfererLinkedid")).cloned() else { return };
+        if held != second && block.get("Result") == "Success" {
             let call = self.join(held, second, false, now);
             self.check_at(&call, now.after_ms(COLLECT_MS));
         }
@@ -133,8 +132,9 @@ impl WholeCalls {
     /// A party was sent to another number. If that rings no phone, only this event shows whom the caller has missed.
     pub fn sent_on(&mut self, block: &Block) {
         let party = block.get("TransfereeUniqueid");
-        let tracker = self.members.get(party).and_then(|member| self.trackers.get_mut(&member.call));
-        if let Some(tracker) = tracker.filter(|tracker| tracker.is_caller(party)) {
+        let Some(member) = self.members.get(party) else { return };
+        let Some(tracker) = self.trackers.get_mut(&member.call) else { return };
+        if tracker.is_caller(party) {
             block.get("Extension").clone_into(&mut tracker.transferred_to);
         }
     }
@@ -144,12 +144,11 @@ impl WholeCalls {
             self.add(channel, now, outputs);
         }
         let Some(member) = self.members.get_mut(&channel.id) else { return };
-        if let (None, Some(dialled)) =
-            (member.is_fetching, channel.dialled.as_ref().filter(|dialled| !dialled.is_empty()))
+        if member.is_fetching.is_none()
+            && let Some(dialled) = &channel.dialled
+            && !dialled.is_empty()
         {
-            let is_space =
-                || is_extension(dialled) && channels.all().any(|one| one.parking_space.as_ref() == Some(dialled));
-            member.is_fetching = Some(is_feature_code(dialled) || is_space());
+            member.is_fetching = Some(is_feature_code(dialled) || has_parked_call(dialled, channels));
         }
         if let Some(tracker) = self.trackers.get_mut(&member.call) {
             tracker.note_ringing(channel, channels);
@@ -164,8 +163,11 @@ impl WholeCalls {
             _ => None,
         };
         let has_fetched = replaced.is_some_and(|replaced| replaced.has_fetched);
-        let known = replaced.map(|replaced| &replaced.call).or_else(|| self.by_link.get(&channel.linked));
-        let call = known.unwrap_or(&channel.linked).clone();
+        let call = match replaced {
+            Some(replaced) => replaced.call.clone(),
+            None => self.by_link.get(&channel.linked).unwrap_or(&channel.linked).clone(),
+        };
+
         let tracker = self.trackers.entry(call.clone()).or_insert_with(|| {
             self.calls_begun += 1;
             CallTracker::new(&call, channel, self.calls_begun, !self.is_listed, now)
@@ -174,6 +176,7 @@ impl WholeCalls {
         if self.by_link.insert(channel.linked.clone(), call.clone()).is_none() {
             tracker.links.push(channel.linked.clone());
         }
+
         let (lending, presentation) = questions::ask_about(channel, now, outputs);
         self.members.insert(
             channel.id.clone(),
@@ -182,7 +185,8 @@ impl WholeCalls {
     }
 
     fn check_at(&mut self, call: &CallId, at: Moment) {
-        if let Some(tracker) = self.trackers.get_mut(call).filter(|tracker| tracker.due.is_none_or(|due| at < due)) {
+        let Some(tracker) = self.trackers.get_mut(call) else { return };
+        if tracker.due.is_none_or(|due| at < due) {
             tracker.due = Some(at);
             self.due.insert((at, call.clone()));
         }
@@ -195,7 +199,10 @@ impl WholeCalls {
     pub fn tick(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         while self.due.first().is_some_and(|(at, _)| *at <= now) {
             let Some((at, call)) = self.due.pop_first() else { break };
-            if self.trackers.get_mut(&call).is_some_and(|tracker| tracker.due.take_if(|due| *due == at).is_some()) {
+            let Some(tracker) = self.trackers.get_mut(&call) else { continue };
+            // An entry stays in `due` after an earlier check has replaced it.
+            if tracker.due == Some(at) {
+                tracker.due = None;
                 self.check(call, channels, now);
             }
         }
@@ -216,14 +223,23 @@ impl WholeCalls {
         }
     }
 
+    /// Another call that a channel of this one reaches, except through a conference room.
     fn connected_call(&self, call: &CallId, channels: &Channels) -> Option<CallId> {
-        let own = self.trackers.get(call)?.channels.iter().filter_map(|id| channels.get(id));
-        let parties = own
-            .map(|channel| channels.reach(channel))
-            .filter(|reach| !reach.has_room)
-            .flat_map(|reach| reach.parties().collect::<Vec<_>>());
-        let mut calls = parties.filter_map(|party| Some(&self.members.get(&party.id)?.call));
-        calls.find(|other| *other != call).cloned()
+        for id in &self.trackers.get(call)?.channels {
+            let Some(channel) = channels.get(id) else { continue };
+            let reach = channels.reach(channel);
+            if reach.has_room {
+                continue;
+            }
+            for party in reach.parties() {
+                if let Some(member) = self.members.get(&party.id)
+                    && member.call != *call
+                {
+                    return Some(member.call.clone());
+                }
+            }
+        }
+        None
     }
 
     /// Returns the call that continues. `may_be_pickup`: a call that has reached no party may have fetched the other one.
@@ -247,7 +263,8 @@ impl WholeCalls {
     }
 
     fn remove(&mut self, call: &CallId) {
-        for link in self.trackers.remove(call).map(|tracker| tracker.links).unwrap_or_default() {
+        let Some(tracker) = self.trackers.remove(call) else { return };
+        for link in tracker.links {
             self.by_link.remove(&link);
         }
     }
@@ -256,6 +273,11 @@ impl WholeCalls {
     fn party_at(&self, channel: &Channel) -> NamedParty {
         party_at(channel, self.members.get(&channel.id))
     }
+}
+
+/// Whether a caller is parked under this number.
+fn has_parked_call(number: &str, channels: &Channels) -> bool {
+    is_extension(number) && channels.all().any(|channel| channel.parking_space.as_deref() == Some(number))
 }
 
 fn party_at(channel: &Channel, member: Option<&Member>) -> NamedParty {

@@ -41,10 +41,12 @@ impl Lending {
 
 /// The questions about a new channel.
 pub(super) fn ask_about(channel: &Channel, now: Moment, outputs: &mut Vec<Output>) -> (Lending, Presentation) {
-    let lending = channel.device().map_or(Lending::Own, |device| {
+    let mut lending = Lending::Own;
+    if let Some(device) = channel.device() {
         outputs.push(ask(logged_in_user(device), LENT, &channel.id));
-        Lending::Asked { open: [logged_in_user(device)].into(), answers: Answers::new() }
-    });
+        lending = Lending::Asked { open: [logged_in_user(device)].into(), answers: Answers::new() };
+    }
+
     // A phone is shown with its line.
     if channel.dialled.is_none() || channel.purpose().is_some() || channel.device() == Some(&channel.number) {
         return (lending, Presentation::Unknown);
@@ -72,8 +74,11 @@ pub(super) fn ask_about_ended(
 
 /// The ring group of FreePBX in which a channel dials, from its `Status`. Follow Me sets the first two variables, too.
 fn ring_group(status: &Block) -> Option<&str> {
-    let is_ringing = !status.variable("RingGroupMethod").is_empty();
-    number(status.variable("NODEST")).filter(|group| is_ringing && *group != status.variable("FMGRP"))
+    let group = number(status.variable("NODEST"))?;
+    if status.variable("RingGroupMethod").is_empty() || group == status.variable("FMGRP") {
+        return None;
+    }
+    Some(group)
 }
 
 impl WholeCalls {
@@ -95,7 +100,9 @@ impl WholeCalls {
             tracker.show_caller(matches!(value, "false" | "no"));
             self.check_at(&id.into(), site.now.after_ms(super::COLLECT_MS));
         }
-        let Some((member, channel)) = self.members.get_mut(id).zip(site.channels.get(id)) else { return Vec::new() };
+
+        let Some(member) = self.members.get_mut(id) else { return Vec::new() };
+        let Some(channel) = site.channels.get(id) else { return Vec::new() };
         let mut outputs = Vec::new();
         let now = site.now;
         match (kind, &mut member.lending) {
@@ -111,11 +118,14 @@ impl WholeCalls {
                 number(block.get("Exten")).unwrap_or_default().clone_into(&mut tracker.extension);
             }
             (LENT, Lending::Asked { open, answers }) => {
-                answers.extend(open.pop_front().map(|question| (question, value.to_owned())));
+                if let Some(question) = open.pop_front() {
+                    answers.insert(question, value.to_owned());
+                }
                 let device = channel.device().map_or("", |device| device);
                 // One answer is enough for nearly every phone.
                 let is_own = answers.len() == 1 && (value.is_empty() || value == device);
-                match if is_own { Ok(false) } else { Planner { answers, ..site }.is_lent(device) } {
+                let is_lent = if is_own { Ok(false) } else { Planner { answers, ..site }.is_lent(device) };
+                match is_lent {
                     Err(Stop::Ask(_)) if !open.is_empty() => {}
                     Err(Stop::Ask(questions)) => {
                         outputs.extend(questions.iter().map(|question| ask(question.clone(), LENT, id)));
