@@ -89,10 +89,14 @@ impl Connection {
 
     pub(crate) fn request(&mut self, purpose: RequestKind, body: &[u8], now: Moment) -> Result<Vec<u8>, EncodeError> {
         let invoke = self.invokes.open(purpose, now)?;
-        frame::encode(invoke, body).map_err(|too_long| {
-            self.invokes.answered(invoke);
-            EncodeError::TooLong(too_long)
-        })
+        match frame::encode(invoke, body) {
+            Ok(bytes) => Ok(bytes),
+            Err(too_long) => {
+                // Nothing is sent, so no answer would free the invoke id.
+                self.invokes.answered(invoke);
+                Err(EncodeError::TooLong(too_long))
+            }
+        }
     }
 
     pub(crate) fn ask(&mut self, purpose: RequestKind, service: Service, now: Moment) -> Result<Vec<u8>, EncodeError> {
@@ -156,6 +160,7 @@ impl Connection {
         if self.unreadable_in_a_row >= UNREADABLE_IN_A_ROW_MAX {
             return Err(LinkBroken::Unreadable);
         }
+
         let xref = text_of(&frame.body, "monitorCrossRefID");
         Ok(match root {
             Some("SystemStatus") => Decoded::Service {
@@ -187,7 +192,10 @@ fn text_of(body: &[u8], name: &str) -> Option<String> {
     let (_, rest) = text.split_once(&format!("{name}>"))?;
     let (value, _) = rest.split_once('<')?;
     let value = value.trim();
-    (!value.is_empty() && value.len() <= 64).then(|| value.to_owned())
+    if value.is_empty() || value.len() > 64 {
+        return None;
+    }
+    Some(value.to_owned())
 }
 
 #[cfg(test)]

@@ -70,14 +70,16 @@ impl CstaDriver {
             // `Noise`: the refusal also proves that the phone system responds.
             return Ok(vec![Output::WriteFor { ticket: *ticket, bytes }, Output::Received(Received::Noise)]);
         }
-        Ok(vec![match decoded {
+
+        let output = match decoded {
             Decoded::Answer { purpose: RequestKind::Login, content } => Output::Received(self.logged_in(content)),
             Decoded::FrontDesk(desk) => {
                 self.news.push(CallNews::FrontDesk(desk));
                 Output::Received(Received::Noise)
             }
             other => interpret(&mut self.connection, other)?,
-        }])
+        };
+        Ok(vec![output])
     }
 
     fn logged_in(&mut self, content: Content) -> Received {

@@ -83,8 +83,11 @@ impl Parameters {
             Outcome::Failed(_) => None,
             _ => {
                 self.refused.extend(left_out);
-                let taken = Parameter::ALL.into_iter().filter(|parameter| parameter.leave_out(&mut service));
-                self.taken.extend(taken);
+                for parameter in Parameter::ALL {
+                    if parameter.leave_out(&mut service) {
+                        self.taken.push(parameter);
+                    }
+                }
                 None
             }
         }

@@ -73,11 +73,12 @@ impl Devices {
     pub(super) fn release(&mut self, in_use: &HashSet<&str>, count_max: usize) -> Vec<String> {
         let unused = self.held.iter().filter(|device| !in_use.contains(device.as_str()));
         let unused: Vec<String> = unused.take(count_max).cloned().collect();
-        let release = |device: &String| {
+        let mut ids = Vec::new();
+        for device in &unused {
             self.held.remove(device);
-            self.opaque.get(device).cloned()
-        };
-        unused.iter().filter_map(release).collect()
+            ids.extend(self.opaque.get(device).cloned());
+        }
+        ids
     }
 
     /// The devices of a service that have no id yet, each once. For a connection, the id in an event is enough.

@@ -114,21 +114,24 @@ impl DmccDriver {
             }
             switch => switch,
         };
+
         let decoded = self.connection.sort(frame)?;
         if let (Some(Private::OtherSwitches), Decoded::Service { invoke, .. }) = (&switch, &decoded) {
             let answer = self.connection.answer(*invoke, Outcome::SystemStatus)?;
             return Ok(vec![Output::Write(answer), Output::Received(Received::Noise)]);
         }
+
         let mut outputs = self.interpret(decoded, now)?;
-        if let (Some(Private::OwnSwitch { is_up, is_alone }), [Output::Received(received)]) = (switch, &mut outputs[..])
+        if let Some(Private::OwnSwitch { is_up, is_alone }) = switch
+            && let [Output::Received(received)] = &mut outputs[..]
             && let Received::Status(status) | Received::StatusReport { status, .. } = received
         {
             // `systemStatus` may describe the AES, or another of its switches.
-            *status = match *status {
-                _ if !is_up => SystemStatus::SwitchLost,
-                SystemStatus::SwitchLost if !is_alone => SystemStatus::Usable,
-                same => same,
-            };
+            if !is_up {
+                *status = SystemStatus::SwitchLost;
+            } else if !is_alone && *status == SystemStatus::SwitchLost {
+                *status = SystemStatus::Usable;
+            }
         }
         Ok(outputs)
     }
@@ -153,6 +156,7 @@ impl DmccDriver {
         {
             return Ok(vec![self.send_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
         }
+
         match decoded {
             Decoded::Answer { purpose: RequestKind::Login, content } => {
                 Ok(vec![Output::Received(self.logged_in(content))])
@@ -171,26 +175,31 @@ impl DmccDriver {
                 Ok(vec![Output::Received(Received::Terminated)])
             }
             other => {
-                let mut what = interpret(&mut self.connection, other)?;
-                match &mut what {
-                    Output::Received(Received::Answer { outcome, .. }) => self.devices.show_outcome(outcome),
-                    Output::Received(Received::Event(event)) => {
-                        if event.body == EventBody::MonitorStopped {
-                            self.in_use.monitor_stopped(&event.xref, now);
-                        }
-                        self.devices.show_event(&mut event.body);
-                    }
-                    // The AES itself is in service, or it would not answer. So the status is that of the switch.
-                    Output::Received(Received::Status(status) | Received::StatusReport { status, .. })
-                        if *status == SystemStatus::Unusable =>
-                    {
-                        *status = SystemStatus::SwitchLost;
-                    }
-                    Output::Received(Received::TimerRefused | Received::LoggedOut) => self.session_id = None,
-                    _ => {}
+                let mut output = interpret(&mut self.connection, other)?;
+                if let Output::Received(received) = &mut output {
+                    self.adapt(received, now);
                 }
-                Ok(vec![what])
+                Ok(vec![output])
             }
+        }
+    }
+
+    /// Applies what is special about an AES to a message that all CSTA drivers share.
+    fn adapt(&mut self, received: &mut Received, now: Moment) {
+        match received {
+            Received::Answer { outcome, .. } => self.devices.show_outcome(outcome),
+            Received::Event(event) => {
+                if event.body == EventBody::MonitorStopped {
+                    self.in_use.monitor_stopped(&event.xref, now);
+                }
+                self.devices.show_event(&mut event.body);
+            }
+            // The AES itself is in service, or it would not answer. So the status is that of the switch.
+            Received::Status(status) | Received::StatusReport { status, .. } if *status == SystemStatus::Unusable => {
+                *status = SystemStatus::SwitchLost;
+            }
+            Received::TimerRefused | Received::LoggedOut => self.session_id = None,
+            _ => {}
         }
     }
 
@@ -201,14 +210,13 @@ impl DmccDriver {
     /// Registers for reports of the switch's state; after that, requests the state. It does so even if the
     /// AES refused the registration.
     fn request_status(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
+        let namespace = self.connection.namespace();
+        let switch = self.switch_name();
         let (purpose, message) = match &self.register {
-            Register::NotAsked => {
-                (RequestKind::Register, messages::system_register(self.connection.namespace(), self.switch_name()))
-            }
-            requested => {
-                let register = if let Register::Granted(id) = requested { Some(id.as_str()) } else { None };
-                let message = messages::switch_question(self.connection.namespace(), register, self.switch_name());
-                (RequestKind::Status, message)
+            Register::NotAsked => (RequestKind::Register, messages::system_register(namespace, switch)),
+            Register::Asked => (RequestKind::Status, messages::switch_question(namespace, None, switch)),
+            Register::Granted(id) => {
+                (RequestKind::Status, messages::switch_question(namespace, Some(id.as_str()), switch))
             }
         };
         if purpose == RequestKind::Register {
@@ -219,25 +227,20 @@ impl DmccDriver {
     }
 
     fn device_named(&mut self, device: &str, content: &Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        let named = match content {
-            Content::Other(body) => Self::third_party_device_id(body),
-            _ => None,
-        };
-        match (named, content) {
-            (Some(opaque), _) => {
-                self.devices.named(device, &opaque);
-                self.in_use.release_later(now);
-                self.send_queued(now)
-            }
-            (None, Content::Outcome(outcome)) => {
-                Ok(self.refuse_waiting(device, |ticket| Received::Answer { ticket, outcome: outcome.clone() }))
-            }
-            (None, _) => {
-                // The services themselves were never sent.
-                let outcome = Outcome::Failed(Failure::resource_out_of_service());
-                Ok(self.refuse_waiting(device, |ticket| Received::Answer { ticket, outcome: outcome.clone() }))
-            }
+        if let Content::Other(body) = content
+            && let Some(opaque) = Self::third_party_device_id(body)
+        {
+            self.devices.named(device, &opaque);
+            self.in_use.release_later(now);
+            return self.send_queued(now);
         }
+
+        let refusal = match content {
+            Content::Outcome(outcome) => outcome.clone(),
+            // The services themselves were never sent.
+            _ => Outcome::Failed(Failure::resource_out_of_service()),
+        };
+        Ok(self.refuse_waiting(device, &refusal))
     }
 
     /// The id in a GetThirdPartyDeviceIdResponse. `None`: this is another document, or it has no id.
@@ -282,14 +285,17 @@ impl DmccDriver {
         Ok(outputs)
     }
 
-    fn refuse_waiting(&mut self, device: &str, refusal: impl Fn(Ticket) -> Received) -> Vec<Output> {
+    /// Refuses the services that wait for this device's id.
+    fn refuse_waiting(&mut self, device: &str, refusal: &Outcome) -> Vec<Output> {
         self.devices.forget_question(device);
-        let (refused, waiting): (Vec<_>, Vec<_>) = std::mem::take(&mut self.waiting)
-            .into_iter()
-            .partition(|waiting| self.devices.unnamed(&waiting.service).iter().any(|unnamed| unnamed == device));
-        self.waiting = waiting;
-        let mut outputs: Vec<_> =
-            refused.into_iter().map(|waiting| Output::Received(refusal(waiting.ticket))).collect();
+        let mut outputs = Vec::new();
+        for waiting in std::mem::take(&mut self.waiting) {
+            if self.devices.unnamed(&waiting.service).iter().any(|unnamed| unnamed == device) {
+                outputs.push(Output::Received(Received::Answer { ticket: waiting.ticket, outcome: refusal.clone() }));
+            } else {
+                self.waiting.push(waiting);
+            }
+        }
         outputs.push(Output::Received(Received::Noise));
         outputs
     }
@@ -357,6 +363,7 @@ impl Driver for DmccDriver {
             self.in_use.sent(ticket, &service);
             return Ok(vec![request]);
         }
+
         if self.waiting.len() >= WAITING_MAX {
             return Err(EncodeError::DevicesFull);
         }
@@ -372,6 +379,7 @@ impl Driver for DmccDriver {
                 }
             }
         }
+
         self.in_use.sent(ticket, &service);
         self.waiting.push(Waiting { ticket, service });
         Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })

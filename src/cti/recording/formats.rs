@@ -1,6 +1,6 @@
 //! Finds the fields in each format. It accepts any text, because the messages that matter are those that no parser reads.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::substitutes::Substitutes;
 
@@ -35,15 +35,13 @@ impl Substitutes {
     }
 
     fn in_tag(&mut self, tag: &str) -> String {
-        let (mut replaced, mut rest) = (String::new(), tag);
+        let mut replaced = String::new();
+        let mut rest = tag;
         while let Some((before, after)) = rest.split_once('=') {
             replaced += &self.in_protocol(before);
             replaced.push('=');
             let attribute = before.split_whitespace().last().unwrap_or_default();
-            let quoted = ['"', '\'']
-                .into_iter()
-                .find_map(|quote| Some((quote, after.trim_start().strip_prefix(quote)?.split_once(quote)?)));
-            let Some((quote, (value, behind))) = quoted else { return replaced + &self.in_text(after) };
+            let Some((quote, value, behind)) = split_quoted(after) else { return replaced + &self.in_text(after) };
             replaced += &format!("{quote}{}{quote}", self.in_field(attribute, value));
             rest = behind;
         }
@@ -52,12 +50,17 @@ impl Substitutes {
 
     /// Lines of the form `Name: value`, as in SIP and AMI.
     pub(super) fn in_headers(&mut self, lines: &str) -> String {
-        let is_name = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-        let in_line = |line: &str| match line.split_once(": ").filter(|(name, _)| is_name(name)) {
-            Some((name, value)) => format!("{}: {}", self.in_protocol(name), self.in_field(name, value)),
-            None => self.in_text(line),
-        };
-        Vec::from_iter(lines.split("\r\n").map(in_line)).join("\r\n")
+        let mut replaced = Vec::new();
+        for line in lines.split("\r\n") {
+            if let Some((name, value)) = line.split_once(": ")
+                && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+            {
+                replaced.push(format!("{}: {}", self.in_protocol(name), self.in_field(name, value)));
+            } else {
+                replaced.push(self.in_text(line));
+            }
+        }
+        replaced.join("\r\n")
     }
 
     /// Only an XML body is kept. Others have the keys of media, or keyed digits.
@@ -85,15 +88,24 @@ impl Substitutes {
             Value::String(text) => self.in_field(name, &text).into(),
             Value::Array(all) => all.into_iter().map(|one| self.in_value(name, one)).collect(),
             Value::Object(members) => {
-                let member = |(key, value): (String, Value)| {
+                let mut replaced = Map::new();
+                for (key, value) in members {
                     // The accounts are listed by their phones.
                     let shown = if name == "accounts" { self.in_text(&key) } else { self.in_protocol(&key) };
-                    (shown, self.in_value(&key, value))
-                };
-                members.into_iter().map(member).collect()
+                    replaced.insert(shown, self.in_value(&key, value));
+                }
+                Value::Object(replaced)
             }
             Value::Number(number) if name != "id" => self.in_protocol(&number.to_string()).parse().unwrap_or_default(),
             other => other,
         }
     }
+}
+
+/// Splits a text that begins with a quoted value into the quote, the value and the rest.
+fn split_quoted(text: &str) -> Option<(char, &str, &str)> {
+    let text = text.trim_start();
+    let quote = if text.starts_with('"') { '"' } else { '\'' };
+    let (value, rest) = text.strip_prefix(quote)?.split_once(quote)?;
+    Some((quote, value, rest))
 }

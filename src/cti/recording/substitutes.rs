@@ -45,9 +45,14 @@ fn is_among(list: &str, word: &str) -> bool {
     list.split(' ').any(|listed| listed == word)
 }
 
+fn is_number(run: &str) -> bool {
+    !run.is_empty() && run.bytes().all(|byte| byte.is_ascii_digit())
+}
+
 /// Replaces each run of such characters. `substitute` gets the text before it, and the run.
 fn replace_runs(text: &str, is_part: fn(char) -> bool, mut substitute: impl FnMut(&str, &str) -> String) -> String {
-    let (mut replaced, mut rest) = (String::with_capacity(text.len()), text);
+    let mut replaced = String::with_capacity(text.len());
+    let mut rest = text;
     while let Some(start) = rest.find(is_part) {
         let (before, from_run) = rest.split_at(start);
         let (run, after) = from_run.split_at(from_run.find(|c| !is_part(c)).unwrap_or(from_run.len()));
@@ -87,21 +92,33 @@ impl Substitutes {
     }
 
     pub fn in_text(&mut self, text: &str) -> String {
-        let is_number = |run: &str| !run.is_empty() && run.bytes().all(|byte| byte.is_ascii_digit());
-        let substitute = |before: &str, run: &str| match run.strip_prefix('T') {
-            // A character reference of XML becomes that of an underscore.
-            _ if before.ends_with("&#") => "95".to_owned(),
-            // The half of a Local channel at Asterisk, and the instance of a device at Avaya.
-            _ if matches!((before, run), (";", "1" | "2") | ("::", "0")) => run.to_owned(),
-            _ if is_number(run) => self.number(run),
-            Some(trunk) if is_number(trunk) => format!("T{}", self.number(trunk)),
-            _ if is_among(VOCABULARY, run) => run.to_owned(),
-            _ => {
-                let next = self.words.len() + 1;
-                format!("word{}", self.words.entry(run.to_owned()).or_insert(next))
-            }
-        };
-        replace_runs(text, |c| c.is_ascii_alphanumeric() || !c.is_ascii(), substitute)
+        replace_runs(text, |c| c.is_ascii_alphanumeric() || !c.is_ascii(), |before, run| self.word(before, run))
+    }
+
+    /// The substitute for a run of letters and digits. `before`: the text since the last run.
+    fn word(&mut self, before: &str, run: &str) -> String {
+        // A character reference of XML becomes that of an underscore.
+        if before.ends_with("&#") {
+            return "95".to_owned();
+        }
+        // The half of a Local channel at Asterisk, and the instance of a device at Avaya.
+        if matches!((before, run), (";", "1" | "2") | ("::", "0")) {
+            return run.to_owned();
+        }
+        if is_number(run) {
+            return self.number(run);
+        }
+        if let Some(trunk) = run.strip_prefix('T')
+            && is_number(trunk)
+        {
+            return format!("T{}", self.number(trunk));
+        }
+        if is_among(VOCABULARY, run) {
+            return run.to_owned();
+        }
+
+        let next = self.words.len() + 1;
+        format!("word{}", self.words.entry(run.to_owned()).or_insert(next))
     }
 
     /// It has the same length, and the same zeros in front, which show a prefix.
@@ -109,8 +126,10 @@ impl Substitutes {
         let zeros = digits.find(|digit| digit != '0').unwrap_or(0);
         let mut replaced = digits[..zeros].to_owned();
         for part in digits.as_bytes()[zeros..].rchunks(PART_DIGITS).rev() {
-            let (width, known) = (part.len(), &mut self.parts[part.len() - 1]);
-            let (count, next) = (10_usize.pow(width as u32), known.len());
+            let width = part.len();
+            let count = 10_usize.pow(width as u32);
+            let known = &mut self.parts[width - 1];
+            let next = known.len();
             let nth = *known.entry(part.to_vec()).or_insert(next);
             replaced += &format!("{:0width$}", (count / 10 * 6 + nth) % count);
         }
