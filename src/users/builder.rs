@@ -1,4 +1,7 @@
 //! Merges the records of all sources, and this node's own file, into one user list.
+//!
+//! If the file is the only source, its list is used as it is. After a small change, only the affected users are merged
+//! again. All users are merged after a large change, after a change of the file, and while a question masks rows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -86,6 +89,7 @@ impl UserList {
         if !local_file_counts {
             records.extend(store.scan(&prefix(Source::File)));
         }
+
         let questions = Contents::of(&store.scan(QUESTIONS));
         let mask = if questions == previous.basis.questions {
             previous.basis.mask.clone()
@@ -97,6 +101,7 @@ impl UserList {
         if basis == previous.basis {
             return None;
         }
+
         let mut index = self.index.lock();
         if local_file_counts && !has_others && basis.mask.is_empty() {
             index.clear();
@@ -104,6 +109,7 @@ impl UserList {
             let counts = BTreeMap::from([(Source::File, user_list.len())]);
             return Some(InUse::new(user_list, counts, basis));
         }
+
         let node_file = local_file_counts.then_some(&node_file);
         let is_unmasked = basis.mask.is_empty() && previous.basis.mask.is_empty();
         let is_comparable = is_unmasked && !index.is_empty() && basis.file == previous.basis.file;
@@ -119,17 +125,22 @@ impl UserList {
         index.clear();
         let mut entries = Vec::new();
         for record in records {
-            let mut some = self.entries_in(record);
-            some.retain_mut(|entry| mask.apply(entry.source, &entry.id, &mut entry.appearance));
-            index.put(record, &some);
-            entries.extend(some);
+            let mut in_record = self.entries_in(record);
+            in_record.retain_mut(|entry| mask.apply(entry.source, &entry.id, &mut entry.appearance));
+            index.put(record, &in_record);
+            entries.extend(in_record);
         }
-        let of_file = file.iter().flat_map(|file| source_users(file.users.clone()));
-        let of_file = of_file.filter(|one| !mask.hides(Source::File, &one.user.appearance.sip));
-        entries.extend(of_file.map(|one| self.source_entry(Source::File, one)));
-        entries.extend(
-            mask.kept.iter().map(|user| self.placed(Source::File, user.id.clone(), 0, user.appearance.clone())),
-        );
+        if let Some(file) = file {
+            for row in source_users(file.users.clone()) {
+                if !mask.hides(Source::File, &row.user.appearance.sip) {
+                    entries.push(self.source_entry(Source::File, row));
+                }
+            }
+        }
+        for former in &mask.kept {
+            entries.push(self.placed(Source::File, former.id.clone(), 0, former.appearance.clone()));
+        }
+
         let read = entries.len();
         let merged = merge(entries);
         let mut counts = BTreeMap::new();
@@ -164,6 +175,7 @@ impl UserList {
         if changed.len() + gone.len() > CHANGES_MAX || previous.conflicts.len() < previous.conflicts_count {
             return None;
         }
+
         let mut users = BTreeSet::new();
         let mut known = BTreeMap::new();
         for record in changed {
@@ -171,20 +183,28 @@ impl UserList {
             users.extend(index.put(record, &entries));
             known.insert(record.key.clone(), entries);
         }
-        users.extend(gone.iter().flat_map(|key| index.remove(key)));
+        for key in &gone {
+            users.extend(index.remove(key));
+        }
         if users.len() > CHANGES_MAX {
             return None;
         }
+
         // Other sources may have these users, too.
         for key in index.records_of(&users) {
-            let record =
-                || self.records().store().read(&key).map(|record| self.entries_in(&record)).unwrap_or_default();
-            known.entry(key.clone()).or_insert_with(record);
+            known.entry(key).or_insert_with_key(|key| self.stored_entries(key));
         }
+
         let read = known.values().map(Vec::len).sum();
-        let of_records = known.into_values().flatten().filter(|entry| users.contains(&entry.user()));
-        let of_file = file.iter().flat_map(|file| source_users_of(&file.users, &users));
-        let merged = merge(of_records.chain(of_file.map(|one| self.source_entry(Source::File, one))).collect());
+        let mut entries = Vec::from_iter(known.into_values().flatten().filter(|entry| users.contains(&entry.user())));
+        if let Some(file) = file {
+            for row in source_users_of(&file.users, &users) {
+                entries.push(self.source_entry(Source::File, row));
+            }
+        }
+        let merged = merge(entries);
+
+        // The digest is a sum over the entries, so it can be corrected like the counts.
         let mut counts = previous.counts.clone();
         let mut sum = previous.digest;
         for (place, entry) in users.iter().flat_map(|user| previous.directory.entries_of(*user)) {
@@ -197,6 +217,7 @@ impl UserList {
             sum = sum.wrapping_add(digest(std::iter::once(entry.appearance.borrowed())));
         }
         counts.retain(|_, count| *count > 0);
+
         let entries = merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance)).collect();
         let user_list = Arc::new(previous.directory.patched(&users, entries)?);
         let retained = previous.conflicts.iter().filter(|conflict| !users.contains(&conflict.user)).cloned();
@@ -215,6 +236,11 @@ impl UserList {
             changed: None,
             read,
         })
+    }
+
+    fn stored_entries(&self, key: &str) -> Vec<SourceEntry> {
+        let Some(record) = self.records().store().read(key) else { return Vec::new() };
+        self.entries_in(&record)
     }
 
     /// The entries of a record, as far as a sign-in needs them. An unreadable record costs its own users only.

@@ -35,7 +35,12 @@ pub(crate) type EmployeeIds = BTreeMap<u64, Option<String>>;
 
 /// The id of this user after an import. A missing column deletes nothing.
 fn employee_id_after(ids: &EmployeeIds, user: &ListedUser, stored: &Option<String>) -> Option<String> {
-    user_hash(&user.appearance.sip).and_then(|user| ids.get(&user)).unwrap_or(stored).clone()
+    if let Some(user) = user_hash(&user.appearance.sip)
+        && let Some(imported) = ids.get(&user)
+    {
+        return imported.clone();
+    }
+    stored.clone()
 }
 
 /// The records that an import changes. Stored users are read one at a time.
@@ -52,13 +57,8 @@ impl ImportPlan {
         ids: &EmployeeIds,
         replaces: bool,
     ) -> Result<Self, UserRefused> {
-        let faulty = |(n, user): (usize, &ListedUser)| {
-            Some(FaultyUser { row: n + 1, sip: user.appearance.sip.clone(), fault: fault_of(user)? })
-        };
-        let faulty: Vec<FaultyUser> = users.iter().enumerate().filter_map(faulty).collect();
-        if !faulty.is_empty() {
-            return Err(UserRefused::Faulty(faulty));
-        }
+        check_users(&users)?;
+
         let mut owners = BTreeMap::new();
         for stored in records.load_partial::<EnteredUser, OutlineOfEntered>(ENTERED) {
             let user = stored?.value.user;
@@ -66,6 +66,7 @@ impl ImportPlan {
         }
         give_ids(&mut users, owners);
         users.sort_unstable_by(|one, other| one.id.cmp(&other.id));
+
         let named: BTreeSet<u64> = users.iter().filter_map(|user| user_hash(&user.appearance.sip)).collect();
         let mut is_same = vec![false; users.len()];
         let mut to_remove = Vec::new();
@@ -88,6 +89,7 @@ impl ImportPlan {
         if users.len() + others > USERS_MAX {
             return Err(UserRefused::TooMany);
         }
+
         let mut is_same = is_same.into_iter();
         users.retain(|_| is_same.next() == Some(false));
         Ok(Self { to_write: users, done: Imported { removed: to_remove.len(), ..done }, to_remove })
@@ -167,14 +169,17 @@ impl UserList {
         ids: Arc<EmployeeIds>,
         replaces: bool,
     ) -> Result<Imported, UserRefused> {
-        let (records, planned_ids) = (self.records().clone(), ids.clone());
+        let records = self.records().clone();
+        let planned_ids = ids.clone();
         let planning = spawn_blocking(move || ImportPlan::new(&records, users, &planned_ids, replaces));
         let ImportPlan { mut to_write, to_remove, done } =
             planning.await.map_err(|_| CommitRefused::from(CommitError::Closed))??;
+
         let keys: Vec<Arc<str>> = to_write.iter().map(|user| entered_key(&user.id).into()).collect();
         let removals = to_remove.iter().map(|key| (key, None));
         self.note_replaced(keys.iter().zip(to_write.iter().map(Some)).chain(removals).collect::<Vec<_>>()).await?;
         drop(keys);
+
         // Merging a half-written import would only take memory beside it.
         let _no_merge = self.building.lock().await;
         // In parts, so that the memory of the written users is free for their records.
@@ -200,7 +205,8 @@ impl UserList {
     /// The address of an entered user.
     #[doc(hidden)]
     pub fn address_of_entry(&self, id: &str) -> Option<Address> {
-        Some(Address::of(&self.records().load::<EnteredUser>(&entered_key(id)).ok()??.value.user.appearance.sip))
+        let Ok(Some(stored)) = self.records().load::<EnteredUser>(&entered_key(id)) else { return None };
+        Some(Address::of(&stored.value.user.appearance.sip))
     }
 
     /// A warning if no link leads to this phone system.
@@ -288,7 +294,21 @@ pub(super) fn check_id(id: &str) -> Result<(), UserRefused> {
     if is_good { Ok(()) } else { Err(UserRefused::Id) }
 }
 
+/// Refuses an import that has faulty users, and lists all of them.
+fn check_users(users: &[ListedUser]) -> Result<(), UserRefused> {
+    let mut faulty = Vec::new();
+    for (at, user) in users.iter().enumerate() {
+        if let Some(fault) = fault_of(user) {
+            faulty.push(FaultyUser { row: at + 1, sip: user.appearance.sip.clone(), fault });
+        }
+    }
+    if faulty.is_empty() { Ok(()) } else { Err(UserRefused::Faulty(faulty)) }
+}
+
 pub(super) fn fault_of(user: &ListedUser) -> Option<Fault> {
+    if let Some(fault) = user.appearance.faults().next() {
+        return Some(fault);
+    }
     let person = &user.person;
     let fields = [
         ("name", &person.name),
@@ -296,7 +316,6 @@ pub(super) fn fault_of(user: &ListedUser) -> Option<Fault> {
         ("title", &person.title),
         ("mail address", &person.mail),
     ];
-    let too_long = fields.into_iter().find(|(_, text)| text.len() > FIELD_BYTES_MAX);
-    let too_long = too_long.map(|(field, text)| Fault::TooLong { field, bytes: text.len() });
-    user.appearance.faults().next().or(too_long)
+    let (field, text) = fields.into_iter().find(|(_, text)| text.len() > FIELD_BYTES_MAX)?;
+    Some(Fault::TooLong { field, bytes: text.len() })
 }

@@ -134,19 +134,24 @@ impl Users {
     /// Reads the users file and the contacts file now. Returns what they contain, such as `41 users`.
     pub async fn reload(&self) -> Result<Vec<String>, NotDone> {
         let outcome = self.read_file(DirectoryWatch::reload).await?;
-        let lines = |faults: &[Problem]| Vec::from_iter(faults.iter().map(ToString::to_string)).join("\n");
         let users = match &outcome {
-            Reload::Kept { problems } => Err(ReloadError::Rejected { file: "users", faults: lines(problems) }),
+            Reload::Kept { problems } => Err(ReloadError::rejected("users", problems)),
             Reload::Settling => Err(ReloadError::BeingWritten),
             Reload::Loaded { .. } | Reload::Unchanged => Ok(self.file.current().len()),
         };
         self.apply(outcome).await;
         let contacts = self.contacts.poll(true).await;
+
+        // A fault is reported only now, so that one broken file does not keep the other from being read.
         let users = users.map_err(NotDone::failed)?;
-        let contacts = contacts
-            .map_err(|faults| NotDone::failed(ReloadError::Rejected { file: "contacts", faults: lines(&faults) }))?;
-        let counts = [(users, "user"), (contacts, "contact")].into_iter().filter(|(count, _)| *count > 0);
-        Ok(counts.map(|(count, noun)| counted(count, noun)).collect())
+        let contacts = contacts.map_err(|faults| NotDone::failed(ReloadError::rejected("contacts", &faults)))?;
+        let mut contents = Vec::new();
+        for (count, noun) in [(users, "user"), (contacts, "contact")] {
+            if count > 0 {
+                contents.push(counted(count, noun));
+            }
+        }
+        Ok(contents)
     }
 
     /// Follows the list, and sends this node's users file to the others.
@@ -221,4 +226,10 @@ enum ReloadError {
     Rejected { file: &'static str, faults: String },
     #[error("the users file is rejected, the old one stays in use:\nit is being written at this moment")]
     BeingWritten,
+}
+
+impl ReloadError {
+    fn rejected(file: &'static str, faults: &[Problem]) -> Self {
+        Self::Rejected { file, faults: Vec::from_iter(faults.iter().map(ToString::to_string)).join("\n") }
+    }
 }

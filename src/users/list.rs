@@ -102,8 +102,11 @@ impl InUse {
         {
             return *source;
         }
-        let mut of_user = user_hash(entry.sip).into_iter().flat_map(|user| self.directory.entries_of(user));
-        of_user.find(|(_, other)| other == entry).map_or(Source::File, |(place, _)| Source::of_place(place))
+        let Some(user) = user_hash(entry.sip) else { return Source::File };
+        match self.directory.entries_of(user).find(|(_, other)| other == entry) {
+            Some((place, _)) => Source::of_place(place),
+            None => Source::File,
+        }
     }
 
     /// Whether the list changed less than 30 s ago.
@@ -212,11 +215,13 @@ impl UserList {
         // Notices are read while the list is merged, because only some thousands are kept.
         let noticing = async {
             while let Some(noticed) = notices.next().await {
-                if is_of_users(&noticed) {
-                    changed.notify_one();
-                    if !matches!(&noticed, Watched::Notice(Notice::Put { key, .. }) if **key != *head) {
-                        self.file_changed.notify_one();
-                    }
+                if !is_of_users(&noticed) {
+                    continue;
+                }
+                changed.notify_one();
+                let is_other_record = matches!(&noticed, Watched::Notice(Notice::Put { key, .. }) if **key != *head);
+                if !is_other_record {
+                    self.file_changed.notify_one();
                 }
             }
         };

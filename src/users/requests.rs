@@ -76,6 +76,20 @@ fn view(entry: ListedEntry, in_use: &InUse) -> ListedUserView {
     }
 }
 
+/// `failure`: the source's problem and its remedy.
+fn source_view(
+    source: Source,
+    head: Option<Head>,
+    failure: Option<(String, String)>,
+    in_use: &InUse,
+) -> UserSourceView {
+    let (problem, remedy) = failure.unzip();
+    let Head { read_at_ms, left_out, .. } = head.unwrap_or_default();
+    let read_at_ms = (read_at_ms > 0).then_some(read_at_ms);
+    let users = in_use.counts.get(&source).copied().unwrap_or_default();
+    UserSourceView { source, users, read_at_ms, problem, remedy, left_out }
+}
+
 impl Users {
     pub fn listed_users(
         &self,
@@ -88,8 +102,11 @@ impl Users {
         let like = like.to_lowercase();
         let mut found = Vec::new();
         let mut total = 0;
-        let is_requested = |entry: &ListedEntry| source.is_none_or(|source| source == entry.source);
-        for entry in self.list.entries().filter(|entry| is_requested(entry) && is_like(&entry.user, &like, &names)) {
+        for entry in self.list.entries() {
+            let is_requested = source.is_none_or(|source| source == entry.source);
+            if !is_requested || !is_like(&entry.user, &like, &names) {
+                continue;
+            }
             total += 1;
             found.push(entry);
             // Of many, only the first are kept.
@@ -112,20 +129,16 @@ impl Users {
         let in_use = self.list.in_use();
         // Another thread may just have merged it.
         self.use_list();
-        let view = |source, head: Option<Head>, failure: Option<(String, String)>| {
-            let (problem, remedy) = failure.unzip();
-            let Head { read_at_ms, left_out, .. } = head.unwrap_or_default();
-            let read_at_ms = Some(read_at_ms).filter(|at| *at > 0);
-            let users = in_use.counts.get(&source).copied().unwrap_or_default();
-            UserSourceView { source, users, read_at_ms, problem, remedy, left_out }
-        };
+
         let of_file = users_file_alert(&self.file).map(|failure| (failure.says, failure.remedy));
-        let mut sources =
-            vec![view(Source::Entered, None, None), view(Source::File, self.list.head(Source::File), of_file)];
+        let mut sources = vec![
+            source_view(Source::Entered, None, None, &in_use),
+            source_view(Source::File, self.list.head(Source::File), of_file, &in_use),
+        ];
         if let Some(head) = self.list.head(Source::ActiveDirectory) {
             let failure =
                 head.trouble.as_ref().or(head.gaps.first()).cloned().map(|failure| (failure.problem, failure.remedy));
-            sources.push(view(Source::ActiveDirectory, Some(head), failure));
+            sources.push(source_view(Source::ActiveDirectory, Some(head), failure, &in_use));
         }
         sources
     }

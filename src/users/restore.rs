@@ -1,4 +1,7 @@
 //! Adds the entered users of a backup to those that are here.
+//!
+//! Changes after the backup win. An entry is skipped if it was removed since then, or if its user or its phone has an
+//! entry that the backup does not have.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -36,9 +39,11 @@ impl UserList {
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let mut rights = Vec::new();
         for (key, next) in changes {
-            let previous =
-                self.records().load::<EnteredUser>(key)?.map(|stored| right_of(&stored.value.user.appearance));
-            rights.extend(previous.filter(|previous| next.is_none_or(|next| right_of(&next.appearance) != *previous)));
+            let Some(stored) = self.records().load::<EnteredUser>(key)? else { continue };
+            let previous = right_of(&stored.value.user.appearance);
+            if next.is_none_or(|next| right_of(&next.appearance) != previous) {
+                rights.push(previous);
+            }
         }
         self.records().note_removed(&rights, self.now_ms()).await.map_err(|reason| match reason {
             EditError::Rejected(never) => match never {},
@@ -135,12 +140,27 @@ fn mark(entry: &Appearance) -> (u64, bool) {
     (fingerprint(right_of(entry).as_bytes()), entry.licensed)
 }
 
+/// `None`: the record is unreadable, or its entry has a fault.
+fn valid_entry(record: &Record) -> Option<EnteredUser> {
+    let entry = part_of::<EnteredUser, EnteredUser>(record).ok()?;
+    let is_valid = fault_of(&entry.user).is_none() && check_id(&entry.user.id).is_ok();
+    is_valid.then_some(entry)
+}
+
 impl<F: Fn(&str) -> bool> Merge<F> {
     fn new(records: &Records, saved: Vec<Record>, is_removed: F) -> Result<Self, UserRefused> {
         let outlines = saved.iter().filter_map(|record| part_of::<EnteredUser, OutlineOfEntered>(record).ok());
         let in_backup: HashSet<(u64, bool)> = outlines.map(|saved| mark(&saved.user.appearance)).collect();
-        let (present, ids, changed_users, given_phones, tally) = Default::default();
-        let mut merge = Self { saved: saved.into_iter(), is_removed, present, ids, changed_users, given_phones, tally };
+        let mut merge = Self {
+            saved: saved.into_iter(),
+            is_removed,
+            present: HashSet::new(),
+            ids: HashSet::new(),
+            changed_users: HashSet::new(),
+            given_phones: HashSet::new(),
+            tally: Tally::default(),
+        };
+
         for stored in records.load_partial::<EnteredUser, OutlineOfEntered>(ENTERED) {
             let Outline { id, appearance } = stored?.value.user;
             merge.ids.insert(fingerprint(id.as_bytes()));
@@ -157,9 +177,7 @@ impl<F: Fn(&str) -> bool> Merge<F> {
     fn next_part(&mut self) -> BTreeMap<Arc<str>, EnteredUser> {
         let mut missing = BTreeMap::new();
         for record in self.saved.by_ref().take(PART).collect::<Vec<_>>() {
-            let read = part_of::<EnteredUser, EnteredUser>(&record).ok();
-            let Some(mut saved) = read.filter(|one| fault_of(&one.user).is_none() && check_id(&one.user.id).is_ok())
-            else {
+            let Some(mut saved) = valid_entry(&record) else {
                 self.tally.skip(Skip::Unreadable, record.key.trim_start_matches(ENTERED));
                 continue;
             };
@@ -168,6 +186,8 @@ impl<F: Fn(&str) -> bool> Merge<F> {
                 self.tally.skip(reason, &format!("{} at {}", user.appearance.sip, user.appearance.device));
                 continue;
             }
+
+            // Another entry may have this id by now.
             let mut n = 0;
             while !self.ids.insert(fingerprint(user.id.as_bytes())) {
                 n += 1;

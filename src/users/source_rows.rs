@@ -71,8 +71,12 @@ pub fn entered(list: &UserList) -> impl Iterator<Item = SourceRow> {
 
 /// The rows of the users file, or of Active Directory.
 pub fn read_from(list: &UserList, source: Source) -> impl Iterator<Item = SourceRow> {
-    let file = Some(list.local_file()).filter(|file| source == Source::File && list.counts(file));
-    let records = if file.is_some() { Vec::new() } else { list.records().store().scan(&prefix(source)) };
+    // The rows come either from this node's file or from the store.
+    let local_file = list.local_file();
+    let is_local = source == Source::File && list.counts(&local_file);
+    let file = is_local.then_some(local_file);
+    let records = if is_local { Vec::new() } else { list.records().store().scan(&prefix(source)) };
+
     let buckets = records.into_iter().filter_map(move |record| list.records().load::<Bucket>(&record.key).transpose());
     let in_file = file.into_iter().flat_map(|file| source_users(file.users));
     readable(buckets).flat_map(|bucket| bucket.users).chain(in_file).map(move |user| SourceRow::new(source, user))

@@ -65,13 +65,13 @@ impl Attributes {
                 let problem = Problem::fault("attribute_line", "").at(Some(at + 1)).value(line);
                 faults.push(problem.allowed(allowed).remedy(hint));
             };
+
             let Some((name, attributes)) = line.split_once('=') else {
                 let allowed = "a line has the form FIELD = ATTRIBUTE, or begins with #".to_owned();
                 refuse(allowed, "write e.g. BusinessPhone = telephoneNumber".to_owned());
                 continue;
             };
-            let is_it = |(names, _): &(&[&str], &str)| names.iter().any(|one| one.eq_ignore_ascii_case(name.trim()));
-            let Some(field) = FIELDS.iter().position(is_it) else {
+            let Some(field) = field_named(name.trim()) else {
                 let field_names: Vec<&str> = FIELDS.iter().map(|(names, _)| names[0]).collect();
                 refuse(
                     format!("there is no field {:?}", name.trim()),
@@ -79,6 +79,7 @@ impl Attributes {
                 );
                 continue;
             };
+
             let attributes: Vec<String> = attributes.split(',').map(|one| one.trim().to_owned()).collect();
             if let Some(odd) = attributes.iter().find(|one| !is_attribute(one)) {
                 let allowed = format!("{odd:?} is not an attribute of Active Directory");
@@ -121,6 +122,11 @@ impl Attributes {
     }
 }
 
+/// The position in [`FIELDS`] of the field with this name.
+fn field_named(name: &str) -> Option<usize> {
+    FIELDS.iter().position(|(names, _)| names.iter().any(|known| known.eq_ignore_ascii_case(name)))
+}
+
 /// A name of RFC 4512 §1.4. No other text may become a part of a filter.
 fn is_attribute(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_alphabetic()) && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
@@ -154,8 +160,8 @@ fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Problem>> {
 
 /// The faults of `attribute_file`, for a check of the configuration.
 pub fn attribute_faults(config: &Config) -> Vec<Problem> {
-    let path = config.active_directory.attribute_file.as_deref();
-    path.map(read).and_then(Result::err).unwrap_or_default()
+    let Some(path) = &config.active_directory.attribute_file else { return Vec::new() };
+    read(path).err().unwrap_or_default()
 }
 
 /// The present attributes. If the file has faults, the last good ones stay in use.
@@ -195,7 +201,9 @@ impl AttributeFile {
         self.seen = now;
         match read(path) {
             Ok((bytes, attributes)) => {
-                if let Some(Err(error)) = self.copies.as_ref().map(|copies| copies.keep(COPY, &bytes)) {
+                if let Some(copies) = &self.copies
+                    && let Err(error) = copies.keep(COPY, &bytes)
+                {
                     tracing::warn!(reason = %error, "no copy of the attribute file can be kept for a start with a broken one");
                 }
                 std::mem::replace(&mut self.attributes, attributes) != self.attributes

@@ -80,6 +80,14 @@ impl Connection {
         self.open.as_mut().map(|open| &mut open.ldap).ok_or(Cause::Lost)
     }
 
+    /// Drops the connection if an operation has failed, and passes its result on.
+    fn close_on_error<T>(&mut self, result: Result<T, Cause>) -> Result<T, Cause> {
+        if result.is_err() {
+            self.open = None;
+        }
+        result
+    }
+
     /// Reads one object.
     pub async fn object(&mut self, name: &str, attributes: &[&str]) -> Result<Entry, Cause> {
         let ldap = self.ldap()?;
@@ -110,9 +118,11 @@ impl Connection {
 
     async fn read_state(&mut self) -> Result<State, Cause> {
         let root = self.object("", &["highestCommittedUSN", "dsServiceName", "defaultNamingContext"]).await?;
-        let [service, domain] = ["dsServiceName", "defaultNamingContext"].map(|name| root.text(name));
-        let (Some(service), Some(domain)) = (service, domain) else { return Err(Cause::Unreadable) };
-        let usn = root.number("highestCommittedUSN").and_then(|usn| usn.try_into().ok()).ok_or(Cause::Unreadable)?;
+        let service = root.text("dsServiceName").ok_or(Cause::Unreadable)?;
+        let domain = root.text("defaultNamingContext").ok_or(Cause::Unreadable)?;
+        let usn = root.number("highestCommittedUSN").ok_or(Cause::Unreadable)?;
+        let Ok(usn) = usn.try_into() else { return Err(Cause::Unreadable) };
+
         let mut invocation_id = self.open.as_ref().map(|open| open.invocation_id.clone()).unwrap_or_default();
         if invocation_id.is_empty() {
             let settings = self.object(service, &["invocationId"]).await?;
@@ -195,8 +205,7 @@ impl Controller for Connection {
 
     async fn state(&mut self) -> Result<State, Cause> {
         let state = self.read_state().await;
-        self.open.take_if(|_| state.is_err());
-        state
+        self.close_on_error(state)
     }
 
     async fn search(
@@ -207,8 +216,7 @@ impl Controller for Connection {
         found: &mut (dyn FnMut(Entry) + Send),
     ) -> Result<(), Cause> {
         let read = self.read_pages(&[], base, filter, attributes, found).await;
-        self.open.take_if(|_| read.is_err());
-        read
+        self.close_on_error(read)
     }
 
     async fn domains(&mut self) -> Result<Vec<Domain>, Cause> {
@@ -219,10 +227,10 @@ impl Controller for Connection {
     }
 
     async fn finds(&mut self, base: &str, filter: &str) -> Result<bool, Cause> {
-        let found = self.first(&[], base, filter).await;
-        let found = found.and_then(|(found, result)| succeeded(&result).map(|()| found.is_some()));
-        self.open.take_if(|_| found.is_err());
-        found
+        let answer = self.first(&[], base, filter).await;
+        let (found, result) = self.close_on_error(answer)?;
+        self.close_on_error(succeeded(&result))?;
+        Ok(found.is_some())
     }
 
     async fn schema(&mut self, names: &[&str]) -> Result<Vec<SchemaAttribute>, Cause> {
@@ -238,8 +246,7 @@ impl Controller for Connection {
 
     async fn sees_deleted(&mut self, domain: &str) -> Result<bool, Cause> {
         let found = self.finds_deleted(domain).await;
-        self.open.take_if(|_| found.is_err());
-        found
+        self.close_on_error(found)
     }
 
     async fn deleted(&mut self, domain: &str, condition: &str) -> Result<BTreeSet<Guid>, Cause> {
@@ -248,8 +255,8 @@ impl Controller for Connection {
         let mut deleted = BTreeSet::new();
         let mut note = |found: Entry| deleted.extend(found.guid());
         let read = self.read_pages(&[show_deleted()], &base, &filter, &["objectGUID"], &mut note).await;
-        self.open.take_if(|_| read.is_err());
-        read.map(|()| deleted)
+        self.close_on_error(read)?;
+        Ok(deleted)
     }
 
     fn escaped(text: &str) -> String {

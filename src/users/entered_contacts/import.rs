@@ -55,12 +55,14 @@ impl ContactChanges {
             size.add_contact(&row.contact);
         }
         room.check_list(size, FILE_CONTACT, config)?;
+
         let mut view = self.compare(contacts, &incomplete, terms.replace);
         view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
         let after = self.stored.len() + view.new - view.removed;
         if after > CONTACTS_MAX {
             return Err(ContactRefused::TooMany);
         }
+
         view.faults = problems.iter().filter(|problem| problem.is_fault()).count();
         let loss = if terms.accept_loss { None } else { Loss::detect(self.stored.len(), after) };
         if let Some(Loss { before, after }) = loss {
@@ -79,6 +81,7 @@ impl ContactChanges {
                 .push(Problem::warning("more", "file").allowed(further).remedy("correct these, and import it again"));
         }
         view.problems = problems.iter().map(RowProblemView::from_problem).collect();
+
         if terms.dry_run {
             self.changed.clear();
         } else if view.users == 0 || loss.is_some() {
@@ -89,6 +92,7 @@ impl ContactChanges {
     }
 
     fn read(&self, file: Vec<u8>, columns: &ContactColumns, bytes_max: usize) -> Result<FileContacts, ContactRefused> {
+        // A file with this many lines is counted first, which takes much less time than checking its numbers.
         if file.iter().filter(|byte| **byte == b'\n').count() > CONTACTS_MAX
             && import_contacts(file.clone(), bytes_max, columns, &self.plan, Purpose::Count).contacts.len()
                 > CONTACTS_MAX
@@ -102,9 +106,9 @@ impl ContactChanges {
 
     /// For each row, the id of the stored contact with its `UID`.
     fn identify_by_uid(&self, rows: &[FileContact]) -> Vec<Option<String>> {
-        let stored = only_ones(self.stored.values().map(|listed| (listed.uid.as_str(), listed)));
+        let stored = by_unique_uid(self.stored.values().map(|listed| (listed.uid.as_str(), listed)));
         let mut ids = vec![None; rows.len()];
-        for (uid, at) in only_ones(rows.iter().enumerate().map(|(at, row)| (row.uid.as_str(), at))) {
+        for (uid, at) in by_unique_uid(rows.iter().enumerate().map(|(at, row)| (row.uid.as_str(), at))) {
             let Some(listed) = stored.get(uid) else { continue };
             let has_same_name = name_key(&listed.contact.person.name) == name_key(&rows[at].contact.person.name);
             if has_same_name || uid.len() >= UNIQUE_UID_BYTES_MIN {
@@ -118,7 +122,7 @@ impl ContactChanges {
     fn identify(&mut self, rows: &[FileContact]) -> Vec<Option<String>> {
         let mut ids = self.identify_by_uid(rows);
         let mut taken = BTreeSet::from_iter(ids.iter().flatten().cloned());
-        // A contact that no row has with its mail address may have a new one.
+        // The second pass finds the contacts whose mail address has changed.
         for ignores_mail in [false, true] {
             for (row, id) in rows.iter().zip(&mut ids).filter(|(_, id)| id.is_none()) {
                 let mut contact = row.contact.clone();
@@ -147,6 +151,7 @@ impl ContactChanges {
                 self.insert(contact, uid);
                 continue;
             };
+
             let is_repeated = !found.insert(id.clone());
             let before = self.changed.get(&id).and_then(Option::as_ref).unwrap_or(&self.stored[&id]);
             if is_repeated || !may_remove_from(&contact) {
@@ -158,6 +163,7 @@ impl ContactChanges {
                     self.joined_numbers(&before.contact, &contact)
                 };
             }
+
             let details = self.differences(&before.contact, &contact);
             if details.is_empty() {
                 view.unchanged += 1;
@@ -166,12 +172,14 @@ impl ContactChanges {
                 view.changed += 1;
                 note(&mut view, "changed", &contact, details);
             }
+
             let uid = if uid.is_empty() { before.uid.clone() } else { uid };
             let next = ListedContact { id: id.clone(), contact, uid };
             if next != *before {
                 self.changed.insert(id, Some(next));
             }
         }
+
         for (id, ListedContact { contact, .. }) in &self.stored {
             if view.users > 0 && !found.contains(id) && may_remove_from(contact) {
                 view.removed += 1;
@@ -202,9 +210,12 @@ impl ContactChanges {
     fn differences(&self, before: &Contact, after: &Contact) -> Vec<String> {
         let texts =
             ["name", "company", "title", "mail"].into_iter().zip(before.person.texts()).zip(after.person.texts());
-        let changed = texts.filter(|((_, before), after)| before != after);
-        let mut details =
-            Vec::from_iter(changed.map(|((field, before), after)| format!("{field}: {before} → {after}")));
+        let mut details = Vec::new();
+        for ((field, before), after) in texts {
+            if before != after {
+                details.push(format!("{field}: {before} → {after}"));
+            }
+        }
         if before.numbers != after.numbers && uris(before, &self.plan) != uris(after, &self.plan) {
             details.push(format!("numbers: {} → {}", before.numbers.join(", "), after.numbers.join(", ")));
         }
@@ -213,8 +224,9 @@ impl ContactChanges {
 }
 
 /// The values by their `UID`, without those whose `UID` is empty or repeated.
-fn only_ones<'u, T>(all: impl Iterator<Item = (&'u str, T)>) -> BTreeMap<&'u str, T> {
-    let (mut by_uid, mut repeated) = (BTreeMap::new(), BTreeSet::from([""]));
+fn by_unique_uid<'u, T>(all: impl Iterator<Item = (&'u str, T)>) -> BTreeMap<&'u str, T> {
+    let mut by_uid = BTreeMap::new();
+    let mut repeated = BTreeSet::from([""]);
     for (uid, value) in all {
         if by_uid.insert(uid, value).is_some() {
             repeated.insert(uid);

@@ -76,14 +76,18 @@ impl Users {
         }
         let records = self.list.records();
         records.store().catch_up().await.map_err(NotDone::failed)?;
-        let (list, plan) = (self.list.clone(), self.dial_plan());
+
+        let list = self.list.clone();
+        let plan = self.dial_plan();
         let deciding = run_blocking(move || {
             let mut changes = ContactChanges::new(list.listed_contacts(ENTERED_CONTACTS), plan);
             decide(&mut changes).map(|result| (result, changes.changed))
         });
         let (result, changed) = deciding.await.map_err(NotDone::refused)?;
+
         let removed = Vec::from_iter(changed.iter().filter(|(_, next)| next.is_none()).map(|(id, _)| right_of(id)));
         records.note_removed(&removed, self.list.now_ms()).await.map_err(NotDone::failed)?;
+
         let mut by_key: BTreeMap<Arc<str>, BTreeMap<String, Option<ListedContact>>> = BTreeMap::new();
         for (id, next) in changed {
             by_key.entry(bucket_of(ENTERED_CONTACTS, &id).into()).or_default().insert(id, next);
@@ -109,10 +113,13 @@ impl Users {
         self.change_contacts(move |changes| {
             let mut tally = Tally::default();
             for record in saved {
-                let bucket = part_of::<ContactBucket, ContactBucket>(&record);
-                let bucket = bucket.inspect_err(|_| tally.skip(Skip::Unreadable, &record.key)).unwrap_or_default();
+                let Ok(bucket) = part_of::<ContactBucket, ContactBucket>(&record) else {
+                    tally.skip(Skip::Unreadable, &record.key);
+                    continue;
+                };
                 for listed in bucket.contacts {
-                    let (id, name) = (listed.id.clone(), listed.contact.person.name.clone());
+                    let id = listed.id.clone();
+                    let name = listed.contact.person.name.clone();
                     if changes.stored.contains_key(&id) || changes.find(&listed.contact).is_some() {
                         tally.skip(Skip::Present, &name);
                     } else if is_removed(&right_of(&id)) {

@@ -66,22 +66,39 @@ impl ContactFields {
     }
 }
 
+/// The digits of a text, without leading zeros.
+fn significant_digits(text: &str) -> String {
+    text.replace(|c: char| !c.is_ascii_digit(), "").trim_start_matches('0').to_owned()
+}
+
+/// Whether the texts of a contact contain each of these words, which have the form of [`sort_key`].
+fn has_words(contact: &Contact, words: &str) -> bool {
+    let text = sort_key(&contact.person.texts().join(" ")).unwrap_or_default();
+    words.split_whitespace().all(|word| text.contains(word))
+}
+
+fn has_digits(contact: &Contact, digits: &str) -> bool {
+    contact.numbers.iter().any(|number| significant_digits(number).contains(digits))
+}
+
 impl ContactsView {
     /// The contacts that have this id, each of these words, or these digits in a number.
     pub(super) fn find(all: impl Iterator<Item = ListedContact>, search: &str, max: usize) -> Self {
         let words = sort_key(search).unwrap_or_default();
-        let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "").trim_start_matches('0').to_owned();
-        let number = digits(search);
-        let is_number = !number.is_empty() && !search.contains(char::is_alphabetic);
-        let is_match = |ListedContact { id, contact, .. }: &ListedContact| {
-            let text = sort_key(&contact.person.texts().join(" ")).unwrap_or_default();
-            if id == search || words.split_whitespace().all(|word| text.contains(word)) {
-                return true;
+        let digits = significant_digits(search);
+        let is_number = !digits.is_empty() && !search.contains(char::is_alphabetic);
+        let mut found = Vec::new();
+        for listed in all {
+            let is_match = words.is_empty()
+                || listed.id == search
+                || has_words(&listed.contact, &words)
+                || (is_number && has_digits(&listed.contact, &digits));
+            if is_match {
+                found.push(listed);
             }
-            is_number && contact.numbers.iter().any(|own| digits(own).contains(&number))
-        };
-        let mut found = Vec::from_iter(all.filter(|listed| words.is_empty() || is_match(listed)));
+        }
         found.sort_by_cached_key(|listed| sort_key(&listed.contact.person.name));
+
         let total = found.len();
         let mut contacts = Vec::new();
         for ListedContact { id, contact, .. } in found.into_iter().take(max) {

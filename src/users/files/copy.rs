@@ -1,6 +1,6 @@
 //! The user list as a file of our own, and a digest with which two nodes check that they have the same users.
 
-use ::csv::{ReaderBuilder, WriterBuilder};
+use ::csv::{ReaderBuilder, StringRecord, WriterBuilder};
 use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory};
 use lyncpin_proto::machine::user_list::{People, Person};
 
@@ -36,25 +36,42 @@ pub(super) fn write(users: &FileUsers) -> Vec<u8> {
 pub(super) fn read(bytes: &[u8]) -> Option<FileUsers> {
     let mut reader = ReaderBuilder::new().has_headers(false).flexible(true).from_reader(bytes);
     let mut records = reader.records();
-    let head = records.next()?.ok().filter(|head| head.len() == 2 && &head[0] == HEAD)?;
+    let head = records.next()?.ok()?;
+    if head.len() != 2 || &head[0] != HEAD {
+        return None;
+    }
+
     let mut entries = Vec::new();
     let mut people = Vec::new();
     for record in records {
-        let record = record.ok().filter(|record| record.len() >= COLUMNS)?;
-        let employee_id = record.get(PERSON + PERSON_TEXTS).filter(|id| !id.is_empty()).map(str::to_owned);
+        let record = record.ok()?;
+        if record.len() < COLUMNS {
+            return None;
+        }
+        let employee_id = optional_field(&record, PERSON + PERSON_TEXTS);
         people.push((Person::of_texts(&mut record.iter().skip(PERSON)), employee_id));
         entries.push(Appearance {
             sip: record[0].to_owned(),
             line: record[1].to_owned(),
             device: record[2].to_owned(),
-            partition: Some(record[3].to_owned()).filter(|partition| !partition.is_empty()),
+            partition: optional_field(&record, 3),
             licensed: &record[4] == "true",
-            system: record.get(5).filter(|system| !system.is_empty()).map(str::to_owned),
+            system: optional_field(&record, 5),
         });
     }
-    let user_list = Directory::new(entries).ok().filter(|user_list| digest(user_list.iter()).to_string() == head[1])?;
+
+    let user_list = Directory::new(entries).ok()?;
+    if digest(user_list.iter()).to_string() != head[1] {
+        return None;
+    }
     let people = People::with_employee_ids(people.iter().map(|(person, id)| (person, id.as_deref())));
     Some(FileUsers { directory: user_list.into(), people: people.into() })
+}
+
+/// `None`: the field is missing or empty.
+fn optional_field(record: &StringRecord, at: usize) -> Option<String> {
+    let text = record.get(at)?;
+    if text.is_empty() { None } else { Some(text.to_owned()) }
 }
 
 /// The system is the last field and only present if set: version 0.1.0 has no such field.

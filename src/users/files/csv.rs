@@ -1,4 +1,7 @@
 //! Reads users from a table: our own columns, or an export of Lync or Active Directory. Reports every wrong line.
+//!
+//! A row that does not control a phone is left out. A row whose cells may have shifted is a fault. A disabled person's
+//! row has no faults, because it only identifies the person.
 
 use std::sync::Arc;
 
@@ -79,21 +82,20 @@ pub(super) fn read_rows(
     if problems.iter().any(Problem::is_fault) {
         return (Vec::new(), problems);
     }
-    let places = COLUMNS.iter().enumerate().filter_map(|(n, column)| Some((column.name, table.field(n)? + 1)));
-    let columns: Arc<[(&'static str, usize)]> = places.filter(|(name, _)| !name.is_empty()).collect();
+
+    let columns = column_numbers(&table);
+    let absent = Absent {
+        address: false,
+        line: !table.has(LINE),
+        licensed: !table.has(LICENSED),
+        partition: !table.has(PARTITION),
+        system: !table.has(SYSTEM),
+    };
     let mut rows = Vec::new();
     let mut disabled = Vec::new();
     let mut left_out = 0;
     let mut first_left_out = None;
     let mut uncertain = None;
-    let lacks = |column: usize| table.field(column).is_none();
-    let absent = Absent {
-        address: false,
-        line: lacks(LINE),
-        licensed: lacks(LICENSED),
-        partition: lacks(PARTITION),
-        system: lacks(SYSTEM),
-    };
     while rows.len() < rows_max && problems.len() < problems_max {
         let Some(record) = table.next_row() else { break };
         let record = match record {
@@ -104,6 +106,7 @@ pub(super) fn read_rows(
             }
         };
         problems.extend(swallowed_rows(&record, &table).map(in_file));
+
         let is_disabled = is_disabled(&record, &table, text);
         let appearance = match user(&record, &table, phones, text) {
             _ if is_disabled => disabled_user(&record, &table, phones),
@@ -118,6 +121,7 @@ pub(super) fn read_rows(
                 continue;
             }
         };
+
         let row = Row {
             absent: Absent { partition: absent.partition && appearance.partition.is_none(), ..absent },
             appearance,
@@ -127,12 +131,15 @@ pub(super) fn read_rows(
             place: Place::Line { file: file.clone(), line: record.line, columns: columns.clone() },
         };
         if !is_disabled {
-            uncertain = uncertain.or_else(|| uncertain_name(text, row.person.texts(), record.line));
+            if uncertain.is_none() {
+                uncertain = uncertain_name(text, row.person.texts(), record.line);
+            }
             rows.push(row);
         } else if disabled.len() < rows_max {
             disabled.push(row);
         }
     }
+
     problems.extend(uncertain.map(in_file));
     if left_out > 0 && !matches!(phones, PhoneColumn::Device) {
         problems.push(in_file(without_phone(left_out).at(first_left_out)));
@@ -142,6 +149,19 @@ pub(super) fn read_rows(
     rows.append(&mut disabled);
     employee_id::remove_shared(&mut rows);
     (rows, problems)
+}
+
+/// The columns of a users file that this table has, each with its position from 1.
+fn column_numbers(table: &Table<'_>) -> Arc<[(&'static str, usize)]> {
+    let mut numbers = Vec::new();
+    for (n, column) in COLUMNS.iter().enumerate() {
+        if let Some(field) = table.field(n)
+            && !column.name.is_empty()
+        {
+            numbers.push((column.name, field + 1));
+        }
+    }
+    numbers.into()
 }
 
 /// Whether the row states that its person is disabled. An unknown word does not, nor does a row with shifted cells.
@@ -160,9 +180,14 @@ fn disabled_user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) ->
     let line = table.value(record, LINE);
     let (mut device, partition) = phones.read(record, table).unwrap_or_default();
     if !table.has(DEVICE) {
-        device = Tel::parse(line).ok().and_then(|line| line.ext).unwrap_or_default();
+        device = extension(line).unwrap_or_default();
     }
     entry(record, table, device, partition)
+}
+
+/// The `;ext=` of a Line URI.
+fn extension(line: &str) -> Option<String> {
+    Tel::parse(line).ok()?.ext
 }
 
 /// `partition`: the one in the phone's cell, which a column of partitions overrides.
@@ -175,16 +200,21 @@ fn entry(record: &Record, table: &Table<'_>, device: String, partition: Option<&
 
 /// Warns of two stray quotes, which turn the rows between them into one cell.
 pub(super) fn swallowed_rows(record: &Record, table: &Table<'_>) -> Option<Problem> {
-    let is_row = |line: &&str| table.width() > 1 && line.matches(table.separator).count() + 1 >= table.width();
-    let rows = record.fields.iter().flat_map(|field| field.lines().skip(1)).filter(is_row).count();
-    (rows > 0).then(|| {
-        let problem = Problem::warning("csv_rows_in_cell", "entry").at(Some(record.line));
-        let problem = problem.allowed(format!(
-            "a quoted cell seems to contain {} of the table, so people may be missing",
-            counted(rows, "row")
-        ));
-        problem.remedy("remove the quote that begins in this line, or close it in this line")
-    })
+    if table.width() <= 1 {
+        return None;
+    }
+    let further_lines = record.fields.iter().flat_map(|field| field.lines().skip(1));
+    let rows = further_lines.filter(|line| line.matches(table.separator).count() + 1 >= table.width()).count();
+    if rows == 0 {
+        return None;
+    }
+
+    let rows = counted(rows, "row");
+    let problem = Problem::warning("csv_rows_in_cell", "entry")
+        .at(Some(record.line))
+        .allowed(format!("a quoted cell seems to contain {rows} of the table, so people may be missing"))
+        .remedy("remove the quote that begins in this line, or close it in this line");
+    Some(problem)
 }
 
 fn without_phone(rows: usize) -> Problem {
@@ -231,65 +261,91 @@ fn user(
     phones: PhoneColumn<'_>,
     text: &Text,
 ) -> Result<Option<Appearance>, Vec<Problem>> {
-    let at = |problem: Problem, column: usize| {
-        let field = table.field(column).map(|field| field + 1);
-        Problem { column: field, ..problem.at(Some(record.line)) }
-    };
-    let Some((device, partition)) = phones.read(record, table) else { return Ok(None) };
+    let Some((mut device, partition)) = phones.read(record, table) else { return Ok(None) };
     if let Some(problem) = shifted(record, table, text) {
         return Err(vec![problem.at(Some(record.line))]);
     }
+
     let mut faults = Vec::new();
-    let mut flag = |column: usize, name: &str| match table.value(record, column) {
-        "" => true,
-        word => parse_boolean(word, text).unwrap_or_else(|| {
-            let problem = Problem::fault("csv_licensed", name).value(format!("{word:?}"));
-            let problem = problem.allowed("allowed is true or false, in any language; nothing means true");
-            faults.push(at(problem.remedy("write one of the two"), column));
-            true
-        }),
-    };
-    let licensed = flag(LICENSED, "licensed");
-    let is_controlled = flag(ENABLED, "enabled") && flag(CONTROLLED, "remote call control");
+    let licensed = read_flag(record, table, text, LICENSED, "licensed", &mut faults);
+    let is_controlled = read_flag(record, table, text, ENABLED, "enabled", &mut faults)
+        && read_flag(record, table, text, CONTROLLED, "remote call control", &mut faults);
     let line = table.value(record, LINE);
     // Users of the pool who use only instant messaging have no line.
     if !is_controlled || (line.is_empty() && table.is_alias(LINE)) {
         return if faults.is_empty() { Ok(None) } else { Err(faults) };
     }
-    for (n, column) in TEXTS.map(|n| (n, &COLUMNS[n])) {
-        let value = table.value(record, n);
+
+    for column in TEXTS {
+        let value = table.value(record, column);
         if !text.is_certain(value) {
-            let problem = Problem::fault("csv_text", column.name).value(format!("{value:?}"));
+            let problem = Problem::fault("csv_text", COLUMNS[column].name).value(format!("{value:?}"));
             let problem = problem.allowed("the file's encoding is unknown, so these letters may be others");
-            faults.push(at(problem.remedy(SAVE_AS_UTF8), n));
+            faults.push(in_cell(problem.remedy(SAVE_AS_UTF8), record, table, column));
         }
     }
     if !faults.is_empty() {
         return Err(faults);
     }
-    let device = match table.field(DEVICE) {
-        Some(_) => device,
-        None => Tel::parse(line).ok().and_then(|line| line.ext).ok_or_else(|| {
-            let problem = Problem::fault("no_device", "line").value(format!("{line:?}"));
-            let problem = problem.allowed("without `;ext=` the Line URI does not name the phone");
-            vec![at(problem.remedy("add a column `device` with the call manager's names for the phones"), LINE)]
-        })?,
-    };
+
+    if !table.has(DEVICE) {
+        let Some(extension) = extension(line) else {
+            let problem = Problem::fault("no_device", "line")
+                .value(format!("{line:?}"))
+                .allowed("without `;ext=` the Line URI does not name the phone")
+                .remedy("add a column `device` with the call manager's names for the phones");
+            return Err(vec![in_cell(problem, record, table, LINE)]);
+        };
+        device = extension;
+    }
     Ok(Some(Appearance { licensed, ..entry(record, table, device, partition) }))
+}
+
+/// Reads a cell with true or false. An empty one counts as true. So does an unknown word, which also adds a fault.
+fn read_flag(
+    record: &Record,
+    table: &Table<'_>,
+    text: &Text,
+    column: usize,
+    name: &str,
+    faults: &mut Vec<Problem>,
+) -> bool {
+    let word = table.value(record, column);
+    if word.is_empty() {
+        return true;
+    }
+    if let Some(flag) = parse_boolean(word, text) {
+        return flag;
+    }
+    let problem = Problem::fault("csv_licensed", name)
+        .value(format!("{word:?}"))
+        .allowed("allowed is true or false, in any language; nothing means true")
+        .remedy("write one of the two");
+    faults.push(in_cell(problem, record, table, column));
+    true
+}
+
+/// Gives a problem the line and the column of its cell.
+fn in_cell(problem: Problem, record: &Record, table: &Table<'_>, column: usize) -> Problem {
+    Problem { column: table.field(column).map(|field| field + 1), ..problem.at(Some(record.line)) }
+}
+
+fn is_line_parameter(field: &str) -> bool {
+    let field = field.to_ascii_lowercase();
+    LINE_PARAMETERS.iter().any(|name| field.starts_with(name))
 }
 
 /// Detects that values may be in the wrong columns. Spreadsheets only omit or add empty fields at the end of a row.
 fn shifted(record: &Record, table: &Table<'_>, text: &Text) -> Option<Problem> {
     let fields = &record.fields;
-    let cut =
-        fields.iter().find(|field| LINE_PARAMETERS.iter().any(|name| field.to_ascii_lowercase().starts_with(name)));
-    if let Some(cut) = cut
-        && table.separator == ';'
+    if table.separator == ';'
+        && let Some(cut) = fields.iter().find(|field| is_line_parameter(field))
     {
         let problem = Problem::fault("line_cut", "line").value(format!("{cut:?}"));
         let problem = problem.allowed("semicolons separate the fields, and one has cut the Line URI in two");
         return Some(problem.remedy("put each Line URI into quotes: \"tel:+14255550101;ext=5101\""));
     }
+
     // `…,5101,no` below `…,device,partition,licensed`: the last value given may belong to a later column.
     let last = fields.last().map_or("", String::as_str);
     let is_shifted = fields.len() < table.width()

@@ -20,25 +20,28 @@ pub fn dial_plan_at_start(
     config: &Config,
     copies: Option<&LastGood>,
 ) -> Result<(DialPlan, Vec<Problem>), Vec<Problem>> {
-    let file = config.dial_plan.address_book_rules.as_deref();
-    match (dial_plan(config), copies, file) {
-        (Ok(plan), Some(copies), Some(file)) => {
+    let (Some(copies), Some(file)) = (copies, config.dial_plan.address_book_rules.as_deref()) else {
+        return Ok((dial_plan(config)?, Vec::new()));
+    };
+    let faults = match dial_plan(config) {
+        Ok(plan) => {
             if let Err(error) = files::read(file).and_then(|bytes| copies.keep(COPY, &bytes)) {
                 tracing::warn!(reason = %error, "no copy of the address-book rules can be kept for a start with broken ones");
             }
-            Ok((plan, Vec::new()))
+            return Ok((plan, Vec::new()));
         }
-        (Ok(plan), ..) => Ok((plan, Vec::new())),
-        (Err(faults), Some(copies), Some(_)) if copies.has_started() => {
-            let mut config = config.clone();
-            config.dial_plan.address_book_rules = Some(copies.path(COPY));
-            match dial_plan(&config) {
-                Ok(plan) => Ok((plan, faults)),
-                // The faults are in the configuration, or there is no copy.
-                Err(_) => Err(faults),
-            }
-        }
-        (Err(faults), ..) => Err(faults),
+        Err(faults) => faults,
+    };
+    if !copies.has_started() {
+        return Err(faults);
+    }
+
+    let mut config = config.clone();
+    config.dial_plan.address_book_rules = Some(copies.path(COPY));
+    match dial_plan(&config) {
+        Ok(plan) => Ok((plan, faults)),
+        // The faults are in the configuration, or there is no copy.
+        Err(_) => Err(faults),
     }
 }
 
@@ -61,10 +64,9 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
                     .remedy("correct it; single quotes keep TOML from reading the backslashes"),
             ),
         }
-        let is_known = |name: &str| {
-            config.cti.iter().any(|link| link.name == name) || config.trunk.peers.iter().any(|peer| peer.name == name)
-        };
-        if let Some(link) = rule.link.as_ref().filter(|link| !is_known(link)) {
+        if let Some(link) = &rule.link
+            && !is_link_or_peer(config, link)
+        {
             faults.push(
                 Problem::fault("dial_link", format!("dial_plan.rule[{at}].link"))
                     .value(format!("{link:?}"))
@@ -83,22 +85,33 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
     }
 }
 
+fn is_link_or_peer(config: &Config, name: &str) -> bool {
+    config.cti.iter().any(|link| link.name == name) || config.trunk.peers.iter().any(|peer| peer.name == name)
+}
+
 /// Warns of translations that name a group which their pattern does not have. Their result is no number.
 pub fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Problem> {
-    let warning = |rule: &Rule, key: String| {
-        let problem = Problem::warning(UNKNOWN_GROUP, key).value(rule.unknown_group()?);
-        let problem = problem.allowed("the pattern has no such group, so this rule gives no number");
-        Some(problem.remedy("write $1 for the first group, ${name} for (?<name>...), or $& for the entire number"))
-    };
     let file = config.dial_plan.address_book_rules.as_deref().and_then(Path::file_name);
     let file = file.map(|name| name.to_string_lossy().into_owned());
     let (configured, address_book) = plan.rules();
-    let configured =
-        configured.iter().filter_map(|rule| warning(rule, format!("dial_plan.rule[{}].translation", rule.place - 1)));
-    let address_book = address_book.iter().filter_map(|rule| {
-        Some(Problem { file: file.clone(), ..warning(rule, "translation".to_owned())?.at(Some(rule.place)) })
-    });
-    configured.chain(address_book).take(PROBLEMS_MAX).collect()
+
+    let mut warnings = Vec::new();
+    for rule in configured {
+        warnings.extend(unknown_group(rule, format!("dial_plan.rule[{}].translation", rule.place - 1)));
+    }
+    for rule in address_book {
+        if let Some(warning) = unknown_group(rule, "translation".to_owned()) {
+            warnings.push(Problem { file: file.clone(), ..warning.at(Some(rule.place)) });
+        }
+    }
+    warnings.truncate(PROBLEMS_MAX);
+    warnings
+}
+
+fn unknown_group(rule: &Rule, key: String) -> Option<Problem> {
+    let problem = Problem::warning(UNKNOWN_GROUP, key).value(rule.unknown_group()?);
+    let problem = problem.allowed("the pattern has no such group, so this rule gives no number");
+    Some(problem.remedy("write $1 for the first group, ${name} for (?<name>...), or $& for the entire number"))
 }
 
 /// Whether a text is valid for a setting.
@@ -168,6 +181,7 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
         ));
     }
     let text = Text::of(&bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?.text;
+
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let fault = |line: usize, value: &str, reason: String, hint: &str| {
         let problem = Problem { file: Some(name.clone()), ..Problem::fault("address_book_rule", "") };

@@ -80,6 +80,7 @@ pub(crate) fn import_rows(
         if !faults.is_empty() {
             return (Vec::new(), faults);
         }
+
         let warning = found.table.field(SIP).is_none().then(without_addresses);
         let phones = found.phones(rules.plan);
         let (mut rows, mut problems) = csv::read_rows(found.table, phones, text, file, rows_max, problems_max);
@@ -90,6 +91,7 @@ pub(crate) fn import_rows(
         problems.extend(warning);
         (rows, problems)
     };
+
     let path = Path::new(name);
     let rows_max = rules.users_max.saturating_add(1);
     let (rows, problems) = from_bytes(path, bytes, rules.bytes_max, rows_max, FAULTS_MAX, read_table);
@@ -150,6 +152,7 @@ fn valid_rows(
         let allowed = format!("the file has more than users_max = {users_max} users");
         return refused("too_many_users", allowed, "raise [users] users_max (up to 200000), or import fewer users");
     }
+
     rows.retain(|row| {
         let before = problems.len();
         if before < FAULTS_MAX {
@@ -161,6 +164,7 @@ fn valid_rows(
         let allowed = format!("{FAULTS_MAX} rows or more are faulty, so none is used");
         return refused("too_many_faults", allowed, "check that this is a table of users");
     }
+
     // Only duplicates are left.
     if let Err(twice) = Directory::new(rows.iter().map(|row| row.appearance.clone())) {
         let repeated = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &rows));
@@ -169,16 +173,17 @@ fn valid_rows(
         let mut places = 0..;
         rows.retain(|_| places.next().is_some_and(|n| !twice.contains(&n)));
     }
+
     problems.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
     sort(&mut problems);
     rows.append(&mut disabled);
-    let imported = |row: Row| {
-        let line = row.line();
-        let absent = row.absent;
-        let user = ListedUser { id: String::new(), appearance: plain(row.appearance), person: row.person };
-        ImportedRow { user, employee_id: row.employee_id, is_disabled: row.is_disabled, absent, line }
-    };
-    (rows.into_iter().map(imported).collect(), problems)
+    (rows.into_iter().map(imported_row).collect(), problems)
+}
+
+fn imported_row(row: Row) -> ImportedRow {
+    let line = row.line();
+    let user = ListedUser { id: String::new(), appearance: plain(row.appearance), person: row.person };
+    ImportedRow { user, employee_id: row.employee_id, is_disabled: row.is_disabled, absent: row.absent, line }
 }
 
 fn faults_of_row(row: &Row) -> Vec<Problem> {

@@ -57,6 +57,7 @@ pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<
         rows = more;
         (faults, warnings) = problems.into_iter().partition(Problem::is_fault);
     }
+
     if rows.len() > users_max {
         let problem = Problem::fault("too_many_users", "").value(format!("{} users or more", rows.len()));
         let problem = problem.allowed(format!("at most users_max = {users_max} users are held"));
@@ -67,21 +68,24 @@ pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<
     for row in &mut rows {
         row.appearance.system = config.system_named(row.appearance.system.as_deref());
     }
-    match Directory::new(rows.iter().map(|row| row.appearance.clone())) {
-        Ok(user_list) if faults.is_empty() => {
-            warnings.extend(shared_stations(&user_list, &rows));
-            warnings.extend(systems(config, &user_list, &rows));
-            warnings.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
-            let people = People::with_employee_ids(rows.iter().map(|row| (&row.person, row.employee_id.as_deref())));
-            let users = FileUsers { directory: Arc::new(user_list), people: Arc::new(people) };
-            Ok(Loaded { users, warnings: shortened(warnings) })
-        }
-        Ok(_) => Err(shortened(faults)),
+
+    let user_list = match Directory::new(rows.iter().map(|row| row.appearance.clone())) {
+        Ok(user_list) => user_list,
         Err(more) => {
             faults.extend(more.iter().take(FAULTS_MAX).map(|entry| problem_of(entry, &rows)));
-            Err(shortened(faults))
+            return Err(shortened(faults));
         }
+    };
+    if !faults.is_empty() {
+        return Err(shortened(faults));
     }
+
+    warnings.extend(shared_stations(&user_list, &rows));
+    warnings.extend(systems(config, &user_list, &rows));
+    warnings.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
+    let people = People::with_employee_ids(rows.iter().map(|row| (&row.person, row.employee_id.as_deref())));
+    let users = FileUsers { directory: Arc::new(user_list), people: Arc::new(people) };
+    Ok(Loaded { users, warnings: shortened(warnings) })
 }
 
 pub(super) fn problem_of(entry: &EntryFault, rows: &[Row]) -> Problem {
@@ -93,40 +97,48 @@ pub(super) fn problem_of(entry: &EntryFault, rows: &[Row]) -> Problem {
 }
 
 fn shared_stations(user_list: &Directory, rows: &[Row]) -> Vec<Problem> {
-    let shared = user_list.shared_stations().into_iter().take(FAULTS_MAX);
-    let reported = shared.map(|shared| {
+    let mut warnings = Vec::new();
+    for shared in user_list.shared_stations().into_iter().take(FAULTS_MAX) {
         let first = &rows[shared.first_row];
         let row = &rows[shared.row];
         let problem = Problem::warning("station_shared", "").value(format!("{:?}", row.appearance.device));
         let whose = format!("{} and {}", row.appearance.sip, first.appearance.sip);
         let problem =
             problem.allowed(format!("{whose} ({}) have one station; only one can be signed in", first.name()));
-        row.locate(problem.remedy("give each a station of their own, if that is not meant"), Some("device"))
-    });
-    reported.collect()
+        let problem = problem.remedy("give each a station of their own, if that is not meant");
+        warnings.push(row.locate(problem, Some("device")));
+    }
+    warnings
 }
 
 /// Warns of users whose phone system has no link, and of links whose system has no users. These are warnings,
 /// so that all other users are served.
 fn systems(config: &Config, user_list: &Directory, rows: &[Row]) -> Vec<Problem> {
-    let linked: BTreeSet<Option<String>> = config.cti.iter().map(|link| config.system_of(link)).collect();
-    let used = user_list.systems();
-    let unlinked = rows.iter().filter_map(|row| {
-        let problem = unlinked_system(config, row.appearance.system.as_deref())?;
+    let mut problems = Vec::new();
+    for row in rows {
+        let Some(problem) = unlinked_system(config, row.appearance.system.as_deref()) else { continue };
         let allowed = format!("{}, so {} cannot sign in", problem.allowed, row.appearance.sip);
-        Some(row.locate(problem.allowed(allowed), Some("system")))
-    });
-    let mut problems: Vec<Problem> = unlinked.take(PROBLEMS_MAX).collect();
+        problems.push(row.locate(problem.allowed(allowed), Some("system")));
+        if problems.len() == PROBLEMS_MAX {
+            break;
+        }
+    }
+
+    let linked: BTreeSet<Option<String>> = config.cti.iter().map(|link| config.system_of(link)).collect();
     if linked.len() <= 1 || user_list.is_empty() {
         return problems;
     }
-    let idle = config.cti.iter().enumerate().filter(|(_, link)| !used.contains(&config.system_of(link).as_deref()));
-    problems.extend(idle.map(|(n, link)| {
-        Problem::warning("system_without_users", format!("cti[{n}].system"))
+    let used = user_list.systems();
+    for (n, link) in config.cti.iter().enumerate() {
+        if used.contains(&config.system_of(link).as_deref()) {
+            continue;
+        }
+        let problem = Problem::warning("system_without_users", format!("cti[{n}].system"))
             .value(format!("{:?}", link.system.as_deref().unwrap_or_default()))
             .allowed(format!("no user belongs to this phone system, so the link {} carries nothing", link.name))
-            .remedy("write the same name into the column `system` of its users")
-    }));
+            .remedy("write the same name into the column `system` of its users");
+        problems.push(problem);
+    }
     problems
 }
 

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use lyncpin_proto::config::{Lines, Problem, Severity, UserEntry};
 use lyncpin_proto::machine::directory::{Appearance, Fault};
 use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
+use lyncpin_proto::machine::user_list::Person;
 use serde::{Deserialize, Serialize};
 
+use super::person::short;
 use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros};
 use super::visible;
 
@@ -53,17 +54,28 @@ pub(super) struct Offset {
     pub lines: usize,
 }
 
+/// The `lines` of [`Place::Table`] for the table with this index.
+fn table_lines(lines: &Lines, index: usize, offset: Offset) -> [u32; 1 + FIELDS.len()] {
+    let mut found = [0; 1 + FIELDS.len()];
+    for (at, field) in std::iter::once("").chain(FIELDS).enumerate() {
+        if let Some(line) = lines.of(&format!("user[{index}].{field}")) {
+            found[at] = (line + offset.lines) as u32;
+        }
+    }
+    found
+}
+
+fn person_text(text: &Option<String>) -> String {
+    short(text.as_deref().unwrap_or_default().trim())
+}
+
 impl Row {
     /// The `[[user]]` tables of a text, whose keys have these `lines`.
     pub fn from_tables(users: &[UserEntry], file: Option<&Arc<str>>, lines: &Lines, offset: Offset) -> Vec<Self> {
-        let short =
-            |text: &Option<String>| text.iter().flat_map(|text| text.trim().chars()).take(PERSON_CHARS_MAX).collect();
-        let row = |(n, user): (usize, &UserEntry)| {
-            let key = |field: &str| format!("user[{n}].{field}");
-            let line = |at: usize| lines.of(&key(if at == 0 { "" } else { FIELDS[at - 1] }));
-            let own_lines = std::array::from_fn(|at| line(at).map_or(0, |line| (line + offset.lines) as u32));
-            let is_absent = |field: &str| !lines.has(&key(field));
-            Self {
+        let mut rows = Vec::with_capacity(users.len());
+        for (n, user) in users.iter().enumerate() {
+            let own_lines = table_lines(lines, n, offset);
+            rows.push(Self {
                 appearance: Appearance {
                     sip: visible(&user.sip).trim().to_owned(),
                     line: visible(&user.line).trim().to_owned(),
@@ -73,24 +85,24 @@ impl Row {
                     system: user.system.clone(),
                 },
                 person: Person {
-                    name: short(&user.name),
-                    department: short(&user.department),
-                    title: short(&user.title),
-                    mail: short(&user.mail),
+                    name: person_text(&user.name),
+                    department: person_text(&user.department),
+                    title: person_text(&user.title),
+                    mail: person_text(&user.mail),
                 },
                 employee_id: None,
                 is_disabled: false,
                 absent: Absent {
                     address: false,
                     line: false,
-                    licensed: is_absent("licensed"),
+                    licensed: !lines.has(&format!("user[{n}].licensed")),
                     partition: user.partition.is_none(),
                     system: user.system.is_none(),
                 },
                 place: Place::Table { file: file.cloned(), index: (n + offset.tables) as u32, lines: own_lines },
-            }
-        };
-        users.iter().enumerate().map(row).collect()
+            });
+        }
+        rows
     }
 
     /// The line on which the entry begins.
@@ -173,6 +185,8 @@ impl Row {
                 ("too_many_users", format!("this entry {fault}"), "distribute the users over several pairs")
             }
         };
+
+        // If a spreadsheet has changed the value, the message names that cause.
         let written = fault.field().map(|field| self.field(field)).unwrap_or_default();
         let number = written.trim_start_matches("tel:");
         let is_bare_number = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
@@ -184,6 +198,7 @@ impl Row {
             ),
             _ => (allowed, hint),
         };
+
         let problem = Problem::fault(rule, "").allowed(allowed).remedy(hint);
         let problem = match fault.field() {
             Some(field) => problem.value(format!("{:?}", self.field(field))),
@@ -206,7 +221,10 @@ impl Row {
     }
 
     fn control_character(&self, field: &str) -> Option<Problem> {
-        let value = Some(self.field(field)).filter(|value| value.contains(char::is_control))?;
+        let value = self.field(field);
+        if !value.contains(char::is_control) {
+            return None;
+        }
         let problem = Problem::fault("control_character", "").value(format!("{value:?}"));
         let problem = problem.allowed("the text has a line break or another control character");
         Some(self.locate(problem.remedy("write it in one line"), Some(field)))
@@ -225,10 +243,10 @@ impl Row {
     fn lost_letters(&self) -> Option<Problem> {
         // After the host, `?` begins the headers of a SIP URI.
         let user = self.appearance.sip.split_inclusive('@').next().unwrap_or_default();
-        let texts = [("sip", user), ("device", self.field("device")), ("partition", self.field("partition"))];
-        let texts =
-            texts.into_iter().chain(["name", "department", "title", "mail"].into_iter().zip(self.person.texts()));
-        let (field, text) = texts.into_iter().find(|(_, text)| has_lost_letters(text))?;
+        let of_entry = [("sip", user), ("device", self.field("device")), ("partition", self.field("partition"))];
+        let of_person = ["name", "department", "title", "mail"].into_iter().zip(self.person.texts());
+        let (field, text) = of_entry.into_iter().chain(of_person).find(|(_, text)| has_lost_letters(text))?;
+
         let value = if field == "sip" { self.field(field) } else { text };
         let problem = Problem::warning("letters_lost", "").value(format!("{value:?}"));
         let problem = problem.allowed("letters such as ö were lost, because the file was saved in the wrong encoding");
@@ -243,8 +261,10 @@ impl Row {
     }
 
     fn lost_zeros(&self) -> Option<Problem> {
-        let ext =
-            Tel::parse(&self.appearance.line).ok()?.ext.filter(|ext| has_lost_zeros(&self.appearance.device, ext))?;
+        let ext = Tel::parse(&self.appearance.line).ok()?.ext?;
+        if !has_lost_zeros(&self.appearance.device, &ext) {
+            return None;
+        }
         let allowed = format!("the line has the extension {ext}; a spreadsheet drops zeros in front of a number");
         let hint = "format the column as text in the spreadsheet, enter the value again, then save";
         Some(self.device_warning("number_changed", allowed, hint))

@@ -5,7 +5,6 @@ use lyncpin_proto::text::csv_cell::formula_starts;
 /// Removes the blanks, marks and formula signs around a value. `="5105"` and `'+4930…` are ways to stop a
 /// spreadsheet from converting a text to a number or a formula.
 pub(super) fn plain_value(field: &str) -> String {
-    let is_blank = |c: char| c.is_whitespace() || c.is_control() || matches!(c, '\u{200c}' | '\u{200d}');
     let field = visible(field);
     let mut value = field.trim_matches(is_blank);
     if let Some(text) = value.strip_prefix("=\"").and_then(|value| value.strip_suffix('"')) {
@@ -27,6 +26,14 @@ pub(super) fn plain_value(field: &str) -> String {
         }
     }
     text
+}
+
+fn is_blank(c: char) -> bool {
+    c.is_whitespace() || c.is_control() || matches!(c, '\u{200c}' | '\u{200d}')
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Removes the invisible marks that pasted text can have, such as those for the direction of writing. The joiners stay,
@@ -99,9 +106,9 @@ impl Damage {
             return Some(Self::Thousands);
         }
         // A cell with decimal places turns 5103 into `5103.00`.
-        let is_number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
         let (whole, part) = device.split_once(['.', ','])?;
-        (is_number(whole) && is_number(part) && part.bytes().all(|b| b == b'0')).then_some(Self::Decimals)
+        let has_zero_decimals = is_digits(whole) && is_digits(part) && part.bytes().all(|b| b == b'0');
+        has_zero_decimals.then_some(Self::Decimals)
     }
 
     /// Checks a telephone number. People write dots in one, but never a minus before it.
@@ -123,7 +130,10 @@ impl Damage {
         if PLACEHOLDERS.iter().any(|word| text.eq_ignore_ascii_case(word)) {
             return Some(Self::Placeholder);
         }
-        is_exponent(text).then_some(Self::Exponent).or_else(|| is_date(text).then_some(Self::Date))
+        if is_exponent(text) {
+            return Some(Self::Exponent);
+        }
+        is_date(text).then_some(Self::Date)
     }
 }
 
@@ -131,7 +141,6 @@ impl Damage {
 fn is_exponent(text: &str) -> bool {
     let Some((number, power)) = text.split_once(['E', 'e']) else { return false };
     let power = power.strip_prefix('+').unwrap_or_default();
-    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     let (whole, part) = number.split_once(['.', ',']).unwrap_or((number, "0"));
     is_digits(power) && is_digits(whole) && is_digits(part)
 }
@@ -161,10 +170,9 @@ fn are_thousands(text: &str) -> bool {
     let Some(separator) = text.chars().find(|c| !c.is_ascii_digit()) else { return false };
     let mut groups = text.split(separator);
     let first = groups.next().unwrap_or_default();
-    let is_group = |group: &str| group.len() == 3 && group.bytes().all(|b| b.is_ascii_digit());
     matches!(separator, ',' | '.' | '\'' | '’' | ' ' | '\u{a0}' | '\u{202f}')
         && (1..=3).contains(&first.len())
-        && groups.all(is_group)
+        && groups.all(|group| group.len() == 3 && is_digits(group))
         && text.parse::<std::net::Ipv4Addr>().is_err()
 }
 

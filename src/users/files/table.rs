@@ -1,4 +1,7 @@
 //! A table whose header names the columns. They may have any order and any usual separator, below titles and remarks.
+//!
+//! The first rows are split with each separator. The header is the row with all required columns and the most known
+//! names. If no row has all required columns, the most known names decide.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -63,21 +66,14 @@ impl<'t> Table<'t> {
         if let Some(problem) = too_many_lines(text) {
             return Err(vec![problem]);
         }
+
         let end = (0..=HEAD_BYTES_MAX.min(text.len())).rfind(|end| text.is_char_boundary(*end)).unwrap_or_default();
         let head = &text[..end];
         let names = Names::from_columns(columns);
         let mut best: Option<((usize, usize), char, usize)> = None;
         for separator in head.lines().next().and_then(separator_named).into_iter().chain(SEPARATORS) {
             for record in Records::new(head, separator).take(HEADER_ROWS_MAX).flatten() {
-                let fields = names.fields(&record);
-                let is_complete = columns.iter().zip(&fields).all(|(column, at)| at.is_some() || !column.is_required);
-                let known = match fields.iter().flatten().count() {
-                    // `Anna;5101;Service` is no header, although a column may be named `Service`.
-                    1 if record.fields.iter().any(|field| field.parse::<u64>().is_ok()) => 0,
-                    known => known,
-                };
-                let likeness = known + if is_complete { columns.len() } else { 0 };
-                let likeness = (likeness, tie_break(&record));
+                let likeness = (names.likeness(&record, columns), tie_break(&record));
                 if best.is_none_or(|(most, ..)| likeness > most) {
                     best = Some((likeness, separator, record.line));
                 }
@@ -87,6 +83,7 @@ impl<'t> Table<'t> {
             let problem = no_header(columns, 1);
             return Err(vec![if text.trim().is_empty() { empty_file(problem) } else { problem }]);
         };
+
         let mut records = Records::starting_at(text, separator, line);
         match records.next() {
             Some(Ok(header)) => {
@@ -106,40 +103,44 @@ impl<'t> Table<'t> {
         if self.known() == 0 {
             return vec![no_header(columns, self.line).value(format!("{:?}", self.header.join(" ")))];
         }
-        let at = |problem: Problem, n: usize| Problem { column: Some(n + 1), ..problem.at(Some(self.line)) };
-        let is_missing = |(column, field): &(&Column, &Option<_>)| field.is_none() && !column.name.is_empty();
-        let missing: Vec<&Column> =
-            columns.iter().zip(&self.fields).filter(is_missing).map(|(column, _)| column).collect();
+        let mut missing = Vec::new();
+        for (column, field) in columns.iter().zip(&self.fields) {
+            if field.is_none() && !column.name.is_empty() {
+                missing.push(column);
+            }
+        }
+
         let mut faults = Vec::new();
         let known = Names::from_columns(columns);
         let mut seen = BTreeSet::new();
         for (n, name) in self.header.iter().enumerate() {
-            let problem = |rule| Problem::fault(rule, "header").value(format!("{name:?}"));
             let folded = folded(name);
             if folded.is_empty() {
                 continue;
             }
             if columns.iter().any(|column| column.name == folded) && !seen.insert(folded.clone()) {
-                let problem = problem("csv_column_twice").allowed("each column is named once");
-                faults.push(at(problem.remedy("remove one of the two"), n));
-                continue;
-            }
-            if known.ranks.contains_key(&folded) {
-                continue;
-            }
-            let distance = |column: &&&Column| strsim::damerau_levenshtein(&folded, column.name);
-            let near = missing.iter().min_by_key(distance);
-            if let Some(near) = near.filter(|near| distance(near) <= if near.name.len() > 3 { 2 } else { 1 }) {
-                let problem = problem("csv_column").allowed("there is no such column");
-                faults.push(at(problem.remedy(format!("did you mean `{}`?", near.name)), n));
+                let problem = self.fault_of_name("csv_column_twice", n).allowed("each column is named once");
+                faults.push(problem.remedy("remove one of the two"));
+            } else if !known.ranks.contains_key(&folded)
+                && let Some(meant) = misspelt(&folded, &missing)
+            {
+                let problem = self.fault_of_name("csv_column", n).allowed("there is no such column");
+                faults.push(problem.remedy(format!("did you mean `{meant}`?")));
             }
         }
+
         for column in missing.into_iter().filter(|column| column.is_required) {
             let problem = Problem::fault("csv_header", "header").at(Some(self.line));
             let problem = problem.allowed(format!("the column `{}` is missing", column.name));
             faults.push(problem.remedy(format!("name it in this line; the columns are {}", names(columns))));
         }
         faults
+    }
+
+    /// A fault of the name in this field of the header.
+    fn fault_of_name(&self, rule: &'static str, field: usize) -> Problem {
+        let problem = Problem::fault(rule, "header").value(format!("{:?}", self.header[field]));
+        Problem { column: Some(field + 1), ..problem.at(Some(self.line)) }
     }
 
     /// The field of a column, counted from 0.
@@ -199,10 +200,25 @@ impl Names {
     fn from_columns(columns: &[Column]) -> Self {
         let mut ranks = BTreeMap::new();
         for (n, column) in columns.iter().enumerate() {
-            let names = std::iter::once(&column.name).chain(column.aliases).enumerate();
-            ranks.extend(names.filter(|(_, name)| !name.is_empty()).map(|(rank, name)| (folded(name), (n, rank))));
+            for (rank, name) in std::iter::once(&column.name).chain(column.aliases).enumerate() {
+                if !name.is_empty() {
+                    ranks.insert(folded(name), (n, rank));
+                }
+            }
         }
         Self { ranks, columns: columns.len() }
+    }
+
+    /// How much a row is like a header. One with all required columns outranks all others.
+    fn likeness(&self, record: &Record, columns: &[Column]) -> usize {
+        let fields = self.fields(record);
+        let mut known = fields.iter().flatten().count();
+        // `Anna;5101;Service` is no header, although a column may be named `Service`.
+        if known == 1 && record.fields.iter().any(|field| field.parse::<u64>().is_ok()) {
+            known = 0;
+        }
+        let is_complete = columns.iter().zip(&fields).all(|(column, at)| at.is_some() || !column.is_required);
+        if is_complete { known + columns.len() } else { known }
     }
 
     /// Finds the field of each column, and whether it has an alias. The best name counts, then the first field.
@@ -217,6 +233,13 @@ impl Names {
         }
         best.into_iter().map(|found| found.map(|(field, rank)| (field, rank > 0))).collect()
     }
+}
+
+/// The name of the missing column from which this name differs only by a typing error.
+fn misspelt(name: &str, missing: &[&Column]) -> Option<&'static str> {
+    let nearest = missing.iter().min_by_key(|column| strsim::damerau_levenshtein(name, column.name))?.name;
+    let errors_max = if nearest.len() > 3 { 2 } else { 1 };
+    (strsim::damerau_levenshtein(name, nearest) <= errors_max).then_some(nearest)
 }
 
 /// Reduces `SIP Address`, `sip_address` and `SipAddress` to the same name, and `Móvil` to `movil`.
@@ -245,11 +268,13 @@ fn problem_of(BadLine { line, reason }: BadLine) -> Problem {
 
 /// Empty lines cost time, but no other limit counts them.
 pub(super) fn too_many_lines(text: &str) -> Option<Problem> {
-    (memchr::memchr_iter(b'\n', text.as_bytes()).count() > LINES_MAX).then(|| {
-        Problem::fault("too_many_lines", "file")
-            .allowed(format!("the file has more than {LINES_MAX} lines"))
-            .remedy("remove the empty ones, or check that this is the right file")
-    })
+    if memchr::memchr_iter(b'\n', text.as_bytes()).count() <= LINES_MAX {
+        return None;
+    }
+    let problem = Problem::fault("too_many_lines", "file")
+        .allowed(format!("the file has more than {LINES_MAX} lines"))
+        .remedy("remove the empty ones, or check that this is the right file");
+    Some(problem)
 }
 
 /// Warns that a name may be misread. One warning stands for all names of the file.
@@ -269,9 +294,15 @@ pub(super) fn empty_file(problem: Problem) -> Problem {
 
 /// Reads `sep=;`, with which a file declares its separator to Excel.
 fn separator_named(line: &str) -> Option<char> {
-    let line = line.trim_matches('"');
-    let named = line.get(..4).filter(|word| word.eq_ignore_ascii_case("sep=")).and_then(|_| line[4..].chars().next());
-    named.filter(|separator| !separator.is_alphanumeric() && *separator != '"')
+    let (word, rest) = line.trim_matches('"').split_at_checked(4)?;
+    if !word.eq_ignore_ascii_case("sep=") {
+        return None;
+    }
+    let separator = rest.chars().next()?;
+    if separator.is_alphanumeric() || separator == '"' {
+        return None;
+    }
+    Some(separator)
 }
 
 fn names(columns: &[Column]) -> String {

@@ -13,7 +13,7 @@ const FAX_NAMES: [&str; 2] = ["fax", "telecopie"];
 /// A postcode has fewer digits.
 const NUMBER_DIGITS_MIN: usize = 7;
 
-/// Both lists count the fields from 0.
+/// The columns that no field of a contact uses, without those of fax numbers. They are counted from 0.
 pub(super) struct UnreadColumns {
     prefixes: Vec<usize>,
     /// Those without a warning so far.
@@ -23,12 +23,18 @@ pub(super) struct UnreadColumns {
 impl UnreadColumns {
     pub fn new(table: &Table<'_>) -> Self {
         let read = Vec::from_iter((0..COLUMNS.len()).filter_map(|column| table.field(column)));
-        let is_named = |field: usize, parts: &[&str]| {
-            let name = folded(&table.header[field]);
-            parts.iter().any(|part| name.contains(part))
-        };
-        let unread = (0..table.width()).filter(|field| !read.contains(field) && !is_named(*field, &FAX_NAMES));
-        let (prefixes, others) = unread.partition(|field| is_named(*field, &PREFIX_NAMES));
+        let mut prefixes = Vec::new();
+        let mut others = Vec::new();
+        for (field, name) in table.header.iter().enumerate() {
+            if read.contains(&field) || is_named(name, &FAX_NAMES) {
+                continue;
+            }
+            if is_named(name, &PREFIX_NAMES) {
+                prefixes.push(field);
+            } else {
+                others.push(field);
+            }
+        }
         Self { prefixes, others }
     }
 
@@ -40,15 +46,22 @@ impl UnreadColumns {
     /// Warns of each column whose first number is in this row.
     pub fn warnings(&mut self, record: &Record, table: &Table<'_>) -> Vec<Problem> {
         let has_number = |field: &mut usize| record.fields.get(*field).is_some_and(|cell| is_like_a_number(cell));
-        let warning = |field: usize| {
-            Problem::warning("contact_column", "header")
+        let mut warnings = Vec::new();
+        for field in self.others.extract_if(.., has_number) {
+            let warning = Problem::warning("contact_column", "header")
                 .at(Some(record.line))
                 .value(format!("{:?}", table.header[field]))
                 .allowed("this column is not read, but seems to have numbers")
-                .remedy("rename it to `phone 2`, `mobile` or `other phone`, or choose it in an import (--columns)")
-        };
-        self.others.extract_if(.., has_number).map(warning).collect()
+                .remedy("rename it to `phone 2`, `mobile` or `other phone`, or choose it in an import (--columns)");
+            warnings.push(warning);
+        }
+        warnings
     }
+}
+
+fn is_named(name: &str, parts: &[&str]) -> bool {
+    let name = folded(name);
+    parts.iter().any(|part| name.contains(part))
 }
 
 fn digits(cell: &str) -> usize {

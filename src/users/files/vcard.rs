@@ -116,8 +116,14 @@ impl Property {
     }
 
     fn parameter(&self, name: &str) -> Option<&str> {
-        let mut pairs = self.parameters.split(';').filter_map(|pair| pair.split_once('='));
-        pairs.find(|(own, _)| own.trim() == name).map(|(_, value)| value.trim_matches(['"', ' ']))
+        for pair in self.parameters.split(';') {
+            if let Some((key, value)) = pair.split_once('=')
+                && key.trim() == name
+            {
+                return Some(value.trim_matches(['"', ' ']));
+            }
+        }
+        None
     }
 
     /// The value in its declared character set. A file that was saved as Unicode overrules that for unescaped letters.
@@ -196,10 +202,15 @@ fn from_quoted_printable(value: &str) -> Vec<u8> {
     let mut parts = value.split('=');
     let mut bytes = Vec::from(parts.next().unwrap_or_default());
     for part in parts {
-        let escaped = part.split_at_checked(2).and_then(|(hex, rest)| Some((u8::from_str_radix(hex, 16).ok()?, rest)));
-        let (byte, rest) = escaped.unwrap_or((b'=', part));
-        bytes.push(byte);
-        bytes.extend(rest.bytes());
+        if let Some((hex, rest)) = part.split_at_checked(2)
+            && let Ok(byte) = u8::from_str_radix(hex, 16)
+        {
+            bytes.push(byte);
+            bytes.extend(rest.bytes());
+        } else {
+            bytes.push(b'=');
+            bytes.extend(part.bytes());
+        }
     }
     bytes
 }

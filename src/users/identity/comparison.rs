@@ -70,6 +70,18 @@ pub struct Person {
     pub is_asked: bool,
 }
 
+impl Person {
+    /// Whether an administrator has answered that these rows are the same person.
+    fn is_confirmed_as(&self, rows: &Rows) -> bool {
+        matches!(&self.answer, Some(Answer::Same(address)) if *address == rows.address)
+    }
+
+    /// Whether an administrator has answered that none of the candidates is this person.
+    fn has_rejected_candidates(&self) -> bool {
+        matches!(self.answer, Some(Answer::Successor | Answer::Colleague))
+    }
+}
+
 /// All new rows of one address.
 #[derive(Clone, Debug, Default)]
 pub struct Rows {
@@ -123,40 +135,31 @@ pub struct Comparison {
 /// Applies the table above. The caller may leave out people whose rows are unchanged, together with those rows.
 pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
     let mut matching = Matching::new(people, rows);
-    matching.prove(|person, rows| matches!(&person.answer, Some(Answer::Same(to)) if *to == rows.address));
+    matching.prove(Person::is_confirmed_as);
     matching.prove(|person, rows| person.identified_at.as_ref() == Some(&rows.address));
     matching.prove(|person, rows| person.description.shares_employee_id(&rows.description));
     matching.prove(|person, rows| person.description.is_repeated_by(&rows.description));
     matching.prove(|person, rows| person.description.agrees_with(&rows.description));
-    matching.prove_unless_contested(
-        |person, rows| person.description.is_proved_by(&rows.description),
-        |person, rows| {
-            let Person { description, without_row, .. } = person;
-            *without_row != WithoutRow::RemainsMissing
-                && description.shares_name(&rows.description)
-                && description.likeness(&rows.description) > 1
-        },
-    );
+    matching.prove_unless_contested(|person, rows| person.description.is_proved_by(&rows.description), is_namesake);
+
     matching.find_disabled();
     let mut questions = matching.ask();
     matching.replace();
     matching.ask_about_disabled(&mut questions);
 
-    let mut new = Vec::from_iter(questions.iter_mut().filter(|(at, _)| !people[**at].is_asked));
-    let kinds: BTreeSet<Kind> = new.iter().map(|(_, question)| question.kind).collect();
-    let changed = extent.changed_count.max(new.len() + matching.unasked_count + matching.count_proved_with(&kinds));
-    let is_held_back = Extent { changed_count: changed, ..extent }.holds_back(new.len());
-    // The few successors within a large change are no part of it.
-    let are_successors_few = new.iter().filter(|(_, question)| suggests_successor(question)).count() * 2 < changed;
-    for (_, question) in &mut new {
-        question.is_held_back = is_held_back && !(suggests_successor(question) && are_successors_few);
-    }
+    let is_held_back = matching.hold_back_mass_change(&mut questions, extent);
     Comparison { results: matching.results, questions, is_held_back }
 }
 
+/// Whether rows have the name and a further fact of a listed person. If so, that person contests a proof by name.
+fn is_namesake(person: &Person, rows: &Rows) -> bool {
+    let (before, now) = (&person.description, &rows.description);
+    person.without_row != WithoutRow::RemainsMissing && before.shares_name(now) && before.likeness(now) > 1
+}
+
 fn suggests_successor(Question { before, candidates, kind, .. }: &Question) -> bool {
-    let is_stranger = |(_, now): &(Address, Description)| before.differs_in_name(now) && !before.has_similar_name(now);
-    *kind == Kind::Phone || candidates.iter().all(is_stranger)
+    *kind == Kind::Phone
+        || candidates.iter().all(|(_, now)| before.differs_in_name(now) && !before.has_similar_name(now))
 }
 
 /// A condition under which rows fit a person.
@@ -183,10 +186,12 @@ impl<'m> Matching<'m> {
         let by_address: BTreeMap<&Address, usize> = enabled.map(|(at, rows)| (&rows.address, at)).collect();
         let mut resembling = Vec::from_iter(people.iter().map(|person| resemblances.find(&person.description)));
         let disputed = remove_misplaced_ids(people, rows, &mut resembling);
+
         let mut similar = Vec::new();
         for (person, mut found) in people.iter().zip(resembling) {
             found.extend(by_address.get(&person.address));
             found.retain(|at| !is_another_person(person, &rows[*at]));
+            // An identified or confirmed address counts, whatever its rows state.
             if let Some(address) = &person.identified_at {
                 found.extend(by_address.get(address));
             }
@@ -200,6 +205,7 @@ impl<'m> Matching<'m> {
             });
             similar.push(found);
         }
+
         let results = vec![MatchResult::Absent; people.len()];
         Self { people, rows, similar, disputed, results, is_taken: vec![false; rows.len()], unasked_count: 0 }
     }
@@ -210,9 +216,13 @@ impl<'m> Matching<'m> {
 
     /// The enabled rows that have no person yet, and pass this test.
     fn free_rows(&self, person: usize, test: Test) -> Vec<usize> {
-        let mut rows = self.similar[person].clone();
-        rows.retain(|at| !self.is_taken[*at] && !self.rows[*at].are_disabled);
-        rows.retain(|at| test(&self.people[person], &self.rows[*at]));
+        let mut rows = Vec::new();
+        for &at in &self.similar[person] {
+            let is_free = !self.is_taken[at] && !self.rows[at].are_disabled;
+            if is_free && test(&self.people[person], &self.rows[at]) {
+                rows.push(at);
+            }
+        }
         rows
     }
 
@@ -225,7 +235,7 @@ impl<'m> Matching<'m> {
         let mut claims = vec![0_usize; self.rows.len()];
         let mut proved = Vec::new();
         for person in self.unmatched_people() {
-            if matches!(self.people[person].answer, Some(Answer::Successor | Answer::Colleague)) {
+            if self.people[person].has_rejected_candidates() {
                 continue;
             }
             let rows = self.free_rows(person, is_proof);
@@ -235,8 +245,10 @@ impl<'m> Matching<'m> {
             }
             proved.push((person, rows));
         }
+
         for (person, mut rows) in proved {
             rows.retain(|at| claims[*at] == 1);
+            // A person has one address, so several groups of rows can be theirs only if none of them states one.
             let is_ambiguous = rows.len() > 1 && rows.iter().any(|at| !self.rows[*at].lack_address);
             if is_ambiguous {
                 rows.retain(|at| self.rows[*at].address == self.people[person].address);
@@ -249,6 +261,30 @@ impl<'m> Matching<'m> {
             }
             self.results[person] = MatchResult::Same(rows);
         }
+    }
+
+    /// Returns whether the new questions hold the change back, and marks those that are a part of it.
+    fn hold_back_mass_change(&self, questions: &mut BTreeMap<usize, Question>, extent: Extent) -> bool {
+        let mut new = Vec::new();
+        let mut kinds = BTreeSet::new();
+        let mut successors_count = 0;
+        for (at, question) in questions {
+            if self.people[*at].is_asked {
+                continue;
+            }
+            kinds.insert(question.kind);
+            successors_count += usize::from(suggests_successor(question));
+            new.push(question);
+        }
+        let changed_count = extent.changed_count.max(new.len() + self.unasked_count + self.count_proved_with(&kinds));
+        let is_held_back = Extent { changed_count, ..extent }.holds_back(new.len());
+
+        // The few successors within a large change are no part of it.
+        let are_successors_few = successors_count * 2 < changed_count;
+        for question in new {
+            question.is_held_back = is_held_back && !(suggests_successor(question) && are_successors_few);
+        }
+        is_held_back
     }
 
     /// The proved people in whose rows one column has changed, as it has for a question of one of these kinds.
@@ -291,6 +327,7 @@ impl<'m> Matching<'m> {
         }
     }
 
+    /// Raises a question about each unmatched person who has candidates, and something that they would inherit.
     fn ask(&mut self) -> BTreeMap<usize, Question> {
         let mut questions = BTreeMap::new();
         let mut waiting = Vec::new();
@@ -305,12 +342,14 @@ impl<'m> Matching<'m> {
             }
             candidates.truncate(CANDIDATES_MAX);
             let Some(closest) = candidates.first() else { continue };
+
             let kind = Kind::of_change(&person.description, &self.rows[*closest].description);
             let matters = person.stake == Stake::Access || (person.stake == Stake::Calls && kind != Kind::Phone);
             self.unasked_count += usize::from(!matters && person.without_row != WithoutRow::RemainsMissing);
-            if !matters || matches!(person.answer, Some(Answer::Successor | Answer::Colleague)) {
+            if !matters || person.has_rejected_candidates() {
                 continue;
             }
+
             let offered = candidates.iter().map(|at| &self.rows[*at]);
             let offered = offered.map(|rows| (rows.address.clone(), rows.description.clone())).collect();
             let mut question = Question::new(person.address.clone(), person.description.clone(), offered, kind);
@@ -319,6 +358,8 @@ impl<'m> Matching<'m> {
             waiting.extend_from_slice(&candidates);
             self.results[at] = MatchResult::Doubtful(candidates);
         }
+
+        // The rows are taken only now, because several questions may offer the same ones.
         for at in waiting {
             self.is_taken[at] = true;
         }
@@ -364,6 +405,7 @@ fn remove_misplaced_ids(
             closest_to_rows[*at] = likeness.max(closest_to_rows[*at]);
         }
     }
+
     let mut disputed = BTreeMap::new();
     for (position, person) in people.iter().enumerate() {
         for at in resembling[position].clone() {
@@ -393,11 +435,16 @@ fn has_new_id(person: &Person, rows: &Rows) -> bool {
 }
 
 fn is_disabled_by(person: &Person, rows: &Rows) -> bool {
+    if !rows.are_disabled {
+        return false;
+    }
     let (before, now) = (&person.description, &rows.description);
-    let is_confirmed = matches!(&person.answer, Some(Answer::Same(to)) if *to == rows.address);
+    if person.is_confirmed_as(rows) || before.is_meant_by(now) {
+        return true;
+    }
     let needs_no_name =
         before.shares_employee_id(now) || (person.stake == Stake::Nothing && person.address == rows.address);
-    rows.are_disabled && (is_confirmed || before.is_meant_by(now) || (needs_no_name && before.may_be_meant_by(now)))
+    needs_no_name && before.may_be_meant_by(now)
 }
 
 fn is_another_person(person: &Person, rows: &Rows) -> bool {

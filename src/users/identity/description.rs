@@ -42,13 +42,12 @@ impl From<&ListedUser> for Description {
 
 impl Description {
     pub fn new(entry: &Appearance, person: &Person) -> Self {
-        let stated = |text: &str| Vec::from_iter(Some(text.trim().to_owned()).filter(|text| !text.is_empty()));
         let phone = match &entry.system {
             Some(system) => format!("{} at {system}", entry.device_in_partition()),
             None => entry.device_in_partition().to_string(),
         };
         Self {
-            address: (!is_generated(&entry.sip)).then(|| Address::of(&entry.sip)),
+            address: if is_generated(&entry.sip) { None } else { Some(Address::of(&entry.sip)) },
             names: stated(&person.name),
             mails: stated(&person.mail.to_lowercase()),
             phones: stated(&phone.to_lowercase()),
@@ -112,12 +111,16 @@ impl Description {
 
     /// Whether a disabled row has this person's id or address. It may have lost its phone.
     pub(super) fn may_be_meant_by(&self, row: &Self) -> bool {
-        let has_address = row.address.is_some() && row.address == self.address;
         if self.shares_employee_id(row) || self.is_proved_by(row) {
             return true;
         }
-        !self.differs_in_employee_id(row)
-            && (has_address || (self.shares_mail(row) && (self.shares_phone(row) || !self.is_contradicted_by(row))))
+        if self.differs_in_employee_id(row) {
+            return false;
+        }
+        if row.address.is_some() && row.address == self.address {
+            return true;
+        }
+        self.shares_mail(row) && (self.shares_phone(row) || !self.is_contradicted_by(row))
     }
 
     fn is_contradicted_by(&self, row: &Self) -> bool {
@@ -146,16 +149,19 @@ impl Description {
 
     /// Whether the address or the mail address differs after its `@`, and no other fact but the phone does.
     pub(super) fn differs_only_in_domains(&self, row: &Self) -> bool {
-        let without_domains = |one: &Self| {
-            let local = |address: &str| format!("{}@domain", address.split('@').next().unwrap_or_default());
-            let address = one.address.as_ref().filter(|address| !is_generated(address.as_str()));
-            Self {
-                address: address.map(|address| Address::of(&local(address.as_str()))),
-                mails: one.mails.iter().map(|mail| local(mail.as_str())).collect(),
-                ..one.clone()
+        self.is_contradicted_by(row) && !self.in_one_domain().is_contradicted_by(&row.in_one_domain())
+    }
+
+    /// A copy whose addresses all have the same placeholder for a domain.
+    fn in_one_domain(&self) -> Self {
+        let address = match &self.address {
+            Some(address) if !is_generated(address.as_str()) => {
+                Some(Address::of(&with_placeholder_domain(address.as_str())))
             }
+            _ => None,
         };
-        self.is_contradicted_by(row) && !without_domains(self).is_contradicted_by(&without_domains(row))
+        let mails = self.mails.iter().map(|mail| with_placeholder_domain(mail)).collect();
+        Self { address, mails, ..self.clone() }
     }
 
     pub(super) fn shares_employee_id(&self, row: &Self) -> bool {
@@ -164,9 +170,15 @@ impl Description {
 
     /// Whether two names have a word in common, other than a title or an initial.
     pub(super) fn has_similar_name(&self, row: &Self) -> bool {
-        let [own, other] = [self, row].map(|one| comparable(&one.names.join(" ")));
-        let mut words = own.split([' ', '-']).filter(|word| !word.ends_with('.') && !is_initial(word));
-        words.any(|word| !word.is_empty() && other.split([' ', '-']).any(|another| another == word))
+        let own = comparable(&self.names.join(" "));
+        let other = comparable(&row.names.join(" "));
+        for word in own.split([' ', '-']) {
+            let is_name = !word.is_empty() && !word.ends_with('.') && !is_initial(word);
+            if is_name && other.split([' ', '-']).any(|another| another == word) {
+                return true;
+            }
+        }
+        false
     }
 
     /// One source's SIP address may be another one's mail address.
@@ -245,6 +257,16 @@ impl fmt::Display for Description {
     }
 }
 
+/// The facts in one field of a row: none if it is blank, and otherwise one.
+fn stated(text: &str) -> Vec<String> {
+    let text = text.trim();
+    if text.is_empty() { Vec::new() } else { vec![text.to_owned()] }
+}
+
+fn with_placeholder_domain(address: &str) -> String {
+    format!("{}@domain", address.split('@').next().unwrap_or_default())
+}
+
 fn overlap(one: &[String], other: &[String]) -> bool {
     one.iter().any(|fact| other.contains(fact))
 }
@@ -313,11 +335,20 @@ impl Resemblances {
     }
 
     pub fn find(&self, row: &Description) -> BTreeSet<usize> {
-        let sharing = |hash: u64| {
-            let from = &self.0[self.0.partition_point(|(other, _)| *other < hash)..];
-            &from[..from.partition_point(|(other, _)| *other == hash)]
-        };
-        row.hashes().map(sharing).filter(|all| all.len() <= SHARING_MAX).flatten().map(|(_, number)| *number).collect()
+        let mut found = BTreeSet::new();
+        for hash in row.hashes() {
+            let sharing = self.with_fact(hash);
+            if sharing.len() <= SHARING_MAX {
+                found.extend(sharing.iter().map(|(_, number)| *number));
+            }
+        }
+        found
+    }
+
+    fn with_fact(&self, hash: u64) -> &[(u64, usize)] {
+        let start = self.0.partition_point(|(other, _)| *other < hash);
+        let end = self.0.partition_point(|(other, _)| *other <= hash);
+        &self.0[start..end]
     }
 }
 

@@ -33,7 +33,8 @@ impl Newcomers {
     /// Adds an entry of the new list. The sources must come in the order in which they count.
     pub fn add(&mut self, source: Source, entry: &ListedUser) {
         let appearance = &entry.appearance;
-        if *self.sources.entry(user_hash(&appearance.sip)).or_insert(source) != source || !appearance.licensed {
+        let counting_source = *self.sources.entry(user_hash(&appearance.sip)).or_insert(source);
+        if counting_source != source || !appearance.licensed {
             return;
         }
         let phone = appearance.phone_hash();
@@ -54,7 +55,9 @@ impl Newcomers {
             let people = &self.people[phone];
             let Some(own) = people.get(keeper) else { continue };
             let others = people.keys().filter(|other| *other != keeper);
-            if others.clone().filter(|other| !is_new(*phone, keeper, other)).take(SHARERS_MAX).count() == SHARERS_MAX {
+            let former_sharers = others.clone().filter(|other| !is_new(*phone, keeper, other));
+            let is_team_phone = former_sharers.take(SHARERS_MAX).count() == SHARERS_MAX;
+            if is_team_phone {
                 continue;
             }
             for other in others.filter(|other| is_new(*phone, keeper, other)).take(SHARERS_MAX) {

@@ -1,4 +1,7 @@
 //! The question "same person, or successor?", and an administrator's answers.
+//!
+//! A request may name a question, its group, its kind, or `all`. The narrowest of these that it names answers the
+//! question. A request is refused as a whole if it gives a question two answers, or would make two people one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -214,60 +217,139 @@ impl Answers {
 
     /// The same if further questions may follow. It also returns an id that fits none of these.
     pub(crate) fn assign_known(&self, questions: &[Question]) -> Result<(Answered, Option<String>), AnswerError> {
-        let lists = [&self.same, &self.successor, &self.colleague]
-            .map(|ids| ids.split(',').map(str::trim).filter(|id| !id.is_empty()).collect::<BTreeSet<&str>>());
+        let lists = AnswerLists::new(self);
         let mut unused = lists.clone();
         let groups = groups(questions);
+        let is_only_group = groups.len() == 1;
         let clear = clear_candidates(questions);
+
         let mut answers = vec![None; questions.len()];
-        for Group { id, kind, members } in &groups {
-            let word = kind.word();
-            for at in members {
-                let question = &questions[*at];
+        for group in &groups {
+            let of_group = lists.for_group(group, is_only_group);
+            for &at in &group.members {
+                let question = &questions[at];
                 let mut given = take_own_answers(question, &mut unused)?;
-                // A successor looks the same as these kinds do, and a disabled row removes its person.
-                let is_risky =
-                    matches!(kind, Kind::Phone | Kind::Disabled) || (*kind == Kind::SimilarName && groups.len() > 1);
-                for (name, may_be_same) in
-                    [(id.as_str(), true), (word.as_str(), *kind != Kind::Phone), (ALL, !is_risky)]
-                {
-                    let [same, successor, colleague] = lists.each_ref().map(|names| names.contains(name));
-                    if !given.is_empty() || !(same || successor || colleague) {
-                        continue;
-                    }
-                    if same && may_be_same {
-                        given.extend(clear[*at].cloned().map(Answer::Same));
-                    }
-                    // A script that answers `all` must not remove each person who gets a colleague.
-                    if successor && (name != ALL || *kind != Kind::SharedPhone) {
-                        given.push(Answer::Successor);
-                    }
-                    given.extend(colleague.then_some(Answer::Colleague));
-                    given.retain(|answer| question.allows(answer));
-                    break;
+                if given.is_empty() {
+                    given = of_group.for_question(question, clear[at]);
                 }
                 if given.len() > 1 {
                     return Err(AnswerError::Contradictory { id: question.id() });
                 }
-                answers[*at] = given.pop();
+                answers[at] = given.pop();
             }
         }
+        check_people_stay_apart(questions, &answers)?;
+
+        let mut answered = Vec::new();
+        for (question, answer) in questions.iter().zip(answers) {
+            if let Some(answer) = answer {
+                answered.push((question.clone(), answer));
+            }
+        }
+        Ok((answered, unused.last_unknown(&groups)))
+    }
+}
+
+/// The names in each list of [`Answers`].
+#[derive(Clone)]
+struct AnswerLists<'a> {
+    same: BTreeSet<&'a str>,
+    successor: BTreeSet<&'a str>,
+    colleague: BTreeSet<&'a str>,
+}
+
+impl<'a> AnswerLists<'a> {
+    fn new(answers: &'a Answers) -> Self {
+        Self {
+            same: names_in(&answers.same),
+            successor: names_in(&answers.successor),
+            colleague: names_in(&answers.colleague),
+        }
+    }
+
+    fn naming(&self, name: &str) -> GroupAnswers {
+        GroupAnswers {
+            same: self.same.contains(name),
+            successor: self.successor.contains(name),
+            colleague: self.colleague.contains(name),
+        }
+    }
+
+    /// The answers for those questions of a group that have none of their own.
+    fn for_group(&self, group: &Group, is_only_group: bool) -> GroupAnswers {
+        let by_id = self.naming(&group.id);
+        if !by_id.is_empty() {
+            return by_id;
+        }
+
+        let kind = group.kind;
+        let by_kind = self.naming(&kind.word());
+        if !by_kind.is_empty() {
+            return GroupAnswers { same: by_kind.same && kind != Kind::Phone, ..by_kind };
+        }
+
+        let all = self.naming(ALL);
+        // A successor looks the same as these kinds do, and a disabled row removes its person.
+        let is_risky = matches!(kind, Kind::Phone | Kind::Disabled) || (kind == Kind::SimilarName && !is_only_group);
+        GroupAnswers {
+            same: all.same && !is_risky,
+            // A script that answers `all` must not remove each person who gets a colleague.
+            successor: all.successor && kind != Kind::SharedPhone,
+            colleague: all.colleague,
+        }
+    }
+
+    /// The last name that is neither `all`, nor a kind, nor the id of one of these groups.
+    fn last_unknown(&self, groups: &[Group]) -> Option<String> {
         let mut unknown = None;
-        for name in unused.into_iter().flatten() {
+        for &name in self.same.iter().chain(&self.successor).chain(&self.colleague) {
             if name != ALL && Kind::from_word(name).is_none() && groups.iter().all(|group| group.id != name) {
                 unknown = Some(name.to_owned());
             }
         }
-        check_people_stay_apart(questions, &answers)?;
-        let answered =
-            questions.iter().zip(answers).filter_map(|(one, answer)| answer.map(|answer| (one.clone(), answer)));
-        Ok((answered.collect(), unknown))
+        unknown
+    }
+}
+
+fn names_in(list: &str) -> BTreeSet<&str> {
+    list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect()
+}
+
+/// The answers that a request gives to a whole group.
+#[derive(Clone, Copy)]
+struct GroupAnswers {
+    same: bool,
+    successor: bool,
+    colleague: bool,
+}
+
+impl GroupAnswers {
+    fn is_empty(self) -> bool {
+        !(self.same || self.successor || self.colleague)
+    }
+
+    /// Those that one question of the group allows. "Same person" needs a clear candidate.
+    fn for_question(self, question: &Question, clear_candidate: Option<&Address>) -> Vec<Answer> {
+        let mut given = Vec::new();
+        if self.same
+            && let Some(address) = clear_candidate
+        {
+            given.push(Answer::Same(address.clone()));
+        }
+        if self.successor {
+            given.push(Answer::Successor);
+        }
+        if self.colleague {
+            given.push(Answer::Colleague);
+        }
+        given.retain(|answer| question.allows(answer));
+        given
     }
 }
 
 /// The answers that name this question or one of its candidates. Their ids are removed from the lists.
-fn take_own_answers(question: &Question, lists: &mut [BTreeSet<&str>; 3]) -> Result<Vec<Answer>, AnswerError> {
-    let [same, successor, colleague] = lists;
+fn take_own_answers(question: &Question, lists: &mut AnswerLists<'_>) -> Result<Vec<Answer>, AnswerError> {
+    let AnswerLists { same, successor, colleague } = lists;
     let id = question.id();
     let mut given = Vec::new();
     if question.candidates.is_empty() && same.remove(id.as_str()) {
@@ -278,8 +360,13 @@ fn take_own_answers(question: &Question, lists: &mut [BTreeSet<&str>; 3]) -> Res
             given.push(Answer::Same(address.clone()));
         }
     }
-    given.extend(successor.remove(id.as_str()).then_some(Answer::Successor));
-    given.extend(colleague.remove(id.as_str()).then_some(Answer::Colleague));
+    if successor.remove(id.as_str()) {
+        given.push(Answer::Successor);
+    }
+    if colleague.remove(id.as_str()) {
+        given.push(Answer::Colleague);
+    }
+
     match given.iter().find(|answer| !question.allows(answer)) {
         Some(Answer::Same(_)) => Err(AnswerError::Unknown { id }),
         Some(_) => Err(AnswerError::OneAddress { id }),

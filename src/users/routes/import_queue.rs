@@ -69,6 +69,7 @@ impl ImportQueue {
     pub(crate) async fn receive(&self, request: Request, limits: &Users) -> Result<(Vec<u8>, Turn), NotReceived> {
         let bytes_max = limits.file_bytes_max;
         let (head, mut body) = request.into_parts();
+        // A client that has sent `Expect` waits with its file until the body is read.
         let mut is_sending = !head.headers.contains_key(header::EXPECT);
         let receiving = async {
             if body.size_hint().lower() > bytes_max as u64 {

@@ -48,16 +48,16 @@ pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<
 fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(LoadedContacts, u64), Vec<Problem>> {
     let Some(path) = &config.users.contacts_file else { return Ok((LoadedContacts::default(), 0)) };
     let bytes = content(path, KEY, config.users.file_bytes_max, USERS_MAX, room)?;
-    let whole = |rule, allowed: String, hint: &str| vec![fault_of_file(path, KEY, rule, allowed, hint)];
     let text = text_of(path, KEY, bytes, config.users.file_bytes_max)?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let text_digest = stable_hash(&text.text);
     let loaded = read_file(text, plan);
     let in_file = |problem: Problem| Problem { file: Some(name.to_string()), ..problem };
     let loaded = loaded.map_err(|faults| shortened(faults.into_iter().map(in_file).collect()))?;
+
     if loaded.people.len() > USERS_MAX {
         let allowed = format!("the file has more than {USERS_MAX} people");
-        return Err(whole("too_many_contacts", allowed, "remove some"));
+        return Err(vec![fault_of_file(path, KEY, "too_many_contacts", allowed, "remove some")]);
     }
     let mut size = ListSize::default();
     for (_, contact) in &loaded.people {
@@ -138,9 +138,12 @@ impl ContactsFile {
         let polled = if is_ordered { self.seen.read(Some(path), read) } else { self.seen.poll(Some(path), read) };
         let PollOutcome::Read(content) = polled else { return None };
         let modified_ms = self.seen.modified().and_then(pair_ms).unwrap_or_default();
-        Some(content.map(|(loaded, text_digest)| {
-            self.text_digest = text_digest;
-            NewContacts { loaded, modified_ms }
-        }))
+        match content {
+            Ok((loaded, text_digest)) => {
+                self.text_digest = text_digest;
+                Some(Ok(NewContacts { loaded, modified_ms }))
+            }
+            Err(faults) => Some(Err(faults)),
+        }
     }
 }

@@ -17,7 +17,7 @@ use crate::files::import_columns::ImportColumn;
 use crate::files::load::PROBLEMS_MAX;
 use crate::files::spreadsheet::Damage;
 use crate::files::table::misread_name;
-use crate::files::vcard::{Cards, is_vcard};
+use crate::files::vcard::{Card, Cards, is_vcard};
 
 /// The most warnings that are kept for one file.
 const WARNINGS_MAX: usize = 10_000;
@@ -65,6 +65,14 @@ pub(super) struct Entry {
     pub warnings: Vec<Problem>,
 }
 
+impl From<Card> for Entry {
+    fn from(card: Card) -> Self {
+        let Card { line, person, uid, numbers, is_guess, .. } = card;
+        let numbers = numbers.into_iter().map(|number| Number { text: number.text, line: number.line, column: None });
+        Self { line, person, uid, numbers: numbers.collect(), is_guess, ..Self::default() }
+    }
+}
+
 /// A number as it is written, and its place.
 pub(super) struct Number {
     pub text: String,
@@ -86,8 +94,14 @@ struct Reader<'r> {
 
 /// Reads a table or vCards.
 pub(super) fn read(text: Text, columns: &ContactColumns, plan: &DialPlan, purpose: Purpose<'_>) -> FileContacts {
-    let (file, namesakes) = (FileContacts::default(), Namesakes::default());
-    let mut reader = Reader { plan, purpose, file, namesakes, misread_name: None, lines_without_number: Vec::new() };
+    let mut reader = Reader {
+        plan,
+        purpose,
+        file: FileContacts::default(),
+        namesakes: Namesakes::default(),
+        misread_name: None,
+        lines_without_number: Vec::new(),
+    };
     if is_vcard(&text.text) {
         reader.read_cards(&text);
     } else {
@@ -102,12 +116,7 @@ pub(super) fn read(text: Text, columns: &ContactColumns, plan: &DialPlan, purpos
 impl Reader<'_> {
     #[allow(clippy::result_large_err, reason = "an entry is as large as a fault")]
     fn read_cards(&mut self, text: &Text) {
-        self.add_all(Cards::new(text).map(|card| {
-            let card = card?;
-            let numbers = card.numbers.into_iter().map(|one| Number { text: one.text, line: one.line, column: None });
-            let (line, person, uid, is_guess) = (card.line, card.person, card.uid, card.is_guess);
-            Ok(Entry { line, person, uid, numbers: numbers.collect(), is_guess, ..Entry::default() })
-        }));
+        self.add_all(Cards::new(text).map(|card| card.map(Entry::from)));
         self.warn_of_left_out("card", "", "add the numbers");
     }
 
@@ -147,7 +156,10 @@ impl Reader<'_> {
     fn add(&mut self, entry: Entry) {
         let Entry { line, person, uid, numbers, is_guess, mut is_incomplete, warnings } = entry;
         self.file.warnings.extend(warnings);
-        let (mut keys, mut kept) = (Vec::new(), Vec::new());
+
+        // An earlier entry of the same contact is found by these keys: the URIs of the numbers, and the `UID`.
+        let mut keys = Vec::new();
+        let mut kept = Vec::new();
         for number in &numbers {
             let Some(uri) = self.checked_uri(number, &person.name) else {
                 is_incomplete = true;
@@ -166,10 +178,12 @@ impl Reader<'_> {
             self.lines_without_number.push(line);
             return;
         }
+
         if is_guess && self.misread_name.is_none() {
             let uncertain = person.texts().into_iter().find(|text| !text.is_ascii());
             self.misread_name = uncertain.map(|text| misread_name(text, line));
         }
+
         if !uid.is_empty() {
             keys.push(uid.clone());
         }
@@ -191,7 +205,8 @@ impl Reader<'_> {
 
     /// The URI of a number of the contact with this name. `None`: it is left out, with a warning.
     fn checked_uri(&mut self, number: &Number, name: &str) -> Option<String> {
-        let (text, is_cell) = (number.text.as_str(), number.column.is_some());
+        let text = number.text.as_str();
+        let is_cell = number.column.is_some();
         let is_trusted = match self.purpose {
             Purpose::Count => return Some(text.to_owned()),
             Purpose::ContactsFile => true,
@@ -202,6 +217,7 @@ impl Reader<'_> {
             let problem = problem.allowed(format!("{reason} (contact {name:?})")).remedy(remedy);
             self.file.warnings.push(Problem { column: number.column, ..problem });
         };
+
         if is_cell && let Some(damage) = Damage::find_in_number(text) {
             warn("contact_number", &damage.to_string(), damage.remedy());
             return None;
@@ -213,6 +229,7 @@ impl Reader<'_> {
         if !is_cell || is_trusted || !may_lack_zero(text, &uri, self.plan) {
             return Some(uri);
         }
+
         let remedy =
             "format the column as text in the spreadsheet, and write the complete number with its zero or plus";
         if is_italian_mobile(&uri) {
@@ -258,6 +275,7 @@ fn merge(contact: &mut Contact, person: &Person, mut numbers: Vec<String>) -> Op
         let problem = problem.allowed(format!("a contact has at most {NUMBERS_MAX} numbers, so the rest is left out"));
         return Some(problem.remedy("make a second contact of them"));
     }
+
     let mut details = person.texts().into_iter().zip(contact.person.texts()).skip(1);
     let (lost, _) = details.find(|(own, kept)| !own.is_empty() && own != kept)?;
     let problem = Problem::warning("contact_twice", "entry").value(format!("{lost:?}"));

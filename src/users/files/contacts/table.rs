@@ -137,6 +137,7 @@ impl<'t> ContactTable<'t> {
         for text in [&mut person.name, &mut person.department, &mut person.title, &mut person.mail] {
             *text = text.replace(char::is_control, " ");
         }
+
         if self.unread.has_prefix(record) {
             for part in numbers.extract_if(.., |number| !number.text.starts_with('+')) {
                 let problem =
@@ -146,9 +147,18 @@ impl<'t> ContactTable<'t> {
                     .push(problem.remedy("write each complete number in one cell, and remove the column of prefixes"));
             }
         }
+
         warnings.extend(self.unread.warnings(record, table));
-        let (is_guess, is_incomplete) = (self.is_guess, numbers.len() < written);
-        Entry { line: record.line, person, uid: String::new(), numbers, is_guess, is_incomplete, warnings }
+        let is_incomplete = numbers.len() < written;
+        Entry {
+            line: record.line,
+            person,
+            uid: String::new(),
+            numbers,
+            is_guess: self.is_guess,
+            is_incomplete,
+            warnings,
+        }
     }
 }
 

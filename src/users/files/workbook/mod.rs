@@ -106,6 +106,19 @@ struct Summary {
     content: Content,
 }
 
+impl Summary {
+    fn why_not_read(&self) -> &'static str {
+        if self.is_hidden {
+            return "it is hidden";
+        }
+        match self.content {
+            Content::Users | Content::Extensions => "it has users too; choose it to import them (--sheet)",
+            Content::SomeColumns => "it has no rows below the columns `sip` and `line`",
+            _ => "it does not have the columns of users",
+        }
+    }
+}
+
 impl<'w> Choice<'w> {
     fn new(wanted: Option<&'w str>) -> Self {
         Self { wanted, sheets: Vec::new(), best: None }
@@ -129,10 +142,10 @@ impl<'w> Choice<'w> {
 
     fn finish(self) -> Result<UsersSheet, WorkbookError> {
         let Self { wanted, sheets, best } = self;
-        let first_with_users = sheets.iter().filter(|sheet| sheet.content == Content::Users);
-        if let Some(hidden) = first_with_users.min_by_key(|sheet| sheet.is_hidden)
-            && hidden.is_hidden
-            && wanted.is_none()
+        let has_visible_users = sheets.iter().any(|sheet| sheet.content == Content::Users && !sheet.is_hidden);
+        if wanted.is_none()
+            && !has_visible_users
+            && let Some(hidden) = sheets.iter().find(|sheet| sheet.content == Content::Users)
         {
             return Err(WorkbookError::OnlyHidden { sheet: hidden.name.clone() });
         }
@@ -140,22 +153,20 @@ impl<'w> Choice<'w> {
             let sheets = sheets.into_iter().map(|sheet| sheet.name).collect();
             return Err(if wanted.is_some() { WorkbookError::NoSuchSheet { sheets } } else { WorkbookError::Empty });
         };
-        let others = sheets.iter().enumerate().filter(|(n, sheet)| *n != at && sheet.content != Content::Nothing);
-        let others: Vec<&Summary> = others.map(|(_, sheet)| sheet).collect();
-        let is_rival = |sheet: &&Summary| sheet.content >= Content::Extensions && !sheet.is_hidden;
-        let not_read = others.iter().map(|sheet| {
-            let reason = match (sheet.is_hidden, sheet.content) {
-                (true, _) => "it is hidden",
-                (false, Content::Users | Content::Extensions) => "it has users too; choose it to import them (--sheet)",
-                (false, Content::SomeColumns) => "it has no rows below the columns `sip` and `line`",
-                (false, _) => "it does not have the columns of users",
-            };
-            format!("The sheet {:?} is not read: {reason}.", sheet.name)
-        });
-        let notes = [format!("The sheet {:?} is read.", sheets[at].name)].into_iter().chain(of_cells).chain(not_read);
-        let is_ambiguous = wanted.is_none() && others.iter().any(is_rival);
-        let names = [&sheets[at]].into_iter().chain(others.iter().copied()).map(|sheet| sheet.name.clone()).collect();
-        Ok(UsersSheet { table: text, notes: notes.collect(), is_ambiguous, sheets: names })
+
+        let mut names = vec![sheets[at].name.clone()];
+        let mut notes = vec![format!("The sheet {:?} is read.", sheets[at].name)];
+        notes.extend(of_cells);
+        let mut has_rival = false;
+        for (n, other) in sheets.iter().enumerate() {
+            if n == at || other.content == Content::Nothing {
+                continue;
+            }
+            names.push(other.name.clone());
+            notes.push(format!("The sheet {:?} is not read: {}.", other.name, other.why_not_read()));
+            has_rival |= other.content >= Content::Extensions && !other.is_hidden;
+        }
+        Ok(UsersSheet { table: text, notes, is_ambiguous: wanted.is_none() && has_rival, sheets: names })
     }
 }
 

@@ -36,6 +36,32 @@ impl Identities {
         }
         self.moves.get(&Address::of(&entry.appearance.sip))
     }
+
+    /// Notes a person who has no enabled row. `is_displaced`: the rows of another person have the address now.
+    fn note_without_row(&mut self, person: &Person, is_disabled: bool, is_displaced: bool) {
+        let has_successor = person.answer == Some(Answer::Successor);
+        if is_disabled || is_displaced || has_successor || person.without_row == WithoutRow::Leaves {
+            self.moves.insert(person.address.clone(), None);
+        }
+        if is_disabled && !has_successor {
+            self.decisions.insert(person.address.clone(), Answer::Colleague);
+        } else if let Some(answer) = &person.answer {
+            self.decisions.insert(person.address.clone(), answer.clone());
+        }
+    }
+
+    /// Notes that the rows at the SIP address `next` are those of an entered person, or of the person's replacement.
+    fn note_with_rows(&mut self, person: &Person, next: String, is_replaced: bool) {
+        if is_replaced {
+            self.replaced.extend(user_hash(&next));
+            self.decisions.insert(person.address.clone(), Answer::Successor);
+        } else if person.answer.is_some() {
+            self.decisions.insert(person.address.clone(), Answer::Same(Address::of(&next)));
+        }
+        if Address::of(&next) != person.address {
+            self.moves.insert(person.address.clone(), Some(next));
+        }
+    }
 }
 
 /// A listed person who resembles a changed row.
@@ -95,10 +121,13 @@ fn changed_groups(
     for (at, row) in rows.iter().enumerate() {
         groups.entry((key(&row.user), row.is_disabled)).or_default().push(at);
     }
-    let (mut listed, mut unchanged) = (BTreeSet::new(), BTreeSet::new());
+
+    let mut listed = BTreeSet::new();
+    let mut unchanged = BTreeSet::new();
     let mut renumbered_count = 0;
     (list.visit)(&mut |_, entry| {
         let user = key(&entry);
+        // A person with several entries is always compared.
         if !listed.insert(user) {
             unchanged.remove(&user);
             return;
@@ -117,6 +146,7 @@ fn changed_groups(
         }
     });
     groups.retain(|(user, is_disabled), _| *is_disabled || !unchanged.contains(user));
+
     let mut taken = listed.clone();
     taken.extend(groups.keys().map(|(user, _)| *user));
     for ((user, _), group) in &groups {
@@ -155,9 +185,13 @@ impl Sides {
         if groups.is_empty() {
             return sides;
         }
+
         let rows = &*rows;
+        // Only the changed rows and the listed people that resemble each other take part in the comparison.
         let index = LazyCell::new(|| Resemblances::new(groups.iter().map(|group| describe(rows, group)).enumerate()));
-        let (mut similar, mut concerned, mut entered) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        let mut similar = BTreeSet::new();
+        let mut concerned = BTreeSet::new();
+        let mut entered = BTreeSet::new();
         (list.visit)(&mut |source, entry| {
             let user = key(&entry);
             if source == Source::Entered {
@@ -171,6 +205,7 @@ impl Sides {
             }
         });
         sides.extent = Extent { people_count: entered.len(), changed_count: renumbered_count };
+
         for (at, group) in groups.iter().enumerate() {
             let first = &rows[group[0]];
             if similar.contains(&at) {
@@ -233,8 +268,8 @@ impl Sides {
             self.groups.iter().filter(|rows| !rows.are_disabled).map(|rows| &rows.address).collect();
         let given_away = self.settled_addresses(&mut comparison);
         let mut identities = Identities { disabled: self.few_disabled(&comparison), ..Identities::default() };
+
         for (Listed { person, sip, is_only_entered }, result) in self.listed.iter().zip(&comparison.results) {
-            let address = person.address.clone();
             let groups = match result {
                 MatchResult::Same(groups) => groups.as_slice(),
                 MatchResult::Replaced(group) if *is_only_entered => std::slice::from_ref(group),
@@ -246,20 +281,15 @@ impl Sides {
                     continue;
                 }
                 MatchResult::Disabled | MatchResult::Absent => {
-                    let has_left = person.without_row == WithoutRow::Leaves || person.answer == Some(Answer::Successor);
                     let is_disabled = *result == MatchResult::Disabled;
-                    if is_disabled || has_left || (*is_only_entered && given_away.contains(&address)) {
-                        identities.moves.insert(address.clone(), None);
-                    }
-                    if is_disabled && person.answer != Some(Answer::Successor) {
-                        identities.decisions.insert(address, Answer::Colleague);
-                    } else if let Some(answer) = person.answer.clone() {
-                        identities.decisions.insert(address, answer);
-                    }
+                    let is_displaced = *is_only_entered && given_away.contains(&person.address);
+                    identities.note_without_row(person, is_disabled, is_displaced);
                     continue;
                 }
             };
-            let keeps_address = self.groups[groups[0]].lack_address && !stated.contains(&address);
+
+            // Rows without an address get that of their person, unless other rows of the file state it.
+            let keeps_address = self.groups[groups[0]].lack_address && !stated.contains(&person.address);
             let of_rows = &rows[self.positions[groups[0]][0]].user.appearance.sip;
             let next = if keeps_address { sip.clone() } else { of_rows.clone() };
             for at in self.rows_of(groups) {
@@ -267,19 +297,11 @@ impl Sides {
                     rows[at].user.appearance.sip.clone_from(&next);
                 }
             }
-            if !is_only_entered {
-                continue;
-            }
-            if let MatchResult::Replaced(_) = result {
-                identities.replaced.extend(user_hash(&next));
-                identities.decisions.insert(address.clone(), Answer::Successor);
-            } else if person.answer.is_some() {
-                identities.decisions.insert(address.clone(), Answer::Same(Address::of(&next)));
-            }
-            if Address::of(&next) != address {
-                identities.moves.insert(address, Some(next));
+            if *is_only_entered {
+                identities.note_with_rows(person, next, matches!(result, MatchResult::Replaced(_)));
             }
         }
+
         let mut is_left_out = is_left_out.into_iter();
         rows.retain(|_| is_left_out.next() == Some(false));
         Identities { waiting: comparison.questions.into_values().collect(), ..identities }

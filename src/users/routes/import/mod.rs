@@ -137,6 +137,7 @@ async fn import(
                       all users into one";
         return problem(StatusCode::CONFLICT, reason);
     }
+
     let voters = state.backend().memory_limits().await;
     if let Some(register) = register(&*state.backend())
         && let Err(error) = register.update().await
@@ -144,6 +145,7 @@ async fn import(
     {
         return answer(Err(error));
     }
+
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let planning = move |backend: &dyn Backend| {
         let bytes_max = limits.file_bytes_max;
@@ -157,6 +159,7 @@ async fn import(
         Ok((Err(error), _)) => return problem(StatusCode::CONFLICT, error.to_string()),
         Err(unanswered) => return unanswered.into_response(),
     };
+
     plan.view.sheets = sheets;
     plan.view.workbook = notes;
     if plan.entered_after > limits.users_max {
@@ -165,6 +168,7 @@ async fn import(
         let reason = format!("{all} users would be entered, more than [users] users_max = {users_max}");
         return problem(StatusCode::CONFLICT, reason);
     }
+
     let questions = QuestionsView::new(&plan.questions, &plan.unanswered());
     if dry_run {
         return Json(ImportResult { view: plan.view, questions }).into_response();
@@ -172,6 +176,7 @@ async fn import(
     if let Some(reason) = objection(&plan, replace) {
         return problem(StatusCode::CONFLICT, reason);
     }
+
     let is_held_back = plan.is_held_back;
     let detail = (!plan.answered.is_empty()).then(|| Extension(AuditDetail(summary(&plan.answered))));
     match enter(&*state.backend(), plan).await {
@@ -202,7 +207,9 @@ fn plan_at(
         unlinked_system: &|system| backend.unlinked_system(system),
     };
     let mut plan = Plan::new(&list, file, rules, terms)?;
+
     for change in plan.view.changes.iter_mut().filter(|change| change.change != "new") {
+        // The register still has a moved person under the former address.
         let mut former = None;
         if change.change == "changed" {
             let moved = plan.identities.moves.iter().find(|(_, to)| to.as_ref() == Some(&change.user));

@@ -28,18 +28,26 @@ pub(super) fn ending_accounts(
         let users = if source == Source::Entered { &mut entered } else { &mut staying };
         users.insert(user_hash(&entry.appearance.sip));
     });
-    let is_removed = |user: &String| entered.contains(&user_hash(user)) && !staying.contains(&user_hash(user));
-    let ending = book.accounts().iter().filter(|account| account.user.as_ref().is_some_and(is_removed));
-    let mut names: Vec<String> = ending.map(|account| account.name.clone()).collect();
+
+    let mut names = Vec::new();
+    for account in book.accounts() {
+        let Some(user) = &account.user else { continue };
+        let user = user_hash(user);
+        if entered.contains(&user) && !staying.contains(&user) {
+            names.push(account.name.clone());
+        }
+    }
+    if names.is_empty() {
+        return None;
+    }
+
     if names.len() > NAMED_MAX {
         let more = names.split_off(NAMED_MAX).len();
         names.push(format!("{more} more"));
     }
     let warning = Problem::warning("accounts_end", "entry");
     let warning = warning.allowed(format!("these accounts lose their person, and stop working: {}", listed(&names)));
-    (!names.is_empty()).then(|| {
-        warning.remedy("if one of these people stays, answer \"same person\", or import the row within a week")
-    })
+    Some(warning.remedy("if one of these people stays, answer \"same person\", or import the row within a week"))
 }
 
 /// Warns of rows whose phone has another user after the import. `replace`: other entered users are removed.
@@ -59,6 +67,7 @@ pub(super) fn shared(visit: &Visit<'_>, rows: &[ImportedRow], replace: bool, war
             warn(row, &first.user);
         }
     }
+
     let imported: BTreeSet<_> = rows.iter().map(|row| user_of(&row.user)).collect();
     visit(&mut |source, entry| {
         let is_replaced = (replace && source == Source::Entered) || imported.contains(&user_of(&entry));

@@ -1,4 +1,7 @@
 //! Compares the rows of an import with the user list, one user at a time. The list is never in memory as a whole.
+//!
+//! A plan is made in three steps. [`Sides`] decides whose rows these are. [`Diff`] compares each person's rows with the
+//! entries. Last come the questions about phones that gain a person.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -56,6 +59,12 @@ impl PresentList<'_> {
     fn with_access(&self) -> Arc<BTreeSet<Address>> {
         self.register.map(|register| register.with_access()).unwrap_or_default()
     }
+
+    fn unlinked_system_of(&self, row: &ImportedRow) -> Option<Problem> {
+        let system = row.user.appearance.system.as_deref()?;
+        let warning = (self.unlinked_system)(system)?;
+        Some(warning.at(row.line))
+    }
 }
 
 /// The changes that an import makes.
@@ -102,6 +111,7 @@ impl Plan {
         // Shared phones show only when the rows are used up, and the file is much smaller than a copy of them.
         let file = if list.with_access().is_empty() { Vec::new() } else { bytes.clone() };
         let (mut rows, problems, columns) = import_rows(name, bytes, rules);
+
         let mut sides = Sides::read(list, &mut rows, terms.replace);
         let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
         questions.sort_by_cached_key(|question| question.before.to_string());
@@ -110,6 +120,7 @@ impl Plan {
         plan.view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
         plan.questions = questions;
         plan.answered = answered;
+
         let newcomers = plan.ask_about_phones(list);
         let all = terms.answers.assign(&plan.questions)?;
         plan.answered.extend(all.into_iter().filter(|(question, _)| question.kind == Kind::SharedPhone));
@@ -126,7 +137,10 @@ impl Plan {
             return Newcomers::default();
         }
         let asked: BTreeSet<&Address> = self.questions.iter().map(|question| &question.address).collect();
-        let (mut before, mut guarded) = (BTreeSet::new(), BTreeSet::new());
+
+        // The users of each phone before the import, under the addresses that they have after it.
+        let mut before = BTreeSet::new();
+        let mut guarded = BTreeSet::new();
         (list.visit)(&mut |source, entry| {
             let sip = match self.identities.move_of(source, &entry) {
                 Some(Some(sip)) => sip,
@@ -136,12 +150,15 @@ impl Plan {
             if !entry.appearance.licensed {
                 return;
             }
-            let (phone, former) = (entry.appearance.phone_hash(), Address::of(&entry.appearance.sip));
+            let phone = entry.appearance.phone_hash();
+            let former = Address::of(&entry.appearance.sip);
             before.insert((phone, user_hash(sip)));
             if with_access.contains(&former) && !asked.contains(&former) {
                 guarded.insert((phone, Address::of(sip)));
             }
         });
+
+        // The list after the import has its users, and the entries that it leaves alone.
         let mut newcomers = Newcomers::new(guarded);
         let mut imported = BTreeMap::new();
         for user in &self.users {
@@ -154,17 +171,15 @@ impl Plan {
                 newcomers.add(source, &entry);
             }
         });
-        for mut question in newcomers.questions(|phone, _, other| !before.contains(&(phone, user_hash(other.as_str()))))
-        {
-            for user in question.candidates.iter().filter_map(|(other, _)| imported.get(&user_hash(other.as_str())?)) {
-                let (user, absent) = (ListedUser::clone(user), Absent::default());
-                question.rows.imported.push(ImportedRow {
-                    user,
-                    employee_id: None,
-                    is_disabled: false,
-                    absent,
-                    line: None,
-                });
+
+        let questions = newcomers.questions(|phone, _, other| !before.contains(&(phone, user_hash(other.as_str()))));
+        for mut question in questions {
+            for (newcomer, _) in &question.candidates {
+                if let Some(hash) = user_hash(newcomer.as_str())
+                    && let Some(user) = imported.get(&hash)
+                {
+                    question.rows.imported.push(as_row(user));
+                }
             }
             self.questions.push(question);
         }
@@ -259,10 +274,15 @@ impl Plan {
         let valid = rows.iter().filter(|row| !row.is_disabled).count();
         let identities = sides.apply(results, &mut rows);
         drop(sides);
+
         let mut employee_ids: EmployeeIds = identities.replaced.iter().map(|user| (*user, None)).collect();
-        for row in rows.iter_mut().filter(|row| row.employee_id.is_some()) {
-            employee_ids.insert(key(&row.user), row.employee_id.take());
+        for row in &mut rows {
+            if let Some(id) = row.employee_id.take() {
+                employee_ids.insert(key(&row.user), Some(id));
+            }
         }
+
+        // The rows are compared with the list as it is after the moves, without the people whose rows wait.
         let in_doubt: BTreeSet<u64> =
             identities.waiting.iter().filter_map(|one| user_hash(one.address.as_str())).collect();
         let after_moves = |visit: &mut dyn FnMut(Source, ListedUser)| {
@@ -276,16 +296,14 @@ impl Plan {
                 visit(source, entry);
             });
         };
+
         if terms.replace {
-            let moving = identities.moves.iter().filter(|(_, to)| to.is_some());
-            let staying = moving.filter_map(|(from, _)| user_hash(from.as_str())).chain(in_doubt.iter().copied());
-            let staying = staying.chain(rows.iter().map(|row| key(&row.user))).map(Some).collect();
+            let staying = staying_people(&identities, &in_doubt, &rows);
             problems.extend(phones::ending_accounts(list.visit, list.accounts, staying));
         }
         problems.extend(phones::shared(&after_moves, &rows, terms.replace, REPORTED_MAX));
-        let unlinked =
-            |row: &ImportedRow| Some((list.unlinked_system)(row.user.appearance.system.as_ref()?)?.at(row.line));
-        problems.extend(rows.iter().filter_map(unlinked).take(REPORTED_MAX));
+        problems.extend(rows.iter().filter_map(|row| list.unlinked_system_of(row)).take(REPORTED_MAX));
+
         let mut diff = Diff::new(rows, problems);
         diff.note_identities(list, &identities, &in_doubt);
         let mut plan = Self::compare(&after_moves, diff, terms);
@@ -298,6 +316,7 @@ impl Plan {
         for (at, row) in diff.rows.iter().enumerate() {
             users.entry(key(&row.user)).or_default().rows.push(at);
         }
+
         let mut before = diff.removed.count + diff.retained.len();
         let mut others = ListSize::default();
         visit(&mut |source, entry| {
@@ -309,6 +328,7 @@ impl Plan {
                 None => others.add_user(&entry.appearance, &entry.person),
             }
         });
+
         // A user is compared as soon as all entered lines have come, so few of them wait in memory.
         if users.values().any(|user| user.entered > 0) {
             let mut waiting: BTreeMap<u64, Vec<ListedUser>> = BTreeMap::new();
@@ -327,6 +347,8 @@ impl Plan {
                 }
             });
         }
+
+        // The remaining users have no entered lines. They are reported in the order of the file.
         for at in 0..diff.rows.len() {
             if let Some(user) = users.remove(&key(&diff.rows[at].user)) {
                 diff.compare(&user, &[]);
@@ -338,6 +360,22 @@ impl Plan {
 
 pub(super) fn key(user: &ListedUser) -> u64 {
     user_hash(&user.appearance.sip).unwrap_or_default()
+}
+
+fn as_row(user: &ListedUser) -> ImportedRow {
+    ImportedRow { user: user.clone(), employee_id: None, is_disabled: false, absent: Absent::default(), line: None }
+}
+
+/// The hashes of the addresses whose people move to another address, wait for an answer, or have a row.
+fn staying_people(identities: &Identities, in_doubt: &BTreeSet<u64>, rows: &[ImportedRow]) -> BTreeSet<Option<u64>> {
+    let mut staying = in_doubt.clone();
+    for (from, to) in &identities.moves {
+        if to.is_some() {
+            staying.extend(user_hash(from.as_str()));
+        }
+    }
+    staying.extend(rows.iter().map(|row| key(&row.user)));
+    staying.into_iter().map(Some).collect()
 }
 
 /// A user of the file.
@@ -443,26 +481,35 @@ impl Diff {
             user.entered += 1;
             return;
         }
-        for at in user.rows.iter().take(LINES_COMPARED_MAX).filter(|at| is_same(&self.rows[**at], &entry.appearance)) {
-            self.states[*at] = RowState::Existing;
+        for &at in user.rows.iter().take(LINES_COMPARED_MAX) {
+            if is_same(&self.rows[at], &entry.appearance) {
+                self.states[at] = RowState::Existing;
+            }
         }
     }
 
     /// Compares the rows of a user with all lines that were entered for the user.
     fn compare(&mut self, user: &User, entered: &[ListedUser]) {
         let rows = self.rows_to_enter(user, entered);
-        let take = |at: &usize| {
-            let ListedUser { appearance, person, .. } = &mut self.rows[*at].user;
-            (mem::replace(appearance, Appearance::new("", "", "")), mem::take(person))
-        };
         let mut inheritable = entered.to_vec();
-        for entry in inheritable.iter_mut().filter(|entry| self.replaced.contains(&key(entry))) {
-            (entry.person.name, entry.person.mail) = Default::default();
+        for entry in &mut inheritable {
+            if self.replaced.contains(&key(entry)) {
+                entry.person.name.clear();
+                entry.person.mail.clear();
+            }
         }
-        let import = UserImport::compare(&inheritable, rows.iter().map(take).collect());
+
+        // The rows move into the comparison, and come back with the ids of their entries.
+        let mut imported = Vec::with_capacity(rows.len());
+        for &at in &rows {
+            let ListedUser { appearance, person, .. } = &mut self.rows[at].user;
+            imported.push((mem::replace(appearance, Appearance::new("", "", "")), mem::take(person)));
+        }
+        let import = UserImport::compare(&inheritable, imported);
         for (at, user) in rows.iter().zip(import.users) {
             self.rows[*at].user = user;
         }
+
         for row in import.new.iter().map(|n| &self.rows[rows[*n]]) {
             self.new.add(|| change("new", &row.user, place(&row.user)));
         }
@@ -478,6 +525,7 @@ impl Diff {
                 self.changed.add(|| change("changed", &row.user, differences(&before, &row.user)));
             }
         }
+
         for surplus in import.surplus.iter().chain(&import.others).map(|at| &entered[*at]) {
             if self.has_faults {
                 self.retained.push(surplus.clone());
@@ -489,9 +537,16 @@ impl Diff {
 
     /// Skips rows that another source has, too. An entered copy would outlive the entry there, such as a disabled account.
     fn rows_to_enter(&mut self, user: &User, entered: &[ListedUser]) -> Vec<usize> {
-        let is_entered = |row| entered.iter().take(LINES_COMPARED_MAX).any(|entry| is_same(row, &entry.appearance));
-        let is_foreign = |at: &usize| self.states[*at] == RowState::Existing && !is_entered(&self.rows[*at]);
-        let (foreign, imported): (Vec<usize>, Vec<usize>) = user.rows.iter().copied().partition(is_foreign);
+        let mut foreign = Vec::new();
+        let mut imported = Vec::new();
+        for &at in &user.rows {
+            if self.states[at] == RowState::Existing && !is_among(&self.rows[at], entered) {
+                foreign.push(at);
+            } else {
+                imported.push(at);
+            }
+        }
+
         // Either the other source stays in charge, or an export has listed its overruled entries beside the entered ones.
         if imported.is_empty() == entered.is_empty() {
             for at in &foreign {
@@ -499,8 +554,10 @@ impl Diff {
             }
             return imported;
         }
+
         // One source counts with all lines of a user, so all rows are needed.
-        if let Some(source) = user.source.filter(|source| *source != Source::Entered)
+        if let Some(source) = user.source
+            && source != Source::Entered
             && self.overruling.len() < REPORTED_MAX
         {
             let row = &self.rows[imported.first().copied().unwrap_or(user.rows[0])];
@@ -520,8 +577,9 @@ impl Diff {
         let valid = rows.len();
         let rows = rows.into_iter().zip(states).filter(|(_, state)| *state != RowState::Skipped);
         let mut users: Vec<ListedUser> = rows.map(|(row, _)| row.user).collect();
-        let skipped = Some(valid - users.len()).filter(|rows| *rows > 0).map(skipped);
+        let skipped = skipped(valid - users.len());
         users.extend(retained);
+
         let mut after = others;
         for user in &users {
             after.add_user(&user.appearance, &user.person);
@@ -529,6 +587,7 @@ impl Diff {
         let entered_after = after.people;
         let loss = if terms.accept_loss { None } else { Loss::detect(before, entered_after).map(held_back) };
         let obstacle = after.too_large(new.count, changed.count, terms.voters).or(loss);
+
         let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
         let problems = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&overruling).chain(warnings);
         let view = ImportView {
@@ -571,26 +630,43 @@ fn complete(row: &mut ImportedRow, before: &Appearance) {
     }
 }
 
+fn is_among(row: &ImportedRow, entries: &[ListedUser]) -> bool {
+    entries.iter().take(LINES_COMPARED_MAX).any(|entry| is_same(row, &entry.appearance))
+}
+
 /// Whether a row of the same user gives the same right as an entry. Names do not count: they grant nothing.
 fn is_same(row: &ImportedRow, entry: &Appearance) -> bool {
     let imported = &row.user.appearance;
     let absent = row.absent;
-    let folded = |text: &Option<String>| text.as_deref().unwrap_or_default().trim().to_lowercase();
-    let lines = || Tel::parse(&imported.line).ok().zip(Tel::parse(&entry.line).ok());
     imported.device.eq_ignore_ascii_case(&entry.device)
         && (absent.licensed || imported.licensed == entry.licensed)
         && (absent.partition || folded(&imported.partition) == folded(&entry.partition))
         && (absent.system || folded(&imported.system) == folded(&entry.system))
-        && (absent.line
-            || imported.line == entry.line
-            || lines().is_some_and(|(imported, entry)| imported.is_same_line(&entry)))
+        && (absent.line || is_same_line(&imported.line, &entry.line))
 }
 
-fn skipped(rows: usize) -> Problem {
-    let rows = if rows == 1 { "1 row is".to_owned() } else { format!("{rows} rows are") };
-    Problem::warning("other_source", "entry")
+fn folded(text: &Option<String>) -> String {
+    text.as_deref().unwrap_or_default().trim().to_lowercase()
+}
+
+fn is_same_line(one: &str, other: &str) -> bool {
+    if one == other {
+        return true;
+    }
+    let (Ok(one), Ok(other)) = (Tel::parse(one), Tel::parse(other)) else { return false };
+    one.is_same_line(&other)
+}
+
+fn skipped(rows: usize) -> Option<Problem> {
+    let rows = match rows {
+        0 => return None,
+        1 => "1 row is".to_owned(),
+        _ => format!("{rows} rows are"),
+    };
+    let warning = Problem::warning("other_source", "entry")
         .allowed(format!("{rows} skipped: Active Directory or the users file has the same user, line and phone"))
-        .remedy("change these users and their names there")
+        .remedy("change these users and their names there");
+    Some(warning)
 }
 
 fn held_back(Loss { before, after }: Loss) -> Problem {
@@ -615,24 +691,31 @@ fn place(user: &ListedUser) -> Vec<String> {
 
 /// "device: 5101 → 5102"
 fn differences(before: &ListedUser, after: &ListedUser) -> Vec<String> {
-    let fields = |user: &ListedUser| {
-        let or_none = |text: &Option<String>| text.clone().unwrap_or_default();
-        let appearance = &user.appearance;
-        let person = &user.person;
-        [
-            ("address", appearance.sip.clone()),
-            ("line", appearance.line.clone()),
-            ("device", appearance.device.clone()),
-            ("partition", or_none(&appearance.partition)),
-            ("phone system", or_none(&appearance.system)),
-            ("licence", if appearance.licensed { "yes" } else { "no" }.to_owned()),
-            ("name", person.name.clone()),
-            ("department", person.department.clone()),
-            ("title", person.title.clone()),
-            ("mail", person.mail.clone()),
-        ]
-    };
-    let pairs = fields(before).into_iter().zip(fields(after)).filter(|((_, before), (_, after))| before != after);
-    let or_none = |text: String| if text.is_empty() { "none".to_owned() } else { text };
-    pairs.map(|((name, before), (_, after))| format!("{name}: {} → {}", or_none(before), or_none(after))).collect()
+    let mut differences = Vec::new();
+    for ((name, before), (_, after)) in shown_fields(before).into_iter().zip(shown_fields(after)) {
+        if before != after {
+            differences.push(format!("{name}: {} → {}", or_none(before), or_none(after)));
+        }
+    }
+    differences
+}
+
+fn shown_fields(user: &ListedUser) -> [(&'static str, &str); 10] {
+    let ListedUser { appearance, person, .. } = user;
+    [
+        ("address", appearance.sip.as_str()),
+        ("line", appearance.line.as_str()),
+        ("device", appearance.device.as_str()),
+        ("partition", appearance.partition.as_deref().unwrap_or_default()),
+        ("phone system", appearance.system.as_deref().unwrap_or_default()),
+        ("licence", if appearance.licensed { "yes" } else { "no" }),
+        ("name", person.name.as_str()),
+        ("department", person.department.as_str()),
+        ("title", person.title.as_str()),
+        ("mail", person.mail.as_str()),
+    ]
+}
+
+fn or_none(text: &str) -> &str {
+    if text.is_empty() { "none" } else { text }
 }
