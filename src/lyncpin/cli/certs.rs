@@ -115,14 +115,20 @@ impl Certs {
                 self.issue(&voters, &format!("node-{id}"), &node_name(id.into()), &mut made)?;
             }
         }
+
         let sip = match &self.fqdn {
             None if self.name.is_empty() => return Ok(made),
             None if self.dir.join(format!("{SIP_CA}.pem")).exists() => self.load_authority(SIP_CA)?,
             _ => self.authority(SIP_CA, "the SIP side's authority, for a laboratory", &mut made)?,
         };
-        let of_sip = self.fqdn.iter().map(|fqdn| ("sip".to_owned(), fqdn));
-        let clients = self.client.iter().map(|client| (format!("client-{client}"), client));
-        for (file, name) in of_sip.chain(clients).chain(self.name.iter().map(|name| (name.to_string(), name))) {
+        if let Some(fqdn) = &self.fqdn {
+            self.issue(&sip, "sip", fqdn.as_str(), &mut made)?;
+        }
+        for client in &self.client {
+            self.issue(&sip, &format!("client-{client}"), client.as_str(), &mut made)?;
+        }
+        for name in &self.name {
+            let file = name.to_string();
             self.issue(&sip, &file, name.as_str(), &mut made)?;
         }
         Ok(made)

@@ -137,8 +137,16 @@ impl Contacts {
             }
             What::Export { workbook: None } => return Ok(out.write_all(&call.bytes(&format!("{PATH}.csv"))?)?),
             &What::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns } => {
-                let (sheet, columns, json) = (sheet.as_deref(), columns.as_deref(), self.json);
-                let import = Import { noun: "contact", file, sheet, columns, dry_run, replace, accept_loss, json };
+                let import = Import {
+                    noun: "contact",
+                    file,
+                    sheet: sheet.as_deref(),
+                    columns: columns.as_deref(),
+                    dry_run,
+                    replace,
+                    accept_loss,
+                    json: self.json,
+                };
                 return import.run(&call, &Answers::default(), out);
             }
         };

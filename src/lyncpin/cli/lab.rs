@@ -127,14 +127,10 @@ impl Lab {
 
 impl Pbx {
     fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let links = self.listen.iter().enumerate();
-        let links = links.map(|(n, address)| LinkOptions { name: format!("pbx{}", n + 1), address: *address });
-        let servers = self.icws.iter().enumerate();
-        let servers = servers.map(|(n, address)| LinkOptions { name: format!("ic{}", n + 1), address: *address });
         let usual = PbxOptions::default();
         let options = PbxOptions {
-            links: links.collect(),
-            icws: servers.collect(),
+            links: numbered_links("pbx", &self.listen),
+            icws: numbered_links("ic", &self.icws),
             control: Some(self.control),
             devices: vec![DeviceRange { first: self.first_extension.to_string(), count: self.phones as usize }],
             sessions: if self.without_sessions { Sessions::None } else { Sessions::Needed },
@@ -166,6 +162,15 @@ impl Pbx {
             Ok(ExitCode::SUCCESS)
         })
     }
+}
+
+/// One link at each address. Its name is the prefix with a number, such as `pbx1`.
+fn numbered_links(prefix: &str, addresses: &[SocketAddr]) -> Vec<LinkOptions> {
+    let mut links = Vec::new();
+    for (n, address) in addresses.iter().enumerate() {
+        links.push(LinkOptions { name: format!("{prefix}{}", n + 1), address: *address });
+    }
+    links
 }
 
 impl PoolPart {

@@ -102,7 +102,10 @@ impl MachineAlerts {
 /// For the certificate of `[sip.tls]`, if presence uses it. `None`: it may authenticate a client.
 pub(crate) fn client_purpose_alert(facts: &CertificateFacts) -> Option<TroubleView> {
     let is_restricted = facts.purposes.is_present && !facts.purposes.allow_client(ClientPurpose::ClientAuth);
-    is_restricted.then(|| TroubleView {
+    if !is_restricted {
+        return None;
+    }
+    Some(TroubleView {
         what: AlertName::CertificatePurpose.into(),
         says: "the certificate of [sip.tls] does not allow client authentication, so a Lync pool may refuse presence"
             .to_owned(),

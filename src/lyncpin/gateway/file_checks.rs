@@ -20,7 +20,7 @@ const INTERVAL: Duration = Duration::from_secs(3);
 /// Below `[node] data_dir`: the folder of a voter's store.
 const STORE: &str = "records";
 
-/// The task that checks them.
+/// The task that raises the alerts about a full disk, a deleted store, and a hanging file that a start needs.
 #[derive(Clone)]
 pub(super) struct FileChecks {
     data_dir: PathBuf,

@@ -126,6 +126,7 @@ impl Gateway {
         users_file: Arc<DirectoryWatch>,
         options: Options,
     ) -> Result<Self, StartError> {
+        // The ports are bound first, so a taken one ends the start before this gateway joins the cluster.
         let (plan, unused_rules) = dial_plan_at_start(&config, users_file.copies()).map_err(StartError::DialPlan)?;
         let engines = Engines::new(&config, users_file.copies())?;
         let mut listeners = Vec::new();
@@ -139,6 +140,7 @@ impl Gateway {
         };
         let bound_port = addresses.first().map_or(5060, SocketAddr::port);
         let connect = options.connect.unwrap_or_else(|| network(engines.client()));
+
         // The demo and tests write no files.
         let writes_files = users_file.copies().is_some();
         let site_file = writes_files.then(|| config.node.data_dir.join(SITE_FILE));
@@ -149,6 +151,7 @@ impl Gateway {
         let read = FileRead::AtStart { modified_ms: users_file.modified_ms() };
         let users =
             UserList::open(records.clone(), &config, name.clone(), pair.is_some(), users_file.users(), read).await;
+
         let book = users.clone();
         let inner = InnerFrontEnd::new(&name);
         let connect = inner.reachable(&records, connect);
@@ -174,6 +177,7 @@ impl Gateway {
         });
         let threads = WorkerThreads::new(options.arbiters);
         let sessions = session::supervisor::install(&node, threads.executors());
+
         let alerts =
             Arc::new(MachineAlerts::new(engines.first(), config.presence.uses_sip_certificate(), node.pair.as_ref()));
         alerts.reported.set(AlertName::AddressBookRules, address_book_alert(&unused_rules));
@@ -186,6 +190,8 @@ impl Gateway {
             in_use.push(engine.clone());
             plan = plan.child(certificates_child(child, &config, engine));
         }
+
+        // The features are parts of the backend, and also refer to it.
         let certificates = Arc::new(Certificates::new(&config, engines.first()));
         let backend = Arc::new_cyclic(|backend: &Weak<NodeBackend>| {
             let context = Context {
@@ -225,6 +231,7 @@ impl Gateway {
             }
         });
         backend.status.start(&backend, NodeBackend::report);
+
         if writes_files {
             let checks = FileChecks::new(&config, alerts.reported.clone());
             plan = plan.child(ChildSpec::task("file_checks", checks, FileChecks::run));
@@ -246,6 +253,7 @@ impl Gateway {
             None => {}
         }
         let supervisor = plan.start().await?;
+
         if let Some(pair) = &node.pair {
             pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
         }
@@ -261,12 +269,19 @@ impl Gateway {
             let node = node.clone();
             spawn_local(async move { take_over(&node).await });
         }
+
+        // The listeners accept connections only now, when the links and the features have started.
         let closing = watch::channel(false).0;
-        let mut accepting: Vec<_> = listeners
-            .into_iter()
-            .map(|listener| spawn_local(accept(listener, node.clone(), threads.clone(), closing.subscribe())))
-            .collect();
-        accepting.extend(trunk_listeners.into_iter().zip(&trunk).flat_map(|(all, trunk)| all.accept(trunk, &closing)));
+        let mut accepting = Vec::new();
+        for listener in listeners {
+            accepting.push(spawn_local(accept(listener, node.clone(), threads.clone(), closing.subscribe())));
+        }
+        if let Some(listeners) = trunk_listeners
+            && let Some(trunk) = &trunk
+        {
+            accepting.extend(listeners.accept(trunk, &closing));
+        }
+
         let linger = Duration::from_secs(u64::from(config.node.stop_linger_s));
         let (stop, signal) = StopSignal::new();
         let supervisor = spawn_local(supervisor.run(signal.clone()));

@@ -58,7 +58,9 @@ impl Gateway {
 
     /// The only step of a node that exits at once: an emergency call that waits for the lease must not be left hanging.
     pub(crate) async fn refuse_held_calls(&self) {
-        if let Some(trunk) = self.backend.features.trunk.as_ref().filter(|trunk| trunk.calls.refuse_held()) {
+        if let Some(trunk) = &self.backend.features.trunk
+            && trunk.calls.refuse_held()
+        {
             trunk.calls.close(CHILD_STOP_TIMEOUT_SHORT).await;
         }
     }
@@ -113,15 +115,18 @@ impl Gateway {
         let node = self.node.clone();
         // Err: it panicked. The history lacks its end.
         let _ = spawn_blocking(move || node.history.close()).await;
+
         // Err: the supervisors have already ended.
         let _ = self.stop.send(true);
         ended(&mut self.sessions, time_max).await;
         ended(&mut self.supervisor, time_max).await;
+
         // Err: no listener is left.
         let _ = self.closing.send(true);
         for accepting in &mut self.accepting {
             ended(accepting, CHILD_STOP_TIMEOUT).await;
         }
+
         self.node.flows.close_all();
         let written = async {
             while self.node.flows.count() > 0 {

@@ -11,7 +11,7 @@ use std::time::Instant;
 use clap::Args;
 use lyncpin_proto::config::{Config, load, sort};
 use lyncpin_site::phone_check::conversation::Trouble;
-use lyncpin_users::active_directory::{Cause, attribute_faults, filter_fault};
+use lyncpin_users::active_directory::{attribute_faults, filter_fault};
 use lyncpin_users::files::dial_plan;
 
 use self::report::{Findings, Report, Server};
@@ -48,10 +48,10 @@ impl CheckDirectory {
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
         let checked = load(&self.file);
         let mut faults: Vec<_> = checked.problems.into_iter().filter(|problem| problem.is_fault()).collect();
-        faults.extend(filter_fault(&checked.config).map(|fault| {
+        if let Some(fault) = filter_fault(&checked.config) {
             let line = checked.lines.of(&fault.key);
-            fault.at(line)
-        }));
+            faults.push(fault.at(line));
+        }
         // Active Directory can be set up before the rest.
         faults.retain(|fault| fault.key.starts_with("active_directory") || UNREADABLE.contains(&fault.rule));
         faults.extend(attribute_faults(&checked.config));
@@ -70,6 +70,7 @@ impl CheckDirectory {
             )?;
             return Ok(ExitCode::FAILURE);
         }
+
         let report = gateway::block_on(self.read(&checked.config));
         if self.json {
             writeln!(out, "{}", serde_json::to_string_pretty(&report)?)?;
@@ -94,20 +95,26 @@ impl CheckDirectory {
             read_in_ms,
             sees_deleted: read.is_ok() && directory.sees_deleted().await,
         };
+
         let surveyed = match read {
             Ok(_) => directory.survey().await,
             Err(error) => Err(error),
         };
         let mut problems = Vec::new();
-        let survey = surveyed
-            .map_err(|error| problems.push(Trouble::new(error.to_string(), error.remedy())))
-            .unwrap_or_default();
+        if let Err(error) = &surveyed {
+            problems.push(Trouble::new(error.to_string(), error.remedy()));
+        }
+        let survey = surveyed.unwrap_or_default();
         problems.extend(directory.gaps().iter().map(|gap| Trouble::new(gap.to_string(), gap.remedy())));
         // A missing group for licenses is among the gaps.
-        for group in survey.groups.iter().filter(|group| group.key != "licensed_group") {
-            let no_role = |error: &Cause| Trouble::new(format!("{} gives no role: {error}", group.key), error.remedy());
-            problems.extend(group.fault.as_ref().map(no_role));
+        for group in &survey.groups {
+            if group.key != "licensed_group"
+                && let Some(error) = &group.fault
+            {
+                problems.push(Trouble::new(format!("{} gives no role: {error}", group.key), error.remedy()));
+            }
         }
+
         let people = directory.read_contacts().await.map(|people| people.len());
         let findings =
             Findings { has_lync: directory.has_lync(), reads_users: directory.reads_users(), people, survey };

@@ -53,7 +53,6 @@ fn role() -> impl TypedValueParser<Value = Role> {
 
 impl Account {
     pub(super) fn run(&self, ctl: &Ctl, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
-        let of = |name: &str| format!("{PATH}/{}", escaped(name));
         match self {
             Self::List => {
                 let accounts = call.get(PATH)?;
@@ -87,12 +86,16 @@ impl Account {
             Self::Password { name } => {
                 let password = Some(password::read_new(name)?);
                 let change = AccountChange { password, ..AccountChange::default() };
-                ctl.done(&read(call.send(Method::Put, &of(name), &body(&change))?)?, out)
+                ctl.done(&read(call.send(Method::Put, &path_of(name), &body(&change))?)?, out)
             }
             Self::SignOut { name } => ctl.act(call, Method::Delete, &format!("/api/v1/access/{}", escaped(name)), out),
-            Self::Remove { name } => ctl.act(call, Method::Delete, &of(name), out),
+            Self::Remove { name } => ctl.act(call, Method::Delete, &path_of(name), out),
         }
     }
+}
+
+fn path_of(name: &str) -> String {
+    format!("{PATH}/{}", escaped(name))
 }
 
 fn body(value: &impl serde::Serialize) -> Vec<u8> {

@@ -1,8 +1,11 @@
 //! One HTTP request to a node's admin listener.
+//!
+//! The options override the node's configuration. The credentials are the first of these that is given: `--sign-in`,
+//! `--token-file`, `LYNCPIN_TOKEN`, and the token that the configuration names.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::Duration;
 
@@ -10,16 +13,17 @@ use clap::Args;
 use lyncpin_admin::{NodeView, OPERATOR_HEADER};
 use lyncpin_node::countdown::Countdown;
 use lyncpin_node::transport::is_about_certificate;
-use lyncpin_proto::config::{Problem, SecretError, SecretSource, load, pem};
+use lyncpin_proto::config::{SecretError, SecretSource, load, pem};
 use lyncpin_proto::text::plural::counted;
 use lyncpin_site::accounts::routes::sign_in::SignedInView;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::tls::{PemItem, RootCerts, TlsConfig};
 use ureq::typestate::WithBody;
 use ureq::{Agent, Body, RequestBuilder, SendBody, http::Response};
 
 use super::Failed;
+use crate::cli::check_directory::UNREADABLE;
 use crate::cli::installed::configs;
 use crate::cli::password;
 
@@ -86,27 +90,33 @@ impl Call {
         let mut missing = None;
         let mut base = node.admin.as_deref().map(with_scheme);
         let mut authority = node.ca.clone();
+
         // This node's token is not sent to the address of another node.
         let here =
             if node.admin.is_none() && node.config.is_none() { installed(&configs(), &mut missing) } else { None };
         let config_file = node.config.clone().or(here);
         if let Some(path) = &config_file {
             let checked = load(path);
-            let is_unread = |problem: &&Problem| matches!(problem.rule, "unreadable" | "syntax" | "too_long");
-            if let (Some(path), Some(problem)) = (&node.config, checked.problems.iter().find(is_unread)) {
+            if node.config.is_some()
+                && let Some(problem) = checked.problems.iter().find(|problem| UNREADABLE.contains(&problem.rule))
+            {
                 return Err(Failed::Reason(format!("{}: {}", path.display(), problem.allowed)));
             }
             let admin = checked.config.admin;
-            let address = admin.listen.first().ok_or_else(|| {
-                Failed::Reason(format!("{}: [admin] listen is empty, so this node cannot be asked", path.display()))
-            })?;
+            let Some(address) = admin.listen.first() else {
+                let reason = format!("{}: [admin] listen is empty, so this node cannot be asked", path.display());
+                return Err(Failed::Reason(reason));
+            };
             let scheme = if address.security.is_secure() { "https" } else { "http" };
             base.get_or_insert_with(|| format!("{scheme}://{}:{}", reachable(&address.host.to_string()), address.port));
             let secret = admin.secret();
             if scheme == "https" {
                 authority = authority.or(admin.cert);
             }
-            if let (None, None, Some(secret)) = (&token, &node.token_file, secret) {
+            if token.is_none()
+                && node.token_file.is_none()
+                && let Some(secret) = secret
+            {
                 match token_of(&secret) {
                     Ok(found) => token = Some(found),
                     Err(error) => missing = Some(error),
@@ -117,19 +127,10 @@ impl Call {
             token =
                 Some(token_of(&SecretSource::File(file.clone())).map_err(|error| Failed::Reason(error.to_string()))?);
         }
+
         let mut tls = TlsConfig::builder();
         if let Some(path) = &authority {
-            let unreadable = |error: String| Failed::Reason(format!("{}: {error}", path.display()));
-            let pem = std::fs::read(path).map(pem).map_err(|error| unreadable(error.to_string()))?;
-            let roots: Result<Vec<_>, _> = ureq::tls::parse_pem(&pem)
-                .filter_map(|item| match item {
-                    Ok(ureq::tls::PemItem::Certificate(certificate)) => Some(Ok(certificate)),
-                    Ok(_) => None,
-                    Err(error) => Some(Err(error)),
-                })
-                .collect();
-            let roots: Vec<Certificate<'static>> = roots.map_err(|error| unreadable(error.to_string()))?;
-            tls = tls.root_certs(RootCerts::new_with_certs(&roots));
+            tls = tls.root_certs(read_authorities(path)?);
         }
         let config = Agent::config_builder()
             .tls_config(tls.build())
@@ -180,31 +181,25 @@ impl Call {
 
     pub fn send(&self, method: Method, path: &str, body: &[u8]) -> Result<Value, Failed> {
         let url = format!("{}{path}", self.base);
-        let operator = std::env::var("USER").unwrap_or_else(|_| "lyncpin ctl".to_owned());
-        let bearer = self.token.as_ref().map(|token| format!("Bearer {token}"));
         let sent = match method {
-            Method::Post | Method::Put => {
-                let request = if matches!(method, Method::Put) { self.agent.put(&url) } else { self.agent.post(&url) };
-                let mut request = request.header(OPERATOR_HEADER, &operator);
-                if let Some(bearer) = &bearer {
-                    request = request.header("authorization", bearer);
-                }
-                request.send(body)
-            }
-            Method::Delete => {
-                let mut request = self.agent.delete(&url).header(OPERATOR_HEADER, &operator);
-                if let Some(bearer) = &bearer {
-                    request = request.header("authorization", bearer);
-                }
-                request.call()
-            }
+            Method::Post => self.as_operator(self.agent.post(&url)).send(body),
+            Method::Put => self.as_operator(self.agent.put(&url)).send(body),
+            Method::Delete => self.as_operator(self.agent.delete(&url)).call(),
         };
         self.value(&mut sent.map_err(|error| self.unreachable(&error))?)
     }
 
     fn post(&self, path: &str) -> RequestBuilder<WithBody> {
+        self.as_operator(self.agent.post(format!("{}{path}", self.base)))
+    }
+
+    /// Adds the headers of a request that changes something: the operator's name, and the token.
+    fn as_operator<B>(&self, request: RequestBuilder<B>) -> RequestBuilder<B> {
         let operator = std::env::var("USER").unwrap_or_else(|_| "lyncpin ctl".to_owned());
-        let request = self.agent.post(format!("{}{path}", self.base)).header(OPERATOR_HEADER, &operator);
+        self.with_token(request.header(OPERATOR_HEADER, &operator))
+    }
+
+    fn with_token<B>(&self, request: RequestBuilder<B>) -> RequestBuilder<B> {
         match &self.token {
             Some(token) => request.header("authorization", format!("Bearer {token}")),
             None => request,
@@ -263,10 +258,7 @@ impl Call {
     }
 
     fn fetch(&self, path: &str) -> Result<Response<Body>, Failed> {
-        let mut request = self.agent.get(format!("{}{path}", self.base));
-        if let Some(token) = &self.token {
-            request = request.header("authorization", format!("Bearer {token}"));
-        }
+        let request = self.with_token(self.agent.get(format!("{}{path}", self.base)));
         request.call().map_err(|error| self.unreachable(&error))
     }
 
@@ -312,17 +304,30 @@ impl Call {
     }
 }
 
+/// Reads the certificates of a PEM file. Its other items are ignored.
+fn read_authorities(path: &Path) -> Result<RootCerts, Failed> {
+    let unreadable = |error: String| Failed::Reason(format!("{}: {error}", path.display()));
+    let pem = std::fs::read(path).map(pem).map_err(|error| unreadable(error.to_string()))?;
+    let mut roots = Vec::new();
+    for item in ureq::tls::parse_pem(&pem) {
+        match item {
+            Ok(PemItem::Certificate(certificate)) => roots.push(certificate),
+            Ok(_) => {}
+            Err(error) => return Err(unreadable(error.to_string())),
+        }
+    }
+    Ok(RootCerts::new_with_certs(&roots))
+}
+
 /// The configuration of the node that is installed here, if this user may read it.
 fn installed(configs: &[PathBuf], missing: &mut Option<TokenError>) -> Option<PathBuf> {
-    let is_there = |path: &&PathBuf| match std::fs::File::open(path) {
-        Ok(_) => true,
-        Err(error) if error.kind() == ErrorKind::PermissionDenied => {
-            missing.get_or_insert_with(|| TokenError::ConfigDenied { config: path.to_path_buf() });
-            false
+    for path in configs {
+        let Err(error) = File::open(path) else { return Some(path.clone()) };
+        if error.kind() == ErrorKind::PermissionDenied && missing.is_none() {
+            *missing = Some(TokenError::ConfigDenied { config: path.clone() });
         }
-        Err(_) => false,
-    };
-    configs.iter().find(is_there).cloned()
+    }
+    None
 }
 
 /// Why a configured token cannot be sent.
@@ -351,12 +356,11 @@ fn token_of(secret: &SecretSource) -> Result<String, TokenError> {
 
 /// Adds a missing scheme. From another machine, the admin API accepts TLS only.
 fn with_scheme(address: &str) -> String {
-    let is_here = ["127.", "localhost", "[::1]"].iter().any(|here| address.starts_with(here));
-    match (address.contains("://"), is_here) {
-        (true, _) => address.to_owned(),
-        (false, true) => format!("http://{address}"),
-        (false, false) => format!("https://{address}"),
+    if address.contains("://") {
+        return address.to_owned();
     }
+    let is_here = ["127.", "localhost", "[::1]"].iter().any(|here| address.starts_with(here));
+    if is_here { format!("http://{address}") } else { format!("https://{address}") }
 }
 
 /// A node that listens on all addresses is reached over loopback.

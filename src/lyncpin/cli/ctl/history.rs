@@ -48,8 +48,8 @@ fn kinds(text: &str) -> Result<String, KindError> {
 impl History {
     pub(super) fn run(&self, call: &Call, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
         let since_ms = self.since.map_or(0, |since| now_ms().saturating_sub(since.as_millis() as u64));
-        let (like, kind) =
-            (escaped(self.like.as_deref().unwrap_or_default()), self.kind.as_deref().unwrap_or_default());
+        let like = escaped(self.like.as_deref().unwrap_or_default());
+        let kind = self.kind.as_deref().unwrap_or_default();
         let query = format!("like={like}&kind={kind}&since_ms={since_ms}");
         if self.csv {
             return Ok(out.write_all(&call.bytes(&format!("/api/v1/history.csv?{query}"))?)?);
@@ -59,14 +59,6 @@ impl History {
             return print_json(out, &found);
         }
         let HistoryView { entries, has_more, missing } = read(found)?;
-        let row = |entry: &HistoryEntryView| {
-            let who = if entry.by.is_empty() { entry.user.trim_start_matches("sip:") } else { &entry.by };
-            // The text of a session's end already has its reason.
-            let reason = if entry.kind == Kind::Session { "" } else { &entry.reason };
-            let parts = [&entry.says, reason, &entry.name, &entry.number];
-            let parts: Vec<&str> = parts.into_iter().filter(|text| !text.is_empty()).collect();
-            vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who.to_owned(), parts.join(", ")]
-        };
         table(out, &["TIME (UTC)", "NODE", "KIND", "WHO", "WHAT"], &entries.iter().map(row).collect::<Vec<_>>())?;
         if has_more {
             writeln!(out, "\nThere is more: --max, or --csv for a spreadsheet")?;
@@ -76,4 +68,13 @@ impl History {
         }
         Ok(())
     }
+}
+
+fn row(entry: &HistoryEntryView) -> Vec<String> {
+    let who = if entry.by.is_empty() { entry.user.trim_start_matches("sip:") } else { &entry.by };
+    // The text of a session's end already has its reason.
+    let reason = if entry.kind == Kind::Session { "" } else { &entry.reason };
+    let parts = [&entry.says, reason, &entry.name, &entry.number];
+    let parts: Vec<&str> = parts.into_iter().filter(|text| !text.is_empty()).collect();
+    vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who.to_owned(), parts.join(", ")]
 }

@@ -211,8 +211,8 @@ impl Ctl {
             What::Status => {
                 let node = call.get("/api/v1/node")?;
                 let cluster = call.get_if_any("/api/v1/cluster")?;
-                let (own, pair) =
-                    (read::<NodeView>(node.clone())?, cluster.clone().map(read::<ClusterView>).transpose()?);
+                let own: NodeView = read(node.clone())?;
+                let pair = cluster.clone().map(read::<ClusterView>).transpose()?;
                 if self.json {
                     let health = Verdict::new(&own, pair.as_ref());
                     return print_json(out, &json!({ "node": node, "cluster": cluster, "health": health }));
@@ -304,12 +304,11 @@ impl Ctl {
             writeln!(out, "  sessions stayed  {}", done.stayed)?;
             writeln!(out, "  longest pause    {ms} ms")?;
         }
-        match done.stayed {
-            0 => Ok(()),
-            _ => {
-                Err(Failed::Reason("some sessions were not moved; see the log of this node, then try again".to_owned()))
-            }
+        if done.stayed > 0 {
+            let reason = "some sessions were not moved; see the log of this node, then try again";
+            return Err(Failed::Reason(reason.to_owned()));
         }
+        Ok(())
     }
 }
 

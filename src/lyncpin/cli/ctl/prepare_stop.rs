@@ -184,8 +184,9 @@ impl Machine {
 
     /// The witness needs no drain, and neither does a node that has no phone system yet.
     fn has_users(&self, cluster: &ClusterView) -> bool {
-        let service = self.among(cluster).and_then(|machine| machine.says.as_ref()?.service.as_ref());
-        service.is_some_and(|service| service.links > 0 || service.trunk.is_some())
+        let Some(machine) = self.among(cluster) else { return false };
+        let Some(NodeView { service: Some(service), .. }) = &machine.says else { return false };
+        service.links > 0 || service.trunk.is_some()
     }
 
     fn among<'a>(&self, cluster: &'a ClusterView) -> Option<&'a SeenNode> {
@@ -206,9 +207,13 @@ fn start_fault(config_file: &Path) -> Option<String> {
 /// Versions before 0.7.0 have no turn to stop. Their machines go in a fixed order instead: the witness, then the nodes by
 /// name. All commands find the same first one, and it stays the first until it is upgraded.
 fn first_without_turn(cluster: &ClusterView) -> Option<&SeenNode> {
-    let is_older = |report: &NodeView| (1..7).any(|minor| report.version.starts_with(&format!("0.{minor}.")));
-    let older = cluster.nodes.iter().filter(|machine| machine.says.as_ref().is_some_and(is_older));
+    let older = cluster.nodes.iter().filter(|machine| lacks_turn(machine));
     older.min_by_key(|machine| (machine.role == "data", machine.name.clone()))
+}
+
+fn lacks_turn(machine: &SeenNode) -> bool {
+    let Some(report) = &machine.says else { return false };
+    (1..7).any(|minor| report.version.starts_with(&format!("0.{minor}.")))
 }
 
 #[cfg(test)]

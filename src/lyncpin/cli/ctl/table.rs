@@ -4,28 +4,30 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use lyncpin_admin::{
-    CallView, ClusterView, Finding, LinkView, NearestView, NodeView, PresencePoolView, Readiness, RefusalView,
-    SeenNode, ServiceView, SessionView, TakeoverView, TrunkPeerView, Verdict,
+    CallView, ClusterView, Finding, LinkView, NearestView, NodeView, Readiness, RefusalView, SeenNode, ServiceView,
+    SessionView, TakeoverView, Verdict,
 };
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::text::plural::counted;
 
 /// Writes rows below a header. Each column is as wide as its longest cell.
 pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::Result<()> {
-    let width = |column: usize| {
-        let cells = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count());
-        cells.chain([head[column].len()]).max().unwrap_or_default()
-    };
-    let widths: Vec<usize> = (0..head.len()).map(width).collect();
-    let mut line = |cells: &mut dyn Iterator<Item = &str>| {
-        let padded: Vec<String> = cells.zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
-        writeln!(out, "  {}", printable(&padded.join("  ")).trim_end())
-    };
-    line(&mut head.iter().copied())?;
+    let mut widths: Vec<usize> = head.iter().map(|name| name.len()).collect();
     for row in rows {
-        line(&mut row.iter().map(String::as_str))?;
+        for (width, cell) in widths.iter_mut().zip(row) {
+            *width = cell.chars().count().max(*width);
+        }
+    }
+    write_row(out, head.iter().copied(), &widths)?;
+    for row in rows {
+        write_row(out, row.iter().map(String::as_str), &widths)?;
     }
     Ok(())
+}
+
+fn write_row<'c>(out: &mut impl Write, cells: impl Iterator<Item = &'c str>, widths: &[usize]) -> io::Result<()> {
+    let padded: Vec<String> = cells.zip(widths).map(|(cell, width)| format!("{cell:width$}")).collect();
+    writeln!(out, "  {}", printable(&padded.join("  ")).trim_end())
 }
 
 /// Replaces control characters, so that no text of a user controls the terminal.
@@ -35,7 +37,10 @@ pub fn printable(text: &str) -> String {
 
 /// `0.3.0+9a6791d`, as `--version` prints it.
 fn version(node: &NodeView) -> String {
-    node.commit.as_ref().map_or_else(|| node.version.clone(), |commit| format!("{}+{commit}", node.version))
+    match &node.commit {
+        Some(commit) => format!("{}+{commit}", node.version),
+        None => node.version.clone(),
+    }
 }
 
 pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterView>) -> io::Result<()> {
@@ -52,6 +57,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         backup(out, node)?;
         return problems(out, &node.name, &verdict.problems);
     };
+
     writeln!(
         out,
         "Pair {}, epoch {}, feature level {}; seen from {}\n",
@@ -64,6 +70,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
     writeln!(out)?;
     machines(out, &cluster.nodes)?;
     writeln!(out)?;
+
     let services = cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref());
     if let Some(last) = services.filter_map(|service| service.last_takeover.as_ref()).max_by_key(|last| last.at_ms) {
         writeln!(out, "{}", takeover(last))?;
@@ -88,10 +95,12 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         backup(out, node)?;
     }
     for node in &answering {
-        let Some(ended) = node.service.as_ref().and_then(|service| service.drain_ended.as_ref()) else { continue };
-        let (ago, reason) = (duration(seconds_since(ended.at_ms)), &ended.why);
+        let Some(ServiceView { drain_ended: Some(ended), .. }) = &node.service else { continue };
+        let ago = duration(seconds_since(ended.at_ms));
+        let reason = &ended.why;
         writeln!(out, "{} takes users again: its drain ended by itself {ago} ago, because {reason}.", node.name)?;
     }
+
     if let Some(name) = &verdict.node_to_upgrade {
         writeln!(out, "{name} is drained: upgrade or restart it now.")?;
     } else {
@@ -106,20 +115,11 @@ fn machine_row(cluster: &ClusterView, seen: &SeenNode) -> Vec<String> {
     let view = seen.says.as_ref();
     let voter = view.and_then(|view| view.voter.as_ref());
     let service = view.and_then(|view| view.service.as_ref());
-    let state = match (view, service) {
-        (None, _) => "no answer".to_owned(),
-        (Some(_), Some(service)) if service.is_stopping => "stopping".to_owned(),
-        (Some(_), Some(ServiceView { is_draining: true, sessions: 0, .. })) => "drained".to_owned(),
-        (Some(_), Some(service)) if service.is_draining => "draining".to_owned(),
-        (Some(_), Some(service)) if service.is_ready => "serves".to_owned(),
-        (Some(_), Some(service)) => service.not_ready.join(", "),
-        (Some(_), None) => "votes".to_owned(),
-    };
     let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
     vec![
         name(seen),
         seen.role.clone(),
-        state,
+        state(seen),
         if cluster.leader == Some(seen.id) { "leader" } else { "" }.to_owned(),
         or_dash(voter.map(|voter| if voter.may_act { "yes" } else { "NO" }.to_owned())),
         or_dash(service.map(|service| service.sessions.to_string())),
@@ -130,6 +130,18 @@ fn machine_row(cluster: &ClusterView, seen: &SeenNode) -> Vec<String> {
         or_dash(view.map(version)),
         or_dash(view.map(|view| duration(view.uptime_s))),
     ]
+}
+
+fn state(node: &SeenNode) -> String {
+    let Some(view) = &node.says else { return "no answer".to_owned() };
+    let Some(service) = &view.service else { return "votes".to_owned() };
+    match service {
+        ServiceView { is_stopping: true, .. } => "stopping".to_owned(),
+        ServiceView { is_draining: true, sessions: 0, .. } => "drained".to_owned(),
+        ServiceView { is_draining: true, .. } => "draining".to_owned(),
+        ServiceView { is_ready: true, .. } => "serves".to_owned(),
+        _ => service.not_ready.join(", "),
+    }
 }
 
 fn name(node: &SeenNode) -> String {
@@ -145,13 +157,19 @@ fn machines(out: &mut impl Write, nodes: &[SeenNode]) -> io::Result<()> {
     table(out, &["NODE", "HOST", "ADDRESS", "ID"], &Vec::from_iter(nodes.iter().map(row)))
 }
 
+fn up_or_down(name: &str, is_up: bool) -> String {
+    format!("{name} ({})", if is_up { "up" } else { "DOWN" })
+}
+
 /// "node1 synchronises the presence of 40 people with pool01 (up)." Nothing, if another node does that.
 fn presence(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
-    let presence = node.service.as_ref().and_then(|service| service.presence.as_ref());
-    let Some(presence) = presence.filter(|presence| presence.works_here) else { return Ok(()) };
-    let pool = |pool: &PresencePoolView| format!("{} ({})", pool.name, if pool.is_up { "up" } else { "DOWN" });
-    let pools: Vec<String> = presence.pools.iter().map(pool).collect();
-    let (count, people) = (presence.people, if presence.people == 1 { "person" } else { "people" });
+    let Some(ServiceView { presence: Some(presence), .. }) = &node.service else { return Ok(()) };
+    if !presence.works_here {
+        return Ok(());
+    }
+    let pools: Vec<String> = presence.pools.iter().map(|pool| up_or_down(&pool.name, pool.is_up)).collect();
+    let count = presence.people;
+    let people = if count == 1 { "person" } else { "people" };
     writeln!(out, "{} synchronises the presence of {count} {people} with {}.", node.name, pools.join(", "))
 }
 
@@ -169,9 +187,8 @@ fn teams(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 
 /// "node1 handles 12 calls between Lync and the phone systems: med01 (up), pbx1 (DOWN)."
 fn trunk(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
-    let Some(trunk) = node.service.as_ref().and_then(|service| service.trunk.as_ref()) else { return Ok(()) };
-    let peer = |peer: &TrunkPeerView| format!("{} ({})", peer.name, if peer.is_up { "up" } else { "DOWN" });
-    let peers: Vec<String> = trunk.peers.iter().map(peer).collect();
+    let Some(ServiceView { trunk: Some(trunk), .. }) = &node.service else { return Ok(()) };
+    let peers: Vec<String> = trunk.peers.iter().map(|peer| up_or_down(&peer.name, peer.is_up)).collect();
     writeln!(
         out,
         "{} handles {} between Lync and the phone systems: {}.",
@@ -182,7 +199,7 @@ fn trunk(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 }
 
 fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
-    let Some(backups) = node.service.as_ref().and_then(|service| service.backup.as_ref()) else { return Ok(()) };
+    let Some(ServiceView { backup: Some(backups), .. }) = &node.service else { return Ok(()) };
     let (name, folder) = (&node.name, &backups.folder);
     match backups.newest_at_ms.map(|at_ms| duration(seconds_since(at_ms))) {
         Some(age) => writeln!(out, "The newest backup of {name} is {age} old, in {folder}."),
@@ -205,7 +222,8 @@ fn problems(out: &mut impl Write, site: &str, problems: &[Finding]) -> io::Resul
 /// Describes the last takeover or switchover of all nodes.
 fn takeover(last: &TakeoverView) -> String {
     let from = last.from.as_deref().unwrap_or("A node");
-    let (ago, TakeoverView { to, moved, gap_ms, .. }) = (duration(seconds_since(last.at_ms)), last);
+    let ago = duration(seconds_since(last.at_ms));
+    let TakeoverView { to, moved, gap_ms, .. } = last;
     let moved = counted(moved, "session");
     if last.is_planned {
         format!("{from} gave {moved} to {to} {ago} ago; the longest pause was {gap_ms} ms.")
@@ -236,14 +254,14 @@ fn alone(node: &NodeView) -> Vec<String> {
 
 /// "connected with 5102 for 4 min"
 fn call(call: &CallView) -> String {
-    let party = |(at, number): (usize, &String)| {
-        let number = number.split_once(";phone-context=").map_or(number.as_str(), |(number, _)| number);
-        match call.names.get(at).filter(|name| !name.is_empty()) {
-            Some(name) => format!("{name} ({number})"),
-            None => number.to_owned(),
-        }
-    };
-    let parties: Vec<String> = call.with.iter().enumerate().map(party).collect();
+    let mut parties = Vec::new();
+    for (at, party) in call.with.iter().enumerate() {
+        let number = party.split(";phone-context=").next().unwrap_or_default();
+        parties.push(match call.names.get(at) {
+            Some(name) if !name.is_empty() => format!("{name} ({number})"),
+            _ => number.to_owned(),
+        });
+    }
     let with = if parties.is_empty() { String::new() } else { format!(" with {}", parties.join(" and ")) };
     let length = call.since_ms.map(|at_ms| format!(" for {}", duration(seconds_since(at_ms)))).unwrap_or_default();
     format!("{}{with}{length}", call.state)
@@ -253,51 +271,53 @@ fn seconds_since(at_ms: u64) -> u64 {
     now_ms().saturating_sub(at_ms) / 1_000
 }
 
+fn session_row(session: &SessionView) -> Vec<String> {
+    vec![
+        session.user.clone(),
+        session.device.clone(),
+        session.line.clone(),
+        session.node.clone(),
+        session.link.clone(),
+        session.client.clone(),
+        match &session.problem {
+            Some(problem) => problem.clone(),
+            None if session.is_out_of_service => "out of service".to_owned(),
+            None => "in service".to_owned(),
+        },
+        if session.calls.is_empty() {
+            "-".to_owned()
+        } else {
+            session.calls.iter().map(call).collect::<Vec<_>>().join(", ")
+        },
+    ]
+}
+
 pub fn sessions(out: &mut impl Write, sessions: &[SessionView], total: usize) -> io::Result<()> {
-    let row = |session: &SessionView| {
-        vec![
-            session.user.clone(),
-            session.device.clone(),
-            session.line.clone(),
-            session.node.clone(),
-            session.link.clone(),
-            session.client.clone(),
-            match &session.problem {
-                Some(problem) => problem.clone(),
-                None if session.is_out_of_service => "out of service".to_owned(),
-                None => "in service".to_owned(),
-            },
-            if session.calls.is_empty() {
-                "-".to_owned()
-            } else {
-                session.calls.iter().map(call).collect::<Vec<_>>().join(", ")
-            },
-        ]
-    };
-    let rows: Vec<Vec<String>> = sessions.iter().map(row).collect();
+    let rows: Vec<Vec<String>> = sessions.iter().map(session_row).collect();
     table(out, &["USER", "PHONE", "LINE", "NODE", "LINK", "CLIENT", "STATE", "CALLS"], &rows)?;
     writeln!(out, "\n{} of {}", sessions.len(), counted(total, "session"))
 }
 
+fn link_row(link: &LinkView) -> Vec<String> {
+    vec![
+        link.name.clone(),
+        link.address.clone(),
+        if link.is_silent { "silent".to_owned() } else { link.state.clone() },
+        link.sessions.to_string(),
+        link.monitors.to_string(),
+        link.recovering.to_string(),
+        link.outstanding.to_string(),
+        link.heartbeat_rtt_ms.map_or_else(|| "-".to_owned(), |ms| format!("{ms} ms")),
+        link.generation.to_string(),
+        match &link.last_error {
+            Some(error) if link.state != "up" => error.clone(),
+            _ => link.unreadable.clone().unwrap_or_default(),
+        },
+    ]
+}
+
 pub fn links(out: &mut impl Write, links: &[LinkView]) -> io::Result<()> {
-    let row = |link: &LinkView| {
-        vec![
-            link.name.clone(),
-            link.address.clone(),
-            if link.is_silent { "silent".to_owned() } else { link.state.clone() },
-            link.sessions.to_string(),
-            link.monitors.to_string(),
-            link.recovering.to_string(),
-            link.outstanding.to_string(),
-            link.heartbeat_rtt_ms.map_or_else(|| "-".to_owned(), |ms| format!("{ms} ms")),
-            link.generation.to_string(),
-            match &link.last_error {
-                Some(error) if link.state != "up" => error.clone(),
-                _ => link.unreadable.clone().unwrap_or_default(),
-            },
-        ]
-    };
-    let rows: Vec<Vec<String>> = links.iter().map(row).collect();
+    let rows: Vec<Vec<String>> = links.iter().map(link_row).collect();
     let head =
         ["LINK", "ADDRESS", "STATE", "SESSIONS", "MONITORS", "RECOVERING", "OPEN", "HEARTBEAT", "TRIES", "ERROR"];
     table(out, &head, &rows)
@@ -308,23 +328,28 @@ pub fn refusals(out: &mut impl Write, refusals: &[RefusalView]) -> io::Result<()
     if refusals.is_empty() {
         return writeln!(out, "No sign-in was refused since these nodes started.");
     }
-    let or_dash = |text: &str| if text.is_empty() { "-" } else { text }.to_owned();
-    let row = |refusal: &RefusalView| {
-        let RefusalView { reason, cause, .. } = refusal;
-        vec![
-            format!("{} ago", duration(seconds_since(refusal.at_ms))),
-            refusal.node.clone(),
-            or_dash(&refusal.user),
-            or_dash(&refusal.line),
-            if cause.is_empty() { reason.clone() } else { format!("{reason}: {cause}") },
-            refusal.nearest.as_ref().map_or_else(|| "-".to_owned(), nearest),
-            if refusal.is_fixed { "fixed; the user can sign in again".to_owned() } else { refusal.remedy.clone() },
-        ]
-    };
     let mut users = BTreeSet::new();
-    let rows: Vec<Vec<String>> =
-        refusals.iter().filter(|refusal| users.insert(refusal.user.to_lowercase())).map(row).collect();
+    let mut rows = Vec::new();
+    for refusal in refusals {
+        if users.insert(refusal.user.to_lowercase()) {
+            rows.push(refusal_row(refusal));
+        }
+    }
     table(out, &["WHEN", "NODE", "USER", "LINE", "REASON", "CLOSEST MATCH", "WHAT TO DO"], &rows)
+}
+
+fn refusal_row(refusal: &RefusalView) -> Vec<String> {
+    let or_dash = |text: &str| if text.is_empty() { "-" } else { text }.to_owned();
+    let RefusalView { reason, cause, .. } = refusal;
+    vec![
+        format!("{} ago", duration(seconds_since(refusal.at_ms))),
+        refusal.node.clone(),
+        or_dash(&refusal.user),
+        or_dash(&refusal.line),
+        if cause.is_empty() { reason.clone() } else { format!("{reason}: {cause}") },
+        refusal.nearest.as_ref().map_or_else(|| "-".to_owned(), nearest),
+        if refusal.is_fixed { "fixed; the user can sign in again".to_owned() } else { refusal.remedy.clone() },
+    ]
 }
 
 /// "tel:+14255550110 at 5110, Anna Beck, in the users file"

@@ -45,11 +45,13 @@ impl Trace {
         if for_s > TRACE_S_MAX {
             return Err(Failed::Reason(format!("expected --for of at most {} hours", TRACE_S_MAX / 3_600)));
         }
-        let mut capture = self.pcap.as_ref().map(|path| {
+        let mut capture = None;
+        if let Some(path) = &self.pcap {
             let unwritable = |error: std::io::Error| Failed::Reason(format!("{}: {error}", path.display()));
-            Capture::begin(BufWriter::new(create_private(path).map_err(unwritable)?)).map_err(unwritable)
-        });
-        let mut capture = capture.take().transpose()?;
+            let file = create_private(path).map_err(unwritable)?;
+            capture = Some(Capture::begin(BufWriter::new(file)).map_err(unwritable)?);
+        }
+
         let request = TraceRequest { who: self.who.clone(), shows_numbers: self.show_numbers, for_s };
         // Cannot fail: every field can be serialized.
         let request = serde_json::to_vec(&request).unwrap_or_default();

@@ -23,28 +23,39 @@ pub(super) fn page() -> Page {
 }
 
 fn add_subcommands(page: &mut Page, parent: &Command, level: usize) {
-    let visible = |command: &&Command| !command.is_hide_set() && command.get_name() != "help";
-    let commands: Vec<&Command> = parent.get_subcommands().filter(visible).collect();
-    let name = |command: &Command| command.get_bin_name().unwrap_or_default().to_owned();
-    let rows = commands.iter().map(|command| {
-        [format!("[{}](#{})", name(command), name(command).replace(' ', "-")), sentences(command.get_about())]
-    });
+    let commands: Vec<&Command> = parent.get_subcommands().filter(|command| is_listed(command)).collect();
+    let rows = commands.iter().copied().map(command_row);
     page.table(["command", "purpose"], rows);
     for command in commands {
-        page.heading(level, &name(command));
+        page.heading(level, name(command));
         page.paragraph(&sentences(command.get_long_about().or(command.get_about())));
         page.code_block(&command.clone().render_usage().to_string());
-        // A global option is listed at the command that declares it.
-        let is_inherited =
-            |arg: &Arg| arg.is_global_set() && parent.get_arguments().any(|other| other.get_id() == arg.get_id());
-        let own =
-            command.get_arguments().filter(|arg| !arg.is_hide_set() && arg.get_id() != "help" && !is_inherited(arg));
+        let own = command.get_arguments().filter(|arg| is_listed_below(parent, arg));
         page.table(["option", "meaning", "default"], own.map(row));
         if let Some(more) = command.get_after_long_help().or(command.get_after_help()) {
             page.code_block(&more.to_string());
         }
         add_subcommands(page, command, level + 1);
     }
+}
+
+fn is_listed(command: &Command) -> bool {
+    !command.is_hide_set() && command.get_name() != "help"
+}
+
+/// A global option is listed only at the command that declares it.
+fn is_listed_below(parent: &Command, arg: &Arg) -> bool {
+    let is_inherited = arg.is_global_set() && parent.get_arguments().any(|other| other.get_id() == arg.get_id());
+    !arg.is_hide_set() && arg.get_id() != "help" && !is_inherited
+}
+
+fn name(command: &Command) -> &str {
+    command.get_bin_name().unwrap_or_default()
+}
+
+fn command_row(command: &Command) -> [String; 2] {
+    let name = name(command);
+    [format!("[{name}](#{})", name.replace(' ', "-")), sentences(command.get_about())]
 }
 
 fn row(arg: &Arg) -> [String; 3] {

@@ -60,7 +60,10 @@ impl Serve {
         take_inherited_sockets();
         let read = || {
             let merged = self.config.as_deref().map(Merged::load).map(Arc::new);
-            let prepared = merged.as_deref().map_or_else(|| self.prepare(), prepare)?;
+            let prepared = match &merged {
+                Some(merged) => prepare(merged)?,
+                None => self.prepare()?,
+            };
             Ok((merged, prepared))
         };
         let Some((merged, mut prepared)) = read_at_start(err, read)? else { return Ok(ExitCode::FAILURE) };
@@ -68,6 +71,7 @@ impl Serve {
             writeln!(err, "lyncpin: node {} is a witness: start it with `lyncpin witness`", prepared.config.node.id)?;
             return Ok(ExitCode::FAILURE);
         }
+
         lyncpin_node::logging::start(&prepared.config.log);
         let threads = self.threads.unwrap_or_else(|| available_parallelism().map_or(1, usize::from));
         let is_demo = self.config.is_none();
@@ -85,6 +89,7 @@ impl Serve {
                      are refused; raise LimitNOFILE of the unit (or `ulimit -Hn`), or lower flows_max"
                 );
             }
+
             let config = &mut prepared.config;
             let users_file = prepared.directory.clone();
             let pbx = match embedded::start(config).await {
@@ -102,6 +107,7 @@ impl Serve {
                     return Ok(ExitCode::FAILURE);
                 }
             };
+
             if !config.cluster.voter.is_empty() {
                 lyncpin_node::clock::use_pair_time();
             }
@@ -118,11 +124,18 @@ impl Serve {
                 }
             });
             let ended = serving.await;
+
             if let Some(pbx) = pbx {
                 pbx.stop().await;
             }
             exit_deadline.replace(ExitDeadline::start(*ended.as_ref().unwrap_or(&ExitCode::FAILURE)));
-            ended.or_else(|error| writeln!(err, "lyncpin: {}", chain(&*error)).map(|()| ExitCode::FAILURE))
+            match ended {
+                Ok(code) => Ok(code),
+                Err(error) => {
+                    writeln!(err, "lyncpin: {}", chain(&*error))?;
+                    Ok(ExitCode::FAILURE)
+                }
+            }
         })
     }
 

@@ -108,6 +108,7 @@ impl Process {
         }
         let address = config.pair_address.ip;
         self.admin.pair_address.send_if_modified(|present| std::mem::replace(present, address) != address);
+
         let options = Options { arbiters: self.threads, ..Options::default() };
         let start = Gateway::start_as(&mut self.membership, config.clone(), directory.clone(), options);
         let gateway = tokio::select! {
@@ -129,9 +130,10 @@ impl Process {
         let is_demo = settings.is_none();
         // For the watchdog, a node without a quorum is healthy. A node whose session threads hang is not.
         let mut watchdog = pin!(notify::while_healthy(async || backend.threads_answer().await));
-        let _hang_watch = node.peers.as_ref().and_then(|_| exit_at_a_hang(&backend));
+        let _hang_watch = if node.peers.is_some() { exit_at_a_hang(&backend) } else { None };
         let mut mode_changes = pin!(self.membership.until_mode_changes(&node));
         let mut settings_change = pin!(next_trial(&backend, settings));
+
         loop {
             tokio::select! {
                 request = self.signals.next() => match request {

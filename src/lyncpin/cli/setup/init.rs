@@ -139,9 +139,12 @@ impl Init {
         trusted_peers: &[String],
     ) -> Map<String, Value> {
         let listen = |scheme: &str, port| [format!("{scheme}://{}", SocketAddr::new(any_address(address), port))];
-        let name =
-            self.name.as_ref().map_or_else(|| self.pair_address.unwrap_or(address).to_string(), ToString::to_string);
+        let name = match &self.name {
+            Some(name) => name.to_string(),
+            None => self.pair_address.unwrap_or(address).to_string(),
+        };
         let sip = json!({ "fqdn": name, "listen": listen("tcp", SIP_PORT) });
+
         let is_free = |port| TcpListener::bind((any_address(address), port)).is_ok();
         let mut phone_page = if Service::new(installation).has_unit() && is_free(HTTPS_PORT) && is_free(HTTP_PORT) {
             json!({ "listen": listen("tls", HTTPS_PORT), "redirect_port": HTTP_PORT })
@@ -149,20 +152,24 @@ impl Init {
             json!({ "listen": listen("tls", PHONE_PAGE_PORT) })
         };
         phone_page["trusted_peers"] = json!(trusted_peers);
-        let sections = [("sip", sip), ("phone_page", phone_page), ("calls", json!({ "list": "full" }))];
-        let way_in = match (self.pair_address, &self.name) {
-            (Some(address), _) => Some(json!({ "ip": address })),
-            (None, Some(_)) => Some(json!({ "test_name": true })),
-            (None, None) => None,
-        };
-        let sections = sections.into_iter().chain(way_in.map(|section| ("pair_address", section)));
-        sections.map(|(name, section)| (name.to_owned(), section)).collect()
+
+        let mut sections = Map::new();
+        sections.insert("sip".to_owned(), sip);
+        sections.insert("phone_page".to_owned(), phone_page);
+        sections.insert("calls".to_owned(), json!({ "list": "full" }));
+        if let Some(virtual_ip) = self.pair_address {
+            sections.insert("pair_address".to_owned(), json!({ "ip": virtual_ip }));
+        } else if self.name.is_some() {
+            sections.insert("pair_address".to_owned(), json!({ "test_name": true }));
+        }
+        sections
     }
 }
 
 /// Waits until this machine has the virtual IP, and the admin page accepts a connection there.
 fn wait_for_address(address: IpAddr, call: &Call) -> Result<(), Failed> {
-    let (page, started_at) = (SocketAddr::new(address, ADMIN_PORT), Instant::now());
+    let page = SocketAddr::new(address, ADMIN_PORT);
+    let started_at = Instant::now();
     let mut reason = "keepalived has not taken it, or the firewall refuses the admin port".to_owned();
     while !(is_own_address(address) && TcpStream::connect_timeout(&page, POLL_INTERVAL).is_ok()) {
         let troubles = read::<NodeView>(call.get("/api/v1/node")?)?.troubles;
@@ -186,6 +193,7 @@ pub(super) fn welcome(installation: &Installation, call: &Call, out: &mut impl W
     if is_alone && let Some(address) = config.pair_address.ip {
         wait_for_address(address, call)?;
     }
+
     let node = create_join_token(call, MachineRole::Node, None)?.command;
     let witness = create_join_token(call, MachineRole::Witness, None)?.command;
     let (next, account) = if has_accounts(call)? {
@@ -197,13 +205,15 @@ pub(super) fn welcome(installation: &Installation, call: &Call, out: &mut impl W
             format!("\n  Name         {ADMINISTRATOR}\n  Password     {password}"),
         )
     };
+
     let machine = config.own_machine();
     let own_host = machine.as_ref().map_or("localhost", |machine| machine.host());
-    let host = config.pair_address.ip.map_or_else(|| own_host.to_owned(), |address| address.to_string());
     let page_port = config.phone_page.secure_listener().map_or(PHONE_PAGE_PORT, |listener| listener.port);
     // An installed certificate is served only for the name. The admin page must also open before DNS has it.
-    let name = config.pair_address.ip.map_or(own_host, |_| config.sip.fqdn.as_str());
-    let (admin_page, phone_page) = (page_url(&host, ADMIN_PORT), page_url(name, page_port));
+    let (admin_page, phone_page) = match config.pair_address.ip {
+        Some(address) => (page_url(&address.to_string(), ADMIN_PORT), page_url(config.sip.fqdn.as_str(), page_port)),
+        None => (page_url(own_host, ADMIN_PORT), page_url(own_host, page_port)),
+    };
     let authority = installation.credentials.folder.path(PairFile::Authority);
     Ok(writeln!(
         out,

@@ -44,8 +44,14 @@ pub(super) struct MachineOptions {
 impl MachineOptions {
     /// This machine's address on the route to `peer`. Fails if a port of the role is taken there.
     pub fn free_address(&self, role: MachineRole, peer: IpAddr) -> Result<IpAddr, SetupError> {
-        let address = self.address.or_else(|| source_address(peer).ok());
-        let address = address.filter(|address| !address.is_unspecified()).ok_or(SetupError::NoAddress)?;
+        let address = match self.address {
+            Some(address) => address,
+            None => source_address(peer).map_err(|_| SetupError::NoAddress)?,
+        };
+        if address.is_unspecified() {
+            return Err(SetupError::NoAddress);
+        }
+
         let ports: &[u16] = match role {
             MachineRole::Node => &[VOTER_PORT, ADMIN_PORT, JOIN_PORT, PHONE_PAGE_PORT, SIP_PORT],
             MachineRole::Witness => &[VOTER_PORT, ADMIN_PORT],
@@ -76,8 +82,8 @@ impl Installation {
         let config_dir = dir.unwrap_or(Path::new(CONFIG_DIR));
         // A folder that this user may not read counts, so that the error names the missing permission.
         let has_config = |role: &MachineRole| config_dir.join(config_name(*role)).try_exists().unwrap_or(true);
-        let installation =
-            Self::open_at(dir, MachineRole::ALL.into_iter().find(has_config).ok_or(SetupError::NotSetUp)?)?;
+        let role = MachineRole::ALL.into_iter().find(has_config).ok_or(SetupError::NotSetUp)?;
+        let installation = Self::open_at(dir, role)?;
         match installation.earlier_authority() {
             Ok(Some(_)) => Ok(installation),
             _ => Err(SetupError::NotSetUp),

@@ -80,6 +80,7 @@ impl Join {
         if !token.pins(&authority) {
             return Err(SetupError::Foreign(node));
         }
+
         let key = installation.credentials.create_key()?;
         let _listener = TcpListener::bind((address, VOTER_PORT))?;
         let request = JoinRequest {
@@ -92,6 +93,7 @@ impl Join {
         };
         let Admission { number, certificate, others, shared, secrets } =
             request_admission(node, &authority, &request).map_err(unreachable)??;
+
         installation.begin(&authority, secrets.as_ref().map(|secrets| secrets.authority_key.as_str()))?;
         installation.credentials.folder.write(PairFile::VoterCertificate, &certificate)?;
         installation.credentials.folder.keep_machines(&others)?;
@@ -102,18 +104,28 @@ impl Join {
     }
 }
 
-/// A connection takes one round trip. The quickest of three counts.
 fn distance_warning(installation: &Installation, node: IpAddr) -> Option<String> {
-    let connect = |_| {
-        let started_at = Instant::now();
-        TcpStream::connect_timeout(&SocketAddr::new(node, VOTER_PORT), RETRY_DELAY * 2)
-            .ok()
-            .map(|_| started_at.elapsed())
-    };
     let timers = timers_of(load(&installation.config()).config.cluster.pace);
-    let round_trip = (0..3).filter_map(connect).min().filter(|time| !timers.carry(*time))?;
-    let (ms, remedy) = (round_trip.as_millis(), distance_remedy(round_trip));
+    let round_trip = round_trip(node)?;
+    if timers.carry(round_trip) {
+        return None;
+    }
+    let ms = round_trip.as_millis();
+    let remedy = distance_remedy(round_trip);
     Some(format!("Warning: the round trip to {node} takes {ms} ms, which is too long for the pace; {remedy}."))
+}
+
+/// A connection takes one round trip. The quickest of three counts.
+fn round_trip(node: IpAddr) -> Option<Duration> {
+    let mut times = Vec::new();
+    for _ in 0..3 {
+        let started_at = Instant::now();
+        let connection = TcpStream::connect_timeout(&SocketAddr::new(node, VOTER_PORT), RETRY_DELAY * 2);
+        if connection.is_ok() {
+            times.push(started_at.elapsed());
+        }
+    }
+    times.into_iter().min()
 }
 
 /// The server is not verified, so this sends nothing secret. The caller must compare the result with the token.
@@ -133,7 +145,8 @@ fn request_admission(
     request: &JoinRequest,
 ) -> Result<Result<Admission, SetupError>, ureq::Error> {
     let roots = RootCerts::new_with_certs(&[Certificate::from_pem(authority.as_bytes())?]);
-    let (agent, started_at) = (agent(TlsConfig::builder().root_certs(roots).build()), Instant::now());
+    let agent = agent(TlsConfig::builder().root_certs(roots).build());
+    let started_at = Instant::now();
     loop {
         let mut response = agent.post(format!("https://{node}{JOIN_PATH}")).send_json(request)?;
         match response.status() {

@@ -65,6 +65,7 @@ pub(super) fn run(init: &Init, file: &Path, out: &mut impl Write) -> Result<(), 
     }
     let installation = Installation::open(&init.machine, MachineRole::Node)?;
     let restore = Restore::check(init, &installation, backup)?;
+
     let stage = restore.stage;
     let former_data = installation.data_entries().map_err(SetupError::Io)?;
     let mut service = Service::new(&installation);
@@ -121,11 +122,13 @@ impl<'a> Restore<'a> {
             let own = present.config().own_machine().and_then(|machine| machine.host().parse().ok());
             (stage, own.ok_or(SetupError::NoAddress)?, Some(present.config().cluster.name.clone()))
         };
+
         if stage != Stage::LacksKey
             && let Some(place) = running_site::find(&backup.site, own, own_cluster.as_deref())
         {
             return Err(SetupError::SiteRuns { place });
         }
+
         let location = new_location(init, &former, &backup.site, own);
         if let Some(address) = location.pair_address {
             let is_ours = match stage {
@@ -155,6 +158,7 @@ impl<'a> Restore<'a> {
         if init.machine.no_start {
             return service.print_how_to_start(out);
         }
+
         let file = as_file(backup.site).map_err(SetupError::Io)?;
         let call = service.start(out)?;
         let restored = ctl::restore::send(&call, file, false, false, out);

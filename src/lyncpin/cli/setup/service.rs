@@ -1,6 +1,5 @@
 //! Starts the service of a machine that was set up, and waits until it votes.
 
-use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
@@ -57,14 +56,16 @@ impl<'a> Service<'a> {
 
     /// Starts the service unless it runs. Returns its admin API when it votes and has finished starting.
     pub fn start(&mut self, out: &mut impl Write) -> Result<Call, Failed> {
-        let (config, token_file) = (self.installation.config(), self.installation.config_dir.join(ADMIN_TOKEN));
+        let config = self.installation.config();
+        let token_file = self.installation.config_dir.join(ADMIN_TOKEN);
         let call =
             Call::new(&NodeOptions { config: Some(config), token_file: Some(token_file), ..NodeOptions::default() })?;
         let status = || call.get("/api/v1/node").and_then(read::<NodeView>).ok();
         self.launch(status().is_some(), out)?;
+
         let started_at = Instant::now();
         while !status().is_some_and(|node| has_joined(&node)) {
-            if self.child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
+            if self.has_child_exited() {
                 return Err(SetupError::NotStarted { log: self.last_lines() }.into());
             }
             if started_at.elapsed() > VOTING_TIMEOUT {
@@ -73,6 +74,11 @@ impl<'a> Service<'a> {
             std::thread::sleep(POLL_INTERVAL);
         }
         Ok(call)
+    }
+
+    fn has_child_exited(&mut self) -> bool {
+        let Some(child) = &mut self.child else { return false };
+        !matches!(child.try_wait(), Ok(None))
     }
 
     /// Does not wait for the start: that may need machines which have not moved yet.
@@ -161,14 +167,29 @@ impl<'a> Service<'a> {
             None => Command::new("tail").args(["-n", "100"]).arg(self.log_file()).output(),
         };
         let text = read.map(|read| String::from_utf8_lossy(&read.stdout).into_owned()).unwrap_or_default();
-        let mut seen = BTreeSet::new();
-        let lines = text.lines().rev().filter(|line| !line.contains(r#""level":"INFO""#) && !line.is_empty());
-        let lines = Vec::from_iter(lines.take_while(|line| seen.insert(*line)).take(LINES_SHOWN));
-        lines.iter().rfold(format!("Its log is {}:", self.log()), |text, line| format!("{text}\n  {line}"))
+
+        let mut newest_first = Vec::new();
+        for line in text.lines().rev() {
+            if line.is_empty() || line.contains(r#""level":"INFO""#) {
+                continue;
+            }
+            if newest_first.len() == LINES_SHOWN || newest_first.contains(&line) {
+                break;
+            }
+            newest_first.push(line);
+        }
+        let mut report = format!("Its log is {}:", self.log());
+        for line in newest_first.into_iter().rev() {
+            report += &format!("\n  {line}");
+        }
+        report
     }
 
     fn log(&self) -> String {
-        self.unit.map_or_else(|| self.log_file().display().to_string(), |unit| format!("`journalctl -u {unit}`"))
+        match self.unit {
+            Some(unit) => format!("`journalctl -u {unit}`"),
+            None => self.log_file().display().to_string(),
+        }
     }
 }
 

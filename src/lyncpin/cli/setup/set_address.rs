@@ -44,8 +44,11 @@ impl FromStr for NewAddress {
     type Err = std::net::AddrParseError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let (name, address) = text.split_once('=').map_or((None, text), |(name, address)| (Some(name), address));
-        Ok(Self { name: name.map(str::to_owned), address: address.parse::<IpAddr>()?.to_canonical() })
+        let (name, address) = match text.split_once('=') {
+            Some((name, address)) => (Some(name.to_owned()), address),
+            None => (None, text),
+        };
+        Ok(Self { name, address: address.parse::<IpAddr>()?.to_canonical() })
     }
 }
 
@@ -62,6 +65,7 @@ impl SetAddress {
         machines.retain(|machine| machine.number != own.number);
         machines.push(own.clone());
         let machines = moved(machines, own.number, &self.addresses)?;
+
         let old = ip_of(&own);
         let new = machines.last().and_then(ip_of).ok_or(SetupError::NoAddress)?;
         if !is_own(new) {
@@ -72,6 +76,7 @@ impl SetAddress {
                 TcpListener::bind(address).map_err(|source| SetupError::Listen { address, source })?;
             }
         }
+
         let text = std::fs::read_to_string(installation.config()).map_err(SetupError::Io)?;
         let text = with_addresses(&text, &machines, old, new).ok_or(SetupError::NotSetUp)?;
         installation.change(&machines, &page_names(&config, &new.to_string()), &text)?;
@@ -113,6 +118,7 @@ fn moved(mut machines: Vec<Machine>, own_number: u32, addresses: &[NewAddress]) 
         machine.address = SocketAddr::new(*address, VOTER_PORT).to_string();
         named.push(name);
     }
+
     let all: Vec<IpAddr> = machines.iter().filter_map(ip_of).collect();
     for (n, address) in all.iter().enumerate() {
         if all[..n].contains(address) {

@@ -67,6 +67,10 @@ impl Person {
     }
 }
 
+fn user_row(extension: usize, user: &str, name: &str, department: &str) -> String {
+    format!("{user},{},{extension},{name},{department}\n", line_of(extension))
+}
+
 /// The pages of a demonstration, and the simulated services around them.
 pub struct Demo {
     /// The extensions of the Lync users. Those of [`PEOPLE`] follow.
@@ -115,17 +119,15 @@ park_number = "{PARK_NUMBER}"
 
     /// The users file. It has names, so that the pages show who is calling.
     pub fn users_csv(&self) -> String {
-        let lync_users = self.lync_users.clone().enumerate().map(|(n, extension)| {
+        let mut csv = "sip,line,device,displayname,department\n".to_owned();
+        for (n, extension) in self.lync_users.clone().enumerate() {
             let name = format!("{} {}", FIRST_NAMES[n % FIRST_NAMES.len()], LAST_NAMES[n % LAST_NAMES.len()]);
-            (extension, account(extension).user, name, DEPARTMENTS[n % DEPARTMENTS.len()])
-        });
-        let people = self
-            .people()
-            .map(|(extension, person)| (extension, person.sip_address(), person.name.to_owned(), DEPARTMENTS[0]));
-        let rows = lync_users.chain(people).map(|(extension, user, name, department)| {
-            format!("{user},{},{extension},{name},{department}\n", line_of(extension))
-        });
-        rows.fold("sip,line,device,displayname,department\n".to_owned(), |csv, row| csv + &row)
+            csv += &user_row(extension, &account(extension).user, &name, DEPARTMENTS[n % DEPARTMENTS.len()]);
+        }
+        for (extension, person) in self.people() {
+            csv += &user_row(extension, &person.sip_address(), person.name, DEPARTMENTS[0]);
+        }
+        csv
     }
 
     /// Writes contacts and secrets. Returns the part of each node's configuration that follows `[users]`.
@@ -214,15 +216,20 @@ On the admin page, add or import contacts for everybody under Phone book.
     pub async fn answer_calls(&self, calls: &[CallSeen]) {
         let with_account = self.people().filter(|(_, person)| person.has_account);
         let page_phones: Vec<String> = with_account.map(|(extension, _)| extension.to_string()).collect();
-        let has_page = |party: &PartySeen| page_phones.contains(&party.party);
-        for call in calls.iter().filter(|call| call.parties.iter().any(has_page)) {
-            let answers = |party: &PartySeen| !has_page(party) && ![PARK_NUMBER, QUEUE].contains(&party.party.as_str());
-            if call.parties.iter().any(|party| party.state == LocalState::Alerting && answers(party)) {
+        for call in calls {
+            let has_page = call.parties.iter().any(|party| page_phones.contains(&party.party));
+            if has_page && call.parties.iter().any(|party| is_ringing_colleague(party, &page_phones)) {
                 // Err: the phone system restarts, and its calls are gone.
                 let _ = self.pbx.ask(&Request::Answer { device: None, call: Some(call.call.clone()) }).await;
             }
         }
     }
+}
+
+fn is_ringing_colleague(party: &PartySeen, page_phones: &[String]) -> bool {
+    party.state == LocalState::Alerting
+        && !page_phones.contains(&party.party)
+        && ![PARK_NUMBER, QUEUE].contains(&party.party.as_str())
 }
 
 /// Stores the accounts at the first node, and checks that the second one has them. An account from an earlier run with

@@ -202,7 +202,9 @@ Ctrl-C stops everything.
         ticks.tick().await;
         site.pair.restart_the_ended()?;
         for ((name, pid), (_, previous_pid)) in site.pair.parts().into_iter().zip(&mut previous) {
-            if let Some(pid) = pid.filter(|pid| Some(*pid) != *previous_pid) {
+            if pid != *previous_pid
+                && let Some(pid) = pid
+            {
                 out.clear()?;
                 writeln!(out, "Started {name} again. To kill it: kill -9 {pid}")?;
                 *previous_pid = Some(pid);

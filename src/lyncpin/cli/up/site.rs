@@ -43,8 +43,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Free addresses for the voters. `page_port`: of the first node's page; the second node's is the next one.
 pub fn addresses(page_port: Option<u16>) -> io::Result<Addresses> {
     let mut addresses = Addresses::free()?;
-    let pages = page_port.into_iter().flat_map(|port| port..=port + 1);
-    for (address, port) in addresses.admin.iter_mut().flatten().zip(pages) {
+    let Some(first_port) = page_port else { return Ok(addresses) };
+    for (address, port) in addresses.admin.iter_mut().flatten().zip(first_port..=first_port + 1) {
         address.set_port(port);
         TcpListener::bind(*address)
             .map_err(|error| io::Error::new(error.kind(), format!("port {port} of --page-port: {error}")))?;
@@ -52,7 +52,7 @@ pub fn addresses(page_port: Option<u16>) -> io::Result<Addresses> {
     Ok(addresses)
 }
 
-/// Its fields are dropped in this order: the folder is removed after the processes have ended.
+/// A running demonstration or drill. The fields are dropped in this order, so the folder outlasts the processes.
 pub struct Site {
     pub pair: Pair,
     folder: RunFolder,
@@ -80,11 +80,14 @@ impl Site {
             }
             _ => None,
         };
-        let phones = users + demo.as_ref().map_or(0, |_| Demo::PHONES);
+        let phones = if demo.is_some() { users + Demo::PHONES } else { users };
+
         let mut cti = if options.icws {
             contact_centre(&folder, phones, links[0])?
+        } else if demo.is_some() {
+            csta_links(&links, &Demo::front_desk_codes())
         } else {
-            csta_links(&links, &demo.as_ref().map(|_| Demo::front_desk_codes()).unwrap_or_default())
+            csta_links(&links, "")
         };
         let pool = if options.presence { Some(lync_pool(users).await?) } else { None };
         for address in pool.iter().flat_map(PoolLab::addresses) {
@@ -93,16 +96,26 @@ impl Site {
             );
         }
         let trunk = if options.trunk { Some(Trunk::start().await?) } else { None };
-        let of_demo = demo.as_ref().map(|demo| demo.settings(&folder)).transpose()?.unwrap_or_default();
+        let of_demo = match &demo {
+            Some(demo) => demo.settings(&folder)?,
+            None => [String::new(), String::new()],
+        };
         let sections = |node: u32| {
             let of_trunk = trunk.as_ref().map(|trunk| trunk.section(node)).unwrap_or_default();
             format!("{}{cti}{of_trunk}", of_demo[node as usize - 1])
         };
-        let csv = demo.as_ref().map_or_else(|| users_csv(FIRST..FIRST + users), Demo::users_csv);
+        let csv = match &demo {
+            Some(demo) => demo.users_csv(),
+            None => users_csv(FIRST..FIRST + users),
+        };
         // A watch is a session, too.
         let sessions = if demo.is_some() { users + phones } else { users };
         configure_with(&folder, &csv, sessions, &addresses, sections, &options.pace)?;
-        let voter_program = options.voter_program.clone().map_or_else(std::env::current_exe, Ok)?;
+
+        let voter_program = match &options.voter_program {
+            Some(program) => program.clone(),
+            None => std::env::current_exe()?,
+        };
         let mut site = Self {
             pair: Pair::start(&voter_program, &folder, addresses)?,
             folder,
@@ -156,6 +169,7 @@ impl Site {
         for (name, arguments) in [("balancer", balancer), ("users", office), ("pbx", pbx)] {
             self.pair.start_part_with(&std::env::current_exe()?, name, arguments.split(' '))?;
         }
+
         if let Some(demo) = &self.demo {
             if out.is_terminal {
                 out.show("Starting two nodes and a witness ...".to_owned())?;
@@ -305,8 +319,11 @@ async fn lync_pool(users: usize) -> io::Result<PoolLab> {
 
 /// Writes the users' accounts. Returns the link.
 fn contact_centre(folder: &Path, users: usize, server: SocketAddr) -> io::Result<String> {
-    let rows = (FIRST..FIRST + users).map(|extension| format!("{extension},{extension},lab\n"));
-    fs::write(folder.join("accounts.csv"), rows.fold("device,user,password\n".to_owned(), |csv, row| csv + &row))?;
+    let mut csv = "device,user,password\n".to_owned();
+    for extension in FIRST..FIRST + users {
+        csv += &format!("{extension},{extension},lab\n");
+    }
+    fs::write(folder.join("accounts.csv"), csv)?;
     fs::write(folder.join("cti-password"), "lab\n")?;
     Ok(format!(
         "[[cti]]\nname = \"ic\"\naddress = \"icws://lyncpin@{server}\"\npassword_file = \"cti-password\"\n\

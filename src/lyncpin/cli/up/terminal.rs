@@ -191,7 +191,10 @@ async fn execute(user: &RccUser, request: &Request) -> Result<(), CommandError> 
             user.hang_up(&first(&ORDER)?).await
         }
     };
-    reply?.refusal().map_or(Ok(()), |failure| Err(CommandError::Refused(failure.clone())))
+    match reply?.refusal() {
+        Some(failure) => Err(CommandError::Refused(failure.clone())),
+        None => Ok(()),
+    }
 }
 
 /// Writes a line whenever the calls of a phone have changed.

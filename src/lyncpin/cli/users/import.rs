@@ -144,12 +144,18 @@ impl Import<'_> {
 
 fn preview(out: &mut impl Write, noun: &str, view: &ImportView) -> Result<(), Failed> {
     let ImportView { users, new, changed, unchanged, removed, .. } = view;
-    let used = view.columns.iter().flat_map(|column| column.fields.iter().map(move |field| (field, &column.name)));
-    let renamed: Vec<String> =
-        used.filter(|(field, name)| field != name).map(|(field, name)| format!("{field}={name:?}")).collect();
+    let mut renamed = Vec::new();
+    for column in &view.columns {
+        for field in &column.fields {
+            if *field != column.name {
+                renamed.push(format!("{field}={:?}", column.name));
+            }
+        }
+    }
     if !renamed.is_empty() {
         writeln!(out, "Columns: {}", renamed.join(", "))?;
     }
+
     let users = counted(users, &format!("valid {noun}"));
     writeln!(out, "{users}: {new} new, {changed} changed, {unchanged} as before; {removed} to remove\n")?;
     let row = |ImportChangeView { change, user, name, details, .. }: &ImportChangeView| {
@@ -162,6 +168,7 @@ fn preview(out: &mut impl Write, noun: &str, view: &ImportView) -> Result<(), Fa
             writeln!(out, "  and {more} more")?;
         }
     }
+
     for problem in &view.problems {
         let place = problem.line.map(|line| format!("line {line}, ")).unwrap_or_default();
         let value = problem.value.as_ref().map(|value| format!(" = {value}")).unwrap_or_default();

@@ -1,5 +1,8 @@
 //! Drain and planned switchover: moves users to the other node. A drain ends by itself if no other node serves.
 //! So stopping the wrong machine leaves no user without service.
+//!
+//! A drain finds a successor, and then moves the virtual IP, the leadership, the sessions and the trunk's calls, in this
+//! order. The health check of the load balancer fails last.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -82,9 +85,9 @@ impl DrainState {
     }
 }
 
-fn takes_users(node: &Node, does: bool) {
-    node.is_draining.store(!does, Ordering::Relaxed);
-    node.is_red.store(!does, Ordering::Relaxed);
+fn set_drained(node: &Node, is_drained: bool) {
+    node.is_draining.store(is_drained, Ordering::Relaxed);
+    node.is_red.store(is_drained, Ordering::Relaxed);
 }
 
 impl NodeBackend {
@@ -107,21 +110,12 @@ impl NodeBackend {
         if self.drain_state.is_stopping() {
             return Err(Refusal::IsStopping { node: self.name.clone() }.into());
         }
+
         match command {
             AdminCommand::Drain => {
                 let done = self.drain(is_wanted).await?;
                 self.drain_state.set_ended(None);
-                if self.node.pair.is_some() && !self.drain_state.is_watched.swap(true, Ordering::Relaxed) {
-                    let node = self.node.clone();
-                    let drain_state = self.drain_state.clone();
-                    let name = self.name.clone();
-                    spawn_task(async move {
-                        let watching = || undrain_if_alone(node.clone(), drain_state.clone(), name.clone());
-                        while has_panicked("watch over a drained node", watching()).await {
-                            tokio::time::sleep(POLL_INTERVAL).await;
-                        }
-                    });
-                }
+                self.watch_drain();
                 Ok(done)
             }
             AdminCommand::Switchover => {
@@ -135,7 +129,7 @@ impl NodeBackend {
                 Ok(summary(done, all))
             }
             _ => {
-                takes_users(&self.node, true);
+                set_drained(&self.node, false);
                 self.drain_state.set_ended(None);
                 if let Ok(turn) = (self as &dyn Backend).feature::<StopTurn>() {
                     turn.give_back().await;
@@ -145,16 +139,34 @@ impl NodeBackend {
         }
     }
 
+    /// Starts the task that ends the drain when this node is needed again, unless it runs already.
+    fn watch_drain(&self) {
+        if self.node.pair.is_none() || self.drain_state.is_watched.swap(true, Ordering::Relaxed) {
+            return;
+        }
+        let node = self.node.clone();
+        let drain_state = self.drain_state.clone();
+        let name = self.name.clone();
+        spawn_task(async move {
+            let watching = || undrain_if_alone(node.clone(), drain_state.clone(), name.clone());
+            while has_panicked("watch over a drained node", watching()).await {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+        });
+    }
+
     /// Returns the node that can take this one's users, like [`Self::successor`]. If the users must stay, the trunk's
     /// calls move all the same: they need no CTI link.
     async fn successor_or_move_calls(&self, pair: &ClusterNode) -> Result<String, NotDone> {
-        let (reason, trunk) = match (self.successor(pair).await, &self.features.trunk) {
-            (Err(reason), Some(trunk)) => (reason, trunk),
-            (found, _) => return found.map_err(NotDone::refused),
+        let reason = match self.successor(pair).await {
+            Ok(successor) => return Ok(successor),
+            Err(reason) => reason,
         };
+        let Some(trunk) = &self.features.trunk else { return Err(NotDone::refused(reason)) };
         let Some(successor) = successor_for_calls(&cluster_view(pair, self.node()).await, &self.name) else {
             return Err(NotDone::refused(reason));
         };
+
         if self.drain_state.is_stopping() {
             // New calls go to the other node, too.
             self.node.is_draining.store(true, Ordering::Relaxed);
@@ -172,7 +184,7 @@ impl NodeBackend {
         let is_stopping = self.drain_state.is_stopping();
         loop {
             let cluster = cluster_view(pair, self.node()).await;
-            match successor(&cluster, &self.name) {
+            let error = match successor(&cluster, &self.name) {
                 Ok(successor) if is_stopping => return Ok(successor),
                 Ok(successor) => {
                     return match handover::needed_for(&self.node).await {
@@ -180,18 +192,17 @@ impl NodeBackend {
                         None => Ok(successor),
                     };
                 }
-                Err(error) if started_at.elapsed() >= SUCCESSOR_TIMEOUT => {
-                    warn!(reason = %error, "the other node has not become ready in time");
-                    return Err(error);
-                }
-                Err(_)
-                    if may_have_successor_soon(&cluster, &self.name, is_stopping)
-                        || pair.lost_peer_within(RESTART_MAX) =>
-                {
-                    tokio::time::sleep(SUCCESSOR_POLL).await;
-                }
-                Err(error) => return Err(error),
+                Err(error) => error,
+            };
+
+            if started_at.elapsed() >= SUCCESSOR_TIMEOUT {
+                warn!(reason = %error, "the other node has not become ready in time");
+                return Err(error);
             }
+            if !may_have_successor_soon(&cluster, &self.name, is_stopping) && !pair.lost_peer_within(RESTART_MAX) {
+                return Err(error);
+            }
+            tokio::time::sleep(SUCCESSOR_POLL).await;
         }
     }
 
@@ -209,6 +220,7 @@ impl NodeBackend {
         // After a failed transfer there is no leader until the next election. No session is stopped before, because the
         // successor could not take it. Err: there is still no leader, and sessions that are not taken stay.
         let _ = self.node.records.store().catch_up().await;
+
         let mut switchover = Switchover::new(&self.node, successor);
         switchover.is_stopping = self.drain_state.is_stopping();
         for _ in 0..ROUNDS_MAX {
@@ -225,13 +237,14 @@ impl NodeBackend {
             switchover.move_at_once(|| self.node.routes.ids(), &is_wanted).await;
         }
         let mut all = switchover.finish().await;
+
         if let Some(trunk) = &self.features.trunk
             && is_wanted()
         {
             all.stayed += trunk.hand_over(successor).await;
         }
         if is_wanted() {
-            // It may have been refused before, or returned.
+            // The first transfer may have been refused, or the leadership may have returned since.
             pair.transfer_leadership_to(successor).await;
         }
         all.record(&self.node, self.name.clone(), successor);
@@ -240,15 +253,15 @@ impl NodeBackend {
 
     /// `is_wanted`: false if the drain was cancelled meanwhile.
     async fn drain(&self, is_wanted: impl Fn() -> bool) -> Result<Done, NotDone> {
-        let taken_back = |moved| Err(NotDone::refused(Unfinished::Cancelled { moved }));
         let node = &self.node;
         let name = &self.name;
         let Some(pair) = &node.pair else {
-            takes_users(node, false);
+            set_drained(node, true);
             return Ok(Done::new(format!(
                 "{name} takes no new users; there is no other node, so those it has sign in again after it was stopped"
             )));
         };
+
         // Meanwhile new sign-ins are still accepted here.
         let successor = self.successor_or_move_calls(pair).await?;
         let yielded = match &self.features.pair_address {
@@ -256,18 +269,20 @@ impl NodeBackend {
             _ => None,
         };
         if !is_wanted() {
-            return taken_back(0);
+            return Err(NotDone::refused(Unfinished::Cancelled { moved: 0 }));
         }
         if yielded.as_ref().is_some_and(|yielded| !yielded.has_moved()) && !self.drain_state.is_stopping() {
             return Err(NotDone::refused(Unfinished::AddressStays { successor }));
         }
+
         node.is_draining.store(true, Ordering::Relaxed);
         let (all, obstacle) = self.hand_over(pair, &successor, &is_wanted).await;
         if !is_wanted() {
-            return taken_back(all.moved);
+            return Err(NotDone::refused(Unfinished::Cancelled { moved: all.moved }));
         }
         // Only now, because a load balancer closes the connections of a node that fails its health check.
         node.is_red.store(true, Ordering::Relaxed);
+
         if all.stayed > 0 {
             let cause = obstacle.map(|obstacle| format!(". {successor} is not ready: {obstacle}")).unwrap_or_default();
             return Ok(summary(
@@ -325,6 +340,7 @@ async fn undrain_if_alone(node: Arc<Node>, drain_state: Arc<DrainState>, name: S
             alone_since = None;
             continue;
         }
+
         let local_view = node_view(&name, started_at, Some(&pair), None);
         let cluster = cluster_view(&pair, local_view).await;
         let members = node.records.store().members();
@@ -337,10 +353,11 @@ async fn undrain_if_alone(node: Arc<Node>, drain_state: Arc<DrainState>, name: S
             alone_since = None;
             continue;
         };
+
         let since = *alone_since.get_or_insert_with(Instant::now);
         if since.elapsed() >= time_max && !drain_state.is_stopping() {
             warn!(reason = %reason, "no other node serves: the drain of {name} has ended, and it takes users again");
-            takes_users(&node, true);
+            set_drained(&node, false);
             drain_state.set_ended(Some(DrainEndedView { at_ms: node.clock.now().0, why: reason }));
             return drain_state.is_watched.store(false, Ordering::Relaxed);
         }
@@ -368,6 +385,7 @@ fn no_other_node_serves(
             Some(_) => return None,
         });
     }
+
     let time_max = found.iter().map(|(_, time_max)| *time_max).max().unwrap_or_default();
     let reasons: Vec<String> = found.into_iter().map(|(reason, _)| reason).collect();
     Some((if reasons.is_empty() { "there is no other node".to_owned() } else { reasons.join(", ") }, time_max))

@@ -62,6 +62,16 @@ use super::features::Features;
 /// A session thread that does not answer within this time counts as hung.
 const PROBE: Duration = Duration::from_millis(500);
 
+/// Sends a probe to this thread at once. The result is whether it has answered in time.
+fn probe_thread(thread: &ArbiterHandle) -> impl Future<Output = bool> + use<> {
+    let (reply, receiver) = oneshot::channel();
+    let is_taken = thread.spawn_fn(move || {
+        // Err: the time-out has passed.
+        let _ = reply.send(());
+    });
+    async move { is_taken && matches!(timeout(PROBE, receiver).await, Ok(Ok(()))) }
+}
+
 /// The admin API's access to a running node.
 pub struct NodeBackend {
     pub(super) node: Arc<Node>,
@@ -123,15 +133,8 @@ impl NodeBackend {
 
     /// Whether every session thread accepts work and answers.
     pub async fn threads_answer(&self) -> bool {
-        let pending = self.arbiters.iter().map(|arbiter| {
-            let (reply, receiver) = oneshot::channel();
-            let is_taken = arbiter.spawn_fn(move || {
-                // Err: the time-out has passed.
-                let _ = reply.send(());
-            });
-            async move { is_taken && matches!(timeout(PROBE, receiver).await, Ok(Ok(()))) }
-        });
-        join_all(pending).await.into_iter().all(|answers| answers)
+        let answers = join_all(self.arbiters.iter().map(probe_thread)).await;
+        !answers.contains(&false)
     }
 
     pub(crate) fn threads(&self) -> impl Iterator<Item = ArbiterHandle> {
@@ -177,6 +180,7 @@ impl Backend for NodeBackend {
             last_takeover: node.last_takeover.last().map(takeover_view),
             ..published.service
         };
+
         let mut alerts = self.alerts.all();
         alerts.extend(alone::alert(node));
         alerts.extend(node.pair.iter().flat_map(revert_troubles::revert_troubles));
@@ -213,14 +217,10 @@ impl Backend for NodeBackend {
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
         Box::pin(async move {
             self.status.refresh(LOCAL_WAIT).await;
-            match &self.node.pair {
-                Some(pair) => {
-                    let cluster = cluster_view(pair, self.node()).await;
-                    self.remember_takeover(&cluster);
-                    Some(cluster)
-                }
-                None => None,
-            }
+            let pair = self.node.pair.as_ref()?;
+            let cluster = cluster_view(pair, self.node()).await;
+            self.remember_takeover(&cluster);
+            Some(cluster)
         })
     }
 
@@ -379,11 +379,10 @@ impl Backend for NodeBackend {
         Figures {
             services: counters.services(),
             events: counters.events.load(Ordering::Relaxed),
-            takeover_last_ms: node
-                .last_takeover
-                .last()
-                .filter(|last| !last.is_planned)
-                .map_or(0, |last| ms(last.gap).max(1)),
+            takeover_last_ms: match node.last_takeover.last() {
+                Some(last) if !last.is_planned => ms(last.gap).max(1),
+                _ => 0,
+            },
             traces: node.tap.traces() as u64,
             trace_lost: node.tap.lost(),
             link_reconnects: node.links.iter().map(|link| (link.name.clone(), link.reconnects())).collect(),

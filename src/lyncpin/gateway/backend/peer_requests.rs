@@ -28,15 +28,16 @@ pub(crate) struct PeerRequests {
 impl PeerHandler for PeerRequests {
     fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         if message.starts_with(phone_page::peer::BEGIN) {
-            let answer = self
-                .backend
-                .upgrade()
-                .map(|backend| phone_page::peer::answer(backend.features.phone_page.phones.clone(), &message));
-            return Box::pin(async { Ok(answer.ok_or("this node has stopped")?.await) });
+            let Some(backend) = self.backend.upgrade() else {
+                return Box::pin(async { Err("this node has stopped".to_owned()) });
+            };
+            let answer = phone_page::peer::answer(backend.features.phone_page.phones.clone(), &message);
+            return Box::pin(async { Ok(answer.await) });
         }
         if !message.starts_with(BEGIN) {
             return self.receiver.handle(from, message);
         }
+
         let backend = self.backend.upgrade();
         Box::pin(async move {
             let backend = backend.ok_or("this node has stopped")?;
@@ -51,14 +52,10 @@ impl PeerHandler for PeerRequests {
                     serde_json::to_vec(&backend.features.setup.certify(&from, &public_key))
                 }
                 PeerRequest::Points { span, now_ms } => serde_json::to_vec(&backend.node.history.points(span, now_ms)),
-                PeerRequest::Settings { keys } => serde_json::to_vec(
-                    &backend
-                        .features
-                        .settings
-                        .exchange_settings(&from, keys)
-                        .await
-                        .map_err(|error| error.to_string())?,
-                ),
+                PeerRequest::Settings { keys } => {
+                    let report = backend.features.settings.exchange_settings(&from, keys).await;
+                    serde_json::to_vec(&report.map_err(|error| error.to_string())?)
+                }
                 PeerRequest::Execute { command, author } => {
                     // In a task of its own: a command must not stop half-way if the connection is lost.
                     let executing = spawn_task(async move { backend.execute_for(command, author, &from).await });

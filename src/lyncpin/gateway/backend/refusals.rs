@@ -14,10 +14,11 @@ use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::machine::directory::{Directory, user_hash};
 use lyncpin_proto::machine::nearest::nearest;
 use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::phone_book::PhoneBook;
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::machine::user_list::Source;
-use lyncpin_users::UserList;
 use lyncpin_users::active_directory::LeftOutAccounts;
+use lyncpin_users::{InUse, UserList};
 use parking_lot::Mutex;
 
 use super::NodeBackend;
@@ -59,6 +60,7 @@ fn explain(refusals: &mut [RefusalView], user_list: &Directory, left_out: &[Left
             }
         }
     }
+
     for refusal in refusals.iter_mut().filter(|refusal| depends_on_list(refusal)) {
         if user_list.appearances_of(&refusal.user).next().is_some() {
             let line = Some(refusal.line.as_str()).filter(|line| !line.is_empty());
@@ -109,6 +111,7 @@ impl NearestEntries {
         if cache.list != in_use.digest || cache.found.len() > CACHED_MAX {
             *cache = Cache { list: in_use.digest, found: BTreeMap::new() };
         }
+
         let mut searches = 0;
         // For an account that is left out, a similar entry would only mislead.
         for refusal in refusals.iter_mut().filter(|refusal| refusal.reason != LEFT_OUT) {
@@ -118,44 +121,52 @@ impl NearestEntries {
                     continue;
                 }
                 searches += 1;
-                let row = nearest(&in_use.directory, &refusal.user, &refusal.line);
-                let entry = row.and_then(|row| in_use.directory.iter().nth(row));
-                let view = entry.map(|entry| NearestView {
-                    user: entry.sip.to_owned(),
-                    name: book.name_of(entry.sip).unwrap_or_default().to_owned(),
-                    line: entry.line.to_owned(),
-                    device: entry.device.to_owned(),
-                    source: in_use.source_of(&entry),
-                });
-                cache.found.insert(key.clone(), view);
+                cache.found.insert(key.clone(), nearest_entry(refusal, &in_use, &book));
             }
-            let is_relevant = |entry: &NearestView| {
-                refusal.cause.is_empty()
-                    || depends_on_list(refusal)
-                    || user_hash(&entry.user) == user_hash(&refusal.user)
+            refusal.nearest = match cache.found.get(&key) {
+                Some(Some(entry)) if is_relevant(entry, refusal) => Some(entry.clone()),
+                _ => None,
             };
-            refusal.nearest = cache.found.get(&key).cloned().flatten().filter(is_relevant);
         }
     }
 }
 
+/// Reads the whole list.
+fn nearest_entry(refusal: &RefusalView, in_use: &InUse, book: &PhoneBook) -> Option<NearestView> {
+    let row = nearest(&in_use.directory, &refusal.user, &refusal.line)?;
+    let entry = in_use.directory.iter().nth(row)?;
+    Some(NearestView {
+        user: entry.sip.to_owned(),
+        name: book.name_of(entry.sip).unwrap_or_default().to_owned(),
+        line: entry.line.to_owned(),
+        device: entry.device.to_owned(),
+        source: in_use.source_of(&entry),
+    })
+}
+
+/// If the cause is known and the list cannot fix it, only the user's own entry is shown.
+fn is_relevant(entry: &NearestView, refusal: &RefusalView) -> bool {
+    refusal.cause.is_empty() || depends_on_list(refusal) || user_hash(&entry.user) == user_hash(&refusal.user)
+}
+
 impl NodeBackend {
     pub(super) fn local_refusals(&self) -> Vec<RefusalView> {
-        let view = |refused: RefusedSignIn| {
-            let of_page = PageRefusal::named(refused.reason);
-            RefusalView {
-                at_ms: refused.at.0,
-                node: self.name.clone(),
-                user: refused.user,
-                line: refused.line,
-                reason: refused.reason.to_owned(),
-                cause: of_page.map_or("", PageRefusal::cause).to_owned(),
-                remedy: of_page.map_or(hint_of(refused.reason), PageRefusal::remedy).to_owned(),
-                client: refused.agent,
-                ..RefusalView::default()
-            }
-        };
-        self.node.refusals.latest().into_iter().map(view).collect()
+        self.node.refusals.latest().into_iter().map(|refused| self.refusal_view(refused)).collect()
+    }
+
+    fn refusal_view(&self, refused: RefusedSignIn) -> RefusalView {
+        let of_page = PageRefusal::named(refused.reason);
+        RefusalView {
+            at_ms: refused.at.0,
+            node: self.name.clone(),
+            user: refused.user,
+            line: refused.line,
+            reason: refused.reason.to_owned(),
+            cause: of_page.map_or("", PageRefusal::cause).to_owned(),
+            remedy: of_page.map_or(hint_of(refused.reason), PageRefusal::remedy).to_owned(),
+            client: refused.agent,
+            ..RefusalView::default()
+        }
     }
 
     /// Searches on a thread that serves no session.

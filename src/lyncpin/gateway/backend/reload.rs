@@ -18,6 +18,8 @@ impl NodeBackend {
         if let Some(presence) = &self.features.presence {
             presence.retry();
         }
+
+        // A broken certificate is reported only after the users have been reloaded.
         let certificates = self.reload_certificates().await;
         let users = &self.features.users;
         let files = users.reload().await?;
@@ -25,6 +27,7 @@ impl NodeBackend {
         certificates?;
         // A file that hangs has only given its last content.
         require_answers().map_err(NotDone::failed)?;
+
         let files = if files.is_empty() { String::new() } else { files.join(", ") + " and " };
         let newer = users.list.newer_file();
         let newer = newer.map(|node| format!("; all nodes use the users file of {node}, which was changed last"));

@@ -23,19 +23,13 @@ impl NodeBackend {
     pub(super) fn refused_phones(&self) -> RefusedPhonesView {
         let all = self.node.refused_phones.all();
         let book = self.features.users.list.phone_book_at_hand();
-        let name_of = |user: &str| {
-            if is_generated(user) { book.name_of(user).unwrap_or(user).to_owned() } else { user.to_owned() }
-        };
-        let named = all.iter().take(NAMED_MAX).map(|phone| RefusedPhoneView {
-            user: name_of(&phone.user),
-            link: phone.link.clone(),
-            problem: phone.problem(),
-        });
-        RefusedPhonesView {
-            count: all.len(),
-            named: named.collect(),
-            unmonitored: self.node.links.unmonitored_phones(),
+        let mut named = Vec::new();
+        for phone in all.iter().take(NAMED_MAX) {
+            let user = phone.user.as_str();
+            let user = if is_generated(user) { book.name_of(user).unwrap_or(user) } else { user };
+            named.push(RefusedPhoneView { user: user.to_owned(), link: phone.link.clone(), problem: phone.problem() });
         }
+        RefusedPhonesView { count: all.len(), named, unmonitored: self.node.links.unmonitored_phones() }
     }
 
     pub(super) fn listed_sessions(
@@ -68,7 +62,8 @@ impl NodeBackend {
 
     pub(super) fn listed_session(&self, id: &str) -> Option<SessionView> {
         let loaded = self.node.records.load::<Session>(&record::key(&SessionId::new(id)));
-        loaded.ok().flatten().map(|loaded| self.session_view(&loaded, &self.features.users.list.phone_book_at_hand()))
+        let Ok(Some(loaded)) = loaded else { return None };
+        Some(self.session_view(&loaded, &self.features.users.list.phone_book_at_hand()))
     }
 
     /// A session's value in a column, in the form in which it is compared.
@@ -107,19 +102,26 @@ impl NodeBackend {
 }
 
 fn call_view(session: &Session, id: &str, call: &Call, book: &PhoneBook) -> CallView {
-    let displayed = |party: &str| match party.strip_prefix("tel:") {
-        Some(_) => masked_head(party).split_off("tel:".len()),
-        None => masked(party),
-    };
-    // No other party has answered or is ringing yet.
-    let called = call.called.as_device().filter(|called| call.parties.is_empty() && *called != session.line);
-    let parties = || call.parties.keys().map(String::as_str).chain(called).filter(|party| is_address(party));
+    let mut parties = Vec::from_iter(call.parties.keys().map(String::as_str));
+    // Until another party rings or answers, the dialled number stands for it.
+    if parties.is_empty()
+        && let Some(called) = call.called.as_device()
+        && called != session.line
+    {
+        parties.push(called);
+    }
+    parties.retain(|party| is_address(party));
+
+    let mut with = Vec::new();
+    let mut names = Vec::new();
+    for party in parties {
+        with.push(if party.starts_with("tel:") { masked_head(party).split_off("tel:".len()) } else { masked(party) });
+        names.push(book.name_of(party).or(session.name_of_party(party)).unwrap_or_default().to_owned());
+    }
     CallView {
         state: format!("{:?}", call.local).to_lowercase(),
-        with: parties().map(displayed).collect(),
-        names: parties()
-            .map(|party| book.name_of(party).or(session.name_of_party(party)).unwrap_or_default().to_owned())
-            .collect(),
+        with,
+        names,
         since_ms: session.calls_began.get(id).map(|at| at.0),
     }
 }

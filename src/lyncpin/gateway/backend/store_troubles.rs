@@ -13,10 +13,6 @@ use lyncpin_proto::text::plural::listed;
 
 /// One trouble for each machine's own problem, and one for each kind of lost packets.
 pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -> Vec<TroubleView> {
-    let trouble = |spares_nodes: bool, says: String, remedy: &str| {
-        let what = if spares_nodes { AlertName::WitnessCannotStore } else { AlertName::CannotStore };
-        TroubleView { what: what.into(), says, remedy: remedy.to_owned() }
-    };
     let is_witness = |name: &str| Some(name) == witness;
     let mut troubles = Vec::new();
     let mut ways = Vec::new();
@@ -42,12 +38,13 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
                 continue;
             }
         };
-        troubles.push(trouble(is_witness(name), format!("{name} cannot store changes: {reason}"), remedy));
+        troubles.push(cannot_store(is_witness(name), format!("{name} cannot store changes: {reason}"), remedy));
     }
+
     if !ways.is_empty() {
         let remedy =
             "correct the MTU of the machines and of the network between them; test it with `ping -M do -s 1472`";
-        troubles.push(trouble(spares_nodes, format!("large packets are lost {}", listed(&ways)), remedy));
+        troubles.push(cannot_store(spares_nodes, format!("large packets are lost {}", listed(&ways)), remedy));
     }
     if !cuts.is_empty() {
         troubles.push(TroubleView {
@@ -56,15 +53,23 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
             remedy: "check the firewall, the routes and the MTU between them. Stop no machine until then".to_owned(),
         });
     }
-    troubles.extend(farthest.map(|(round_trip, from, to)| TroubleView {
-        what: AlertName::VotersFar.into(),
-        says: format!(
-            "the round trip between {from} and {to} takes {} ms, which is too long for the pace",
-            round_trip.as_millis()
-        ),
-        remedy: distance_remedy(round_trip),
-    }));
+    if let Some((round_trip, from, to)) = farthest {
+        troubles.push(TroubleView {
+            what: AlertName::VotersFar.into(),
+            says: format!(
+                "the round trip between {from} and {to} takes {} ms, which is too long for the pace",
+                round_trip.as_millis()
+            ),
+            remedy: distance_remedy(round_trip),
+        });
+    }
     troubles
+}
+
+/// `spares_nodes`: the problem concerns only the witness.
+fn cannot_store(spares_nodes: bool, says: String, remedy: &str) -> TroubleView {
+    let what = if spares_nodes { AlertName::WitnessCannotStore } else { AlertName::CannotStore };
+    TroubleView { what: what.into(), says, remedy: remedy.to_owned() }
 }
 
 pub(crate) fn distance_remedy(round_trip: Duration) -> String {
@@ -77,7 +82,10 @@ pub(crate) fn distance_remedy(round_trip: Duration) -> String {
 
 pub(crate) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
     let error = require_space(data_dir, 0).err()?;
-    (error.kind() == ErrorKind::StorageFull).then(|| TroubleView {
+    if error.kind() != ErrorKind::StorageFull {
+        return None;
+    }
+    Some(TroubleView {
         what: AlertName::DiskFull.into(),
         says: format!("{error} in {}", data_dir.display()),
         remedy: "free some space there. With a full disk, this machine stops and cannot start".to_owned(),

@@ -133,6 +133,8 @@ fn until_in_use(call: &Call, version: u64, is_wanted: impl Fn(&SettingsView) -> 
         if let Some(rollback) = all.iter().find(|later| later.version > version && later.is_rollback) {
             return Err(Failed::Reason(format!("{} {}", rollback.author, rollback.comment)));
         }
+
+        // A node's error or silence counts only when it has lasted for `SILENT_MAX`.
         failure = view.nodes.iter().find_map(|node| Some(format!("{}: {}", node.name, node.error.as_ref()?)));
         if failure.is_none() && view.nodes.iter().all(|node| node.version.is_some()) {
             all_answered_at = Instant::now();
@@ -141,17 +143,28 @@ fn until_in_use(call: &Call, version: u64, is_wanted: impl Fn(&SettingsView) -> 
         if failure.is_some() && is_late {
             break;
         }
-        if is_wanted(&view) && view.nodes.iter().all(|node| node.version.map_or(is_late, |in_use| in_use >= version)) {
-            let states = view.nodes.iter().map(|node| match node.version {
-                Some(in_use) => format!("{} uses version {in_use}", node.name),
-                None => format!("{} does not answer, and applies it when it returns", node.name),
-            });
-            return Ok(states.collect::<Vec<_>>().join("; "));
+        let is_rolled_out = view.nodes.iter().all(|node| match node.version {
+            Some(in_use) => in_use >= version,
+            None => is_late,
+        });
+        if is_wanted(&view) && is_rolled_out {
+            return Ok(versions_in_use(&view));
         }
     }
     Err(Failed::Reason(
         failure.unwrap_or(format!("version {version} is stored, but not in use yet; see `lyncpin ctl status`")),
     ))
+}
+
+fn versions_in_use(view: &SettingsView) -> String {
+    let mut states = Vec::new();
+    for node in &view.nodes {
+        states.push(match node.version {
+            Some(in_use) => format!("{} uses version {in_use}", node.name),
+            None => format!("{} does not answer, and applies it when it returns", node.name),
+        });
+    }
+    states.join("; ")
 }
 
 fn show(mut view: SettingsView, out: &mut impl Write) -> Result<(), Failed> {
@@ -215,7 +228,9 @@ fn cell(value: &Option<String>) -> String {
 }
 
 pub(in crate::cli) fn until_newest_is_in_use(call: &Call) -> Result<(), Failed> {
-    let is_in_use =
-        |view: &SettingsView| view.nodes.iter().all(|node| node.version.is_none_or(|in_use| in_use >= view.version));
-    until_in_use(call, 0, is_in_use).map(drop)
+    until_in_use(call, 0, is_newest_in_use).map(drop)
+}
+
+fn is_newest_in_use(view: &SettingsView) -> bool {
+    view.nodes.iter().filter_map(|node| node.version).all(|in_use| in_use >= view.version)
 }

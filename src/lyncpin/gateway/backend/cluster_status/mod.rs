@@ -74,6 +74,7 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
         }
     }
     statuses.insert(status.id, local_view);
+
     let newest = statuses.values().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
     let mut nodes: Vec<SeenNode> = Vec::new();
     for (id, voter) in &status.voters {
@@ -90,6 +91,7 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
     }
     // A voter that has lost its disk gets a new id. Sorted by name, it keeps its place.
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
+
     let witness = nodes.iter().find(|node| node.role != "data").map(|node| node.name.as_str());
     let mut voters = nodes.iter().filter_map(|node| node.says.as_ref()?.voter.as_ref());
     let is_one_behind = voters.any(|other| pair.is_far_behind(other, &status));
@@ -176,17 +178,19 @@ fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
         reasons.push("there is one node only that serves users".to_owned());
     }
     for node in data {
-        match service(node) {
-            None => reasons.push(format!("{} does not answer", node.name)),
-            Some(service) => {
-                let local = service.not_ready.iter().map(|error| format!("{}: {error}", node.name));
-                reasons.extend(local);
-                if service.links > 0 && service.links_up == 0 && !service.is_starting {
-                    reasons.push(format!("{} has no CTI link that is up", node.name));
-                }
+        if let Some(service) = service(node) {
+            for reason in &service.not_ready {
+                reasons.push(format!("{}: {reason}", node.name));
             }
+            if service.links > 0 && service.links_up == 0 && !service.is_starting {
+                reasons.push(format!("{} has no CTI link that is up", node.name));
+            }
+        } else {
+            reasons.push(format!("{} does not answer", node.name));
         }
-        if let Some(lag) = node.lag.filter(|lag| *lag > LAG_MAX) {
+        if let Some(lag) = node.lag
+            && lag > LAG_MAX
+        {
             reasons.push(format!("{} is {lag} entries behind", node.name));
         }
     }
@@ -281,21 +285,7 @@ pub(super) async fn execute(pair: &ClusterNode, local_view: NodeView, command: A
             pair.remove_voter(id).await.map_err(NotDone::refused)?;
             Ok(Done::new(format!("voter {id} is removed permanently")))
         }
-        AdminCommand::RaiseFeatureLevel => {
-            let cluster = cluster_view(pair, local_view).await;
-            let silent: Vec<String> =
-                cluster.nodes.iter().filter(|node| node.says.is_none()).map(|node| node.name.clone()).collect();
-            if !silent.is_empty() {
-                return Err(Refusal::SilentVoters { names: silent }.into());
-            }
-            let common = cluster.nodes.iter().filter_map(|node| Some(node.says.as_ref()?.feature_level_max)).min();
-            let common = common.unwrap_or_default();
-            if pair.allows(common) {
-                return Ok(Done::new(format!("the cluster is at feature level {} already", cluster.feature_level)));
-            }
-            let level = pair.raise(common).await.map_err(NotDone::failed)?;
-            Ok(Done::new(format!("the cluster is at feature level {level}")))
-        }
+        AdminCommand::RaiseFeatureLevel => raise_feature_level(pair, local_view).await,
         AdminCommand::Restore { .. } => Err(Refusal::WitnessOwnsNoRecords.into()),
         AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover | AdminCommand::Reload => {
             Err(Refusal::WitnessServesNoUsers.into())
@@ -304,6 +294,29 @@ pub(super) async fn execute(pair: &ClusterNode, local_view: NodeView, command: A
             Err(Refusal::WitnessHasNoUserList.into())
         }
     }
+}
+
+/// Raises the level to the highest one that all voters support. So each of them must answer.
+async fn raise_feature_level(pair: &ClusterNode, local_view: NodeView) -> Result<Done, NotDone> {
+    let cluster = cluster_view(pair, local_view).await;
+    let mut silent = Vec::new();
+    let mut supported = Vec::new();
+    for node in &cluster.nodes {
+        match &node.says {
+            Some(report) => supported.push(report.feature_level_max),
+            None => silent.push(node.name.clone()),
+        }
+    }
+    if !silent.is_empty() {
+        return Err(Refusal::SilentVoters { names: silent }.into());
+    }
+
+    let common = supported.into_iter().min().unwrap_or_default();
+    if pair.allows(common) {
+        return Ok(Done::new(format!("the cluster is at feature level {} already", cluster.feature_level)));
+    }
+    let level = pair.raise(common).await.map_err(NotDone::failed)?;
+    Ok(Done::new(format!("the cluster is at feature level {level}")))
 }
 
 /// The report of one node to another: its status, its refused sign-ins, its memory limit and its ports.
@@ -360,17 +373,15 @@ impl NodeBackend {
     /// Keeps the newest takeover that any node reports. The node that handed its sessions over may be stopped
     /// next.
     pub(super) fn remember_takeover(&self, cluster: &ClusterView) {
-        let reported =
-            cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref()?.last_takeover.as_ref());
-        let local = self.node.last_takeover.last().map(|last| last.at.0);
-        if let Some(newest) = reported.max_by_key(|reported| reported.at_ms)
-            && local.is_none_or(|at| newest.at_ms > at)
-        {
-            let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
-            let at = Moment(at_ms);
-            let gap = Duration::from_millis(gap_ms);
-            self.node.last_takeover.was(Takeover { at, is_planned, from, to, moved, stayed, gap });
+        let reported = cluster.nodes.iter().filter_map(|node| service(node)?.last_takeover.as_ref());
+        let Some(newest) = reported.max_by_key(|reported| reported.at_ms) else { return };
+        if self.node.last_takeover.last().is_some_and(|known| known.at.0 >= newest.at_ms) {
+            return;
         }
+        let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
+        let at = Moment(at_ms);
+        let gap = Duration::from_millis(gap_ms);
+        self.node.last_takeover.was(Takeover { at, is_planned, from, to, moved, stayed, gap });
     }
 }
 
