@@ -131,14 +131,7 @@ pub fn run(cli: Cli) -> ExitCode {
         }
         Command::Replay { seed, scenario, dir, program } => replay(seed, scenario.as_deref(), &dir, program),
         Command::Report { folder } => or_two(&folder.display().to_string(), write_report(&folder)),
-        Command::Check { history } => {
-            let judged = History::open(&history).map(|found| {
-                let verdict = judge(&found);
-                println!("{verdict}");
-                ExitCode::from(verdict.exit_code())
-            });
-            or_two(&history.display().to_string(), judged)
-        }
+        Command::Check { history } => or_two(&history.display().to_string(), print_verdict(&history)),
     }
 }
 
@@ -147,6 +140,12 @@ fn or_two(what: &str, result: Result<ExitCode, impl std::fmt::Display>) -> ExitC
         eprintln!("chaos: {what}: {error}");
         ExitCode::from(2)
     })
+}
+
+fn print_verdict(history: &Path) -> Result<ExitCode, OpenError> {
+    let verdict = judge(&History::open(history)?);
+    println!("{verdict}");
+    Ok(ExitCode::from(verdict.exit_code()))
 }
 
 fn write_report(folder: &Path) -> Result<ExitCode, OpenError> {
@@ -159,16 +158,26 @@ fn write_report(folder: &Path) -> Result<ExitCode, OpenError> {
     Ok(ExitCode::from(verdict.exit_code()))
 }
 
+/// The folders of the runs with this seed, sorted by name.
+fn runs_of(seed: u64, scenario: Option<&str>, dir: &Path) -> Vec<PathBuf> {
+    let Ok(entries) = std::fs::read_dir(dir) else { return Vec::new() };
+    let suffix = format!("-{seed}");
+    let mut found = Vec::new();
+    for entry in entries.flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if let Some(of_run) = name.strip_suffix(&suffix)
+            && scenario.is_none_or(|wanted| wanted == of_run)
+        {
+            found.push(entry.path());
+        }
+    }
+    found.sort();
+    found
+}
+
 /// Finds the run's own command in its history and runs it again.
 fn replay(seed: u64, scenario: Option<&str>, dir: &Path, program: Option<PathBuf>) -> ExitCode {
-    let ends = format!("-{seed}");
-    let folders = std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
-    let is_wanted = |folder: &PathBuf| {
-        let name = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        name.strip_suffix(&ends).is_some_and(|of| scenario.is_none_or(|wanted| wanted == of))
-    };
-    let mut found: Vec<PathBuf> = folders.filter(is_wanted).collect();
-    found.sort();
+    let found = runs_of(seed, scenario, dir);
     let folder = match found.as_slice() {
         [one] => one,
         [] => return or_two(&dir.display().to_string(), Err(format!("no run of seed {seed}"))),

@@ -115,7 +115,8 @@ pub fn mutants(args: &MutantsArgs) -> anyhow::Result<()> {
     let wanted: Vec<&Planted> =
         if args.names.is_empty() { ALL.iter().collect() } else { ALL.iter().filter(is_named).collect() };
     ensure!(!wanted.is_empty(), "there is no such bug");
-    let (next, reply) = (Mutex::new(wanted.iter()), Mutex::new(Tally::default()));
+    let next = Mutex::new(wanted.iter());
+    let reply = Mutex::new(Tally::default());
     std::thread::scope(|scope| {
         for _ in 0..args.threads.max(1) {
             scope.spawn(|| {
@@ -154,7 +155,8 @@ impl Planted {
         let started_at = Instant::now();
         let others = (1..=self.seeds).filter(|seed| *seed != self.known);
         let seeds = std::iter::once(self.known).chain(others).take(self.seeds as usize);
-        let (mutant, stops_on) = (Some(self.mutant), self.breaks.to_vec());
+        let mutant = Some(self.mutant);
+        let stops_on = self.breaks.to_vec();
         let batch = Batch { stops_on, shows_progress: false, mutant, ..Batch::new(self.profile, seeds, 1) };
         let outcomes = batch.run();
         let broken = outcomes.last().and_then(|last| {
@@ -188,11 +190,13 @@ struct Proof {
 impl fmt::Display for Proof {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { mutant, broken, profile, seeds, seeds_max, seconds } = self;
-        let (ran, profile) = (seeds.len(), profile.name());
+        let ran = seeds.len();
+        let profile = profile.name();
         let Some(Violation { invariant, what }) = broken else {
             return write!(f, "{mutant}: SURVIVED {ran} seeds of {profile} ({seconds:.1} s)");
         };
-        let (seed, what) = (seeds.last().copied().unwrap_or_default(), what.chars().take(160).collect::<String>());
+        let seed = seeds.last().copied().unwrap_or_default();
+        let what = what.chars().take(160).collect::<String>();
         write!(
             f,
             "{mutant}: {invariant} broken in {profile} seed {seed}, {ran} of at most {seeds_max} ({seconds:.1} s): {what}"

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked, alone, watched};
 use crate::fault::Kind;
-use crate::history::{Asked, Entry, FaultSeen, History, PAGE_CALL, StoreOp, StoreResult, WatchedSeen, What};
+use crate::history::{Entry, FaultSeen, History, PAGE_CALL, StoreOp, StoreResult, WatchedSeen, What};
 
 /// One process of one node: node, and number of its start.
 type Actor = (u32, u32);
@@ -25,30 +25,40 @@ const AFTER_FAULT_US: u64 = 5_000_000;
 /// The services of a watch. If its phone has a second session, each has an owner of its own.
 const OF_WATCHES: [&str; 4] = ["MonitorStart", "SnapshotDevice", "GetDoNotDisturb", "GetForwarding"];
 
+fn loses_link(kind: Kind) -> bool {
+    kind.tests_handover() || kind.loses_links() || kind == Kind::CutPbx
+}
+
+fn hits_another(fault: &FaultSeen, node: u32) -> bool {
+    fault.shows_at().iter().any(|other| *other != node)
+}
+
+/// Any fault can delay a takeover, or its monitors.
+fn may_delay_takeover(fault: &FaultSeen, at_us: u64) -> bool {
+    fault.contains(at_us, 0, if loses_link(fault.kind) { BACK_OFF_US } else { AFTER_FAULT_US })
+}
+
 /// Whether `node` has a reason to get sessions back at this time: from a handover, or from a takeover after it has
 /// given them away.
 fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u64) -> bool {
-    let has_other_failed = |but_us: u64| {
-        let hits_other = |fault: &FaultSeen| fault.shows_at().iter().any(|other| *other != node);
-        faults.iter().any(|fault| fault.began_us < at_us && fault.began_us != but_us && hits_other(fault))
-    };
-    let loses_link = |kind: Kind| kind.tests_handover() || kind.loses_links() || kind == Kind::CutPbx;
-    // Any fault can delay a takeover, or its monitors.
-    let may_take_over = faults
-        .iter()
-        .any(|fault| fault.contains(at_us, 0, if loses_link(fault.kind) { BACK_OFF_US } else { AFTER_FAULT_US }));
-    faults.iter().any(|fault| {
-        let loses_link = loses_link(fault.kind);
-        let is_elsewhere = fault.shows_at().iter().any(|other| *other != node);
+    let may_take_over = faults.iter().any(|fault| may_delay_takeover(fault, at_us));
+    for fault in faults {
+        if loses_link(fault.kind) && hits_another(fault, node) && fault.contains(at_us, 0, BACK_OFF_US) {
+            return true;
+        }
         // In a live run, the node exits after its switchover.
         let is_switchover = fault.kind == Kind::Switchover && history.run.is_simulated;
-        (loses_link && is_elsewhere && fault.contains(at_us, 0, BACK_OFF_US))
-            || (is_switchover && fault.contains(at_us, 0, AFTER_SWITCHOVER_US))
-            || ((loses_link || is_switchover)
-                && fault.began_us < at_us
-                && may_take_over
-                && has_other_failed(fault.began_us))
-    })
+        if is_switchover && fault.contains(at_us, 0, AFTER_SWITCHOVER_US) {
+            return true;
+        }
+
+        let may_have_moved_sessions = (loses_link(fault.kind) || is_switchover) && fault.began_us < at_us;
+        let mut further = faults.iter().filter(|other| other.began_us < at_us && other.began_us != fault.began_us);
+        if may_have_moved_sessions && may_take_over && further.any(|other| hits_another(other, node)) {
+            return true;
+        }
+    }
+    false
 }
 
 /// Whether `node` has had such a reason between these two times.
@@ -77,25 +87,9 @@ pub fn check(history: &History) -> Checked {
     let mut only_watched: BTreeSet<&str> = watched::phones(history).collect();
     let page_calls = history.operations().filter(|(_, operation)| operation.op == PAGE_CALL);
     let on_page: BTreeSet<&str> = page_calls.map(|(_, operation)| operation.user.as_str()).collect();
+
     for &Entry { at_us, ref what } in &history.entries {
-        // A node that serves alone opens a session of its own for each person who is signed in to the page.
-        let is_second_session = |asked: &Asked| {
-            asked.user.as_deref().is_some_and(|user| on_page.contains(user))
-                && alone::is_reading(&asked.service)
-                && alone::was_alone(history, asked.node, at_us)
-        };
-        let is_ambiguous = |asked: &Asked| {
-            let has_one_session = asked.user.as_deref().is_some_and(|user| only_watched.contains(user));
-            has_watches && !has_one_session && OF_WATCHES.contains(&asked.service.as_str())
-        };
         let asked = match what {
-            // The PBX's record does not show which of the two sessions has sent it.
-            What::Asked(asked) if is_ambiguous(asked) || is_second_session(asked) => continue,
-            What::Asked(asked)
-                if has_spare_monitors && asked.session.is_none() && alone::is_reading(&asked.service) =>
-            {
-                continue;
-            }
             What::Watched(WatchedSeen::Visited { user }) => {
                 only_watched.remove(user.as_str());
                 continue;
@@ -109,8 +103,21 @@ pub fn check(history: &History) -> Checked {
             _ => continue,
         };
         let Some(user) = asked.user.as_deref() else { continue };
+
+        // The PBX's record does not show which of a phone's two sessions has sent a service.
+        let may_be_of_watch =
+            has_watches && !only_watched.contains(user) && OF_WATCHES.contains(&asked.service.as_str());
+        // A node that serves alone opens a session of its own for each person who is signed in to the page.
+        let is_reading = alone::is_reading(&asked.service);
+        let may_be_of_page = on_page.contains(user) && is_reading && alone::was_alone(history, asked.node, at_us);
+        let may_be_of_spare_monitor = has_spare_monitors && asked.session.is_none() && is_reading;
+        if may_be_of_watch || may_be_of_page || may_be_of_spare_monitor {
+            continue;
+        }
+
         observed += 1;
-        let (actor, is_monitor) = ((asked.node, asked.incarnation), asked.service == "MonitorStart");
+        let actor = (asked.node, asked.incarnation);
+        let is_monitor = asked.service == "MonitorStart";
         if is_monitor && may_get_sessions(history, &faults, asked.node, at_us) {
             for (_, actors) in sessions.iter_mut().filter(|((own, _), _)| *own == user) {
                 actors.remove(&actor);
@@ -137,6 +144,7 @@ pub fn check(history: &History) -> Checked {
                 actors.remove(&actor);
             }
         }
+
         let own = actors.entry(actor).or_insert(Acts { first_us: at_us, last_us: at_us });
         own.last_us = at_us;
         let began_us = own.first_us;

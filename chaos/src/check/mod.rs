@@ -103,22 +103,24 @@ const CHECKS: &[Check] = &[
 
 /// How long the machine itself was stalled between these two times. A stall is recorded at its end.
 fn stalled_us(history: &History, from_us: u64, to_us: u64) -> u64 {
-    let within = history.entries.iter().filter_map(|entry| match &entry.what {
-        What::Stall { us } => Some(entry.at_us.min(to_us).saturating_sub(entry.at_us.saturating_sub(*us).max(from_us))),
-        _ => None,
-    });
-    within.sum()
+    let mut stalled_us = 0;
+    for entry in &history.entries {
+        let What::Stall { us } = &entry.what else { continue };
+        let start_us = entry.at_us.saturating_sub(*us).max(from_us);
+        let end_us = entry.at_us.min(to_us);
+        stalled_us += end_us.saturating_sub(start_us);
+    }
+    stalled_us
 }
 
 /// Checks all of them, in order.
 pub fn all(history: &History) -> Vec<Finding> {
     let excused = alone::with_lost_dialogs_excused(history);
-    CHECKS
-        .iter()
-        .map(|(id, title, check)| {
-            let (observed, mut breaches) = check(if alone::INVARIANTS.contains(id) { history } else { &excused });
-            breaches.sort_by_key(|breach| breach.at_us);
-            Finding { id: (*id).to_owned(), title: (*title).to_owned(), observed, breaches }
-        })
-        .collect()
+    let mut findings = Vec::new();
+    for (id, title, check) in CHECKS {
+        let (observed, mut breaches) = check(if alone::INVARIANTS.contains(id) { history } else { &excused });
+        breaches.sort_by_key(|breach| breach.at_us);
+        findings.push(Finding { id: (*id).to_owned(), title: (*title).to_owned(), observed, breaches });
+    }
+    findings
 }

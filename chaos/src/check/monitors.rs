@@ -11,7 +11,8 @@ const REPORTED_WITHIN_US: u64 = 500_000;
 pub fn check(history: &History) -> Checked {
     // Since when each node has reported too few. `None`: that is a breach already.
     let mut wrong_since: BTreeMap<u32, Option<u64>> = BTreeMap::new();
-    let (mut observed, mut breaches) = (0, Vec::new());
+    let mut observed = 0;
+    let mut breaches = Vec::new();
     for entry in &history.entries {
         let What::Unmonitored { node, users, reported } = &entry.what else { continue };
         observed += 1;
@@ -22,7 +23,8 @@ pub fn check(history: &History) -> Checked {
         let since = wrong_since.entry(*node).or_insert(Some(entry.at_us));
         if since.is_some_and(|since_us| entry.at_us > since_us + REPORTED_WITHIN_US) {
             *since = None;
-            let (count, first) = (users.len(), &users[0]);
+            let count = users.len();
+            let first = &users[0];
             let what =
                 format!("node {node} has no monitor for {count} phones, such as {first}, and reports {reported}");
             breaches.push(Breach::at(entry.at_us, what));

@@ -12,7 +12,8 @@ use crate::history::{History, What};
 const SHOWN_WITHIN_US: u64 = 500_000;
 
 pub fn check(history: &History) -> Checked {
-    let (mut moved_us, mut failed_us) = (u64::MAX, u64::MAX);
+    let mut moved_us = u64::MAX;
+    let mut failed_us = u64::MAX;
     for fault in history.faults() {
         match fault.kind {
             Kind::Switchover if history.run.is_simulated => moved_us = moved_us.min(fault.began_us),
@@ -20,8 +21,11 @@ pub fn check(history: &History) -> Checked {
             _ => failed_us = failed_us.min(fault.began_us),
         }
     }
-    let (mut signed_in, mut calls, mut rings, mut shown) =
-        (BTreeSet::new(), BTreeSet::new(), Vec::new(), BTreeMap::new());
+
+    let mut signed_in = BTreeSet::new();
+    let mut calls = BTreeSet::new();
+    let mut rings = Vec::new();
+    let mut shown = BTreeMap::new();
     for entry in &history.entries {
         match &entry.what {
             What::SignedIn { user, .. } => _ = signed_in.insert(user),
@@ -38,6 +42,7 @@ pub fn check(history: &History) -> Checked {
             _ => {}
         }
     }
+
     let mut breaches = Vec::new();
     for &(rang_us, user, call) in &rings {
         let result = match shown.get(&(user, call)) {

@@ -42,10 +42,12 @@ fn used(place: &Place) -> Result<[f64; 2]> {
 }
 
 async fn round(place: &Place, work: Work) -> Result<Cost> {
-    let (before, began) = (used(place)?, Instant::now());
+    let before = used(place)?;
+    let began = Instant::now();
     let parties = place.users.chunks(if matches!(work, Work::Call) { 2 } else { 1 });
     let count: f64 = try_join_all(parties.map(|users| repeat(work, users, began + RUN))).await?.iter().sum();
-    let (per_second, after) = (count / began.elapsed().as_secs_f64(), used(place)?);
+    let per_second = count / began.elapsed().as_secs_f64();
+    let after = used(place)?;
     Ok(Cost { voters_us: (after[0] - before[0]) / count, simulated_us: (after[1] - before[1]) / count, per_second })
 }
 

@@ -43,8 +43,10 @@ impl Drills<'_> {
 
     pub async fn scale(mut self, few: u32, rounds: u32, table: &mut Table) -> Result<()> {
         let many = 10 * few;
-        let (small, large) = (self.kill(few, rounds, table).await, self.kill(many, 1, table).await);
-        let (small, large) = (small.figures(ALL_ANSWERED), large.figures(ALL_ANSWERED));
+        let small = self.kill(few, rounds, table).await;
+        let large = self.kill(many, 1, table).await;
+        let small = small.figures(ALL_ANSWERED);
+        let large = large.figures(ALL_ANSWERED);
         let name = format!("drill, {many} users: all asked at once are answered");
         let times = large.iter().zip(small).map(|(large, small)| large / small);
         table.add(&format!("{name}, times the time for {few}"), Goal::AtMost(12.0), times);
@@ -85,7 +87,8 @@ impl Drills<'_> {
         let mut all: Vec<Vec<Drill>> = self.builds.iter().map(|_| Vec::new()).collect();
         for round in 1..=rounds {
             for (build, drills) in self.builds.iter().zip(&mut all) {
-                let (name, mut drill) = (format!("{fault}-{users}-{round}"), Drill::default());
+                let name = format!("{fault}-{users}-{round}");
+                let mut drill = Drill::default();
                 eprintln!("  {}/{name} ...", build.name);
                 let build = Build { folder: build.folder.join(&name), ..build.clone() };
                 match drill.run(&self.builds[0].program, &build, fault, users, self.timeout).await {

@@ -126,33 +126,41 @@ impl Goals {
         let needs_machines = parts.iter().any(Part::needs_machines);
         ensure!(!needs_machines || can_have_machines(), "this needs root, keepalived and iproute2");
         // A build may need the network, so it comes before the namespaces.
-        let (programs, began) = (self.programs()?, Instant::now());
+        let programs = self.programs()?;
+        let began = Instant::now();
         if self.inside {
             machines::create_bridge()?;
         } else if needs_machines {
             let arguments = Vec::from_iter(std::env::args_os().skip(1).chain(["--inside".into()]));
             return Ok(ExitCode::from(shell::in_namespaces(&arguments)));
         }
-        let (mut table, mut has_failed) = (Table::default(), false);
+        let mut table = Table::default();
+        let mut has_failed = false;
         for part in &parts {
             let name = format!("{part:?}").to_lowercase();
             eprintln!("{name}, after {} s ...", began.elapsed().as_secs());
             let folder = self.dir.join(format!("goals-{}-{name}", std::process::id()));
             std::fs::create_dir_all(&folder)?;
-            let build = |(name, program): (&'static str, &PathBuf)| Build {
-                name,
-                is_reference: name == "beside",
-                program: program.clone(),
-                pace: self.pace.clone(),
-                has_tls: self.tls,
-                folder: folder.join(name),
-            };
-            let builds: Vec<Build> = ["this", "beside"].into_iter().zip(&programs).map(build).collect();
+            let mut builds = Vec::new();
+            for (name, program) in ["this", "beside"].into_iter().zip(&programs) {
+                builds.push(Build {
+                    name,
+                    is_reference: name == "beside",
+                    program: program.clone(),
+                    pace: self.pace.clone(),
+                    has_tls: self.tls,
+                    folder: folder.join(name),
+                });
+            }
+
             // The tasks of a part end with its runtime.
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             match runtime.block_on(self.measure(*part, &builds, &mut table)) {
-                Ok(()) => std::fs::remove_dir_all(&folder)
-                    .unwrap_or_else(|error| eprintln!("{} is not removed: {error}", folder.display())),
+                Ok(()) => {
+                    if let Err(error) = std::fs::remove_dir_all(&folder) {
+                        eprintln!("{} is not removed: {error}", folder.display());
+                    }
+                }
                 Err(error) => {
                     has_failed = true;
                     table.note(format!("`{name}` has FAILED: {error:#}. See {}.", folder.display()));

@@ -98,7 +98,8 @@ impl PhoneSystem {
         if variant.has_asterisk {
             let exchange = Exchange::with_phones(folder, None, phones)?;
             std::fs::write(folder.join("secret"), "lab\n")?;
-            let (host, keys) = (exchange.host(), variant.link_keys);
+            let host = exchange.host();
+            let keys = variant.link_keys;
             let link = format!(
                 "[[cti]]\nname = \"cm1\"\naddress = \"ami://lyncpin@{host}\"\npassword_file = \"secret\"\n{keys}"
             );
@@ -138,7 +139,8 @@ impl Place {
     }
 
     async fn start_at(build: &Build, count: usize, addresses: Addresses, variant: Variant) -> Result<Self> {
-        let (folder, has_tls) = (&build.folder, build.has_tls || variant.has_address);
+        let folder = &build.folder;
+        let has_tls = build.has_tls || variant.has_address;
         let first = if variant.has_asterisk { FIRST_AT_ASTERISK } else { FIRST };
         let page_users = first + count..first + count + variant.page_users;
         std::fs::create_dir_all(folder)?;
@@ -172,7 +174,8 @@ impl Place {
         };
         configure(folder, &addresses, &settings)?;
         drop(settings);
-        let machines = variant.has_address.then(|| Machines::start(&build.program, folder)).transpose()?;
+
+        let machines = if variant.has_address { Some(Machines::start(&build.program, folder)?) } else { None };
         let pair =
             Pair::start_in(variant.has_address.then_some(network::namespace), &build.program, folder, addresses)?;
         let front_end = front_end::start(folder, variant.own_host(), has_tls.then(|| way.clone())).await?;

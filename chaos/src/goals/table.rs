@@ -53,7 +53,8 @@ impl Table {
     /// `values`: of this build, then of the other one if it was measured.
     pub fn add(&mut self, name: &str, goal: Goal, values: impl IntoIterator<Item = f64>) {
         let mut values = values.into_iter();
-        let (own, beside) = (values.next(), values.next());
+        let own = values.next();
+        let beside = values.next();
         let ratio = own.zip(beside).map(|(own, beside)| own / beside).filter(|ratio| ratio.is_finite());
         let mut row = format!("| {name} | {} | {} | {} |", shown(beside), shown(own), shown(ratio));
         let verdict = match goal {
@@ -62,7 +63,11 @@ impl Table {
             Goal::RatioAtMost(limit) => Some(("ratio at most", limit, ratio.map(|ratio| ratio <= limit))),
         };
         if let Some((bound, limit, is_met)) = verdict {
-            let result = is_met.map_or("unknown", |is_met| if is_met { "met" } else { "missed" });
+            let result = match is_met {
+                Some(true) => "met",
+                Some(false) => "missed",
+                None => "unknown",
+            };
             row += &format!(" {bound} {limit} | {result} |");
         }
         eprintln!("{row}");

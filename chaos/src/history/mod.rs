@@ -377,7 +377,9 @@ impl History {
             out.write_all(text.as_bytes())
         };
         line(serde_json::to_string(&self.run))?;
-        self.entries.iter().try_for_each(|entry| line(serde_json::to_string(entry)))?;
+        for entry in &self.entries {
+            line(serde_json::to_string(entry))?;
+        }
         let seal = Seal { sealed: self.entries.len(), digest: format!("{hash:016x}") };
         writeln!(out, "{}", serde_json::to_string(&seal)?)
     }
@@ -395,10 +397,13 @@ impl History {
         if seal.sealed + 1 != body.len() || seal.digest != format!("{hash:016x}") {
             return Err(OpenError::Unsealed);
         }
-        let broken = |n: usize| move |reason| OpenError::Line { line: n + 1, why: reason };
-        let run = serde_json::from_str(&body[0]).map_err(broken(0))?;
-        let entry = |(n, line): (usize, &String)| serde_json::from_str(line).map_err(broken(n + 1));
-        Ok(Self { run, entries: body[1..].iter().enumerate().map(entry).collect::<Result<_, _>>()? })
+
+        let run = serde_json::from_str(&body[0]).map_err(|why| OpenError::Line { line: 1, why })?;
+        let mut entries = Vec::new();
+        for (line, text) in (2..).zip(&body[1..]) {
+            entries.push(serde_json::from_str(text).map_err(|why| OpenError::Line { line, why })?);
+        }
+        Ok(Self { run, entries })
     }
 
     pub fn operations(&self) -> impl Iterator<Item = (u64, &Operation)> {

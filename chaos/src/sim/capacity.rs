@@ -28,11 +28,14 @@ impl Plan {
     /// Every second seed begins with a planned move, which I31 judges.
     pub(super) fn at_a_limited_pbx(seed: u64) -> Self {
         let mut random = Random::new(seed ^ 0xca9_ac17);
-        let (users, requests_per_s) = (random.within(30..70), *random.pick(&[25, 25, 40, 40, 100, 200]));
+        let users = random.within(30..70);
+        let requests_per_s = *random.pick(&[25, 25, 40, 40, 100, 200]);
         let recovery_ms = 1_000 + users * REQUESTS_PER_PHONE * 1_000 / u64::from(requests_per_s);
-        let (mut faults, mut at_ms) = (Vec::new(), CALM_AT_MS + random.within(500..2_500));
+        let mut faults = Vec::new();
+        let mut at_ms = CALM_AT_MS + random.within(500..2_500);
         for nth in 0..2 {
-            let (node, lasts_ms) = (*random.pick(&DATA), random.within(100..1_500));
+            let node = *random.pick(&DATA);
+            let lasts_ms = random.within(100..1_500);
             let is_planned = nth == 0 && seed.is_multiple_of(2);
             let together = match random.within(0..8) {
                 _ if is_planned => vec![Fault::Switchover],
@@ -50,10 +53,15 @@ impl Plan {
         }
         let limit = Fault::PbxLimit { requests_per_s };
         faults.insert(0, Planned { at_ms: CALM_AT_MS, lasts_ms: at_ms - CALM_AT_MS, fault: limit });
-        let (late_permille, late_us, lost_permille, twice_permille) = (0, 1..2, 0, 0);
         Self {
             profile: Profile::Capacity,
-            conditions: Conditions { delay_us: 100..3_000, late_permille, late_us, lost_permille, twice_permille },
+            conditions: Conditions {
+                delay_us: 100..3_000,
+                late_permille: 0,
+                late_us: 1..2,
+                lost_permille: 0,
+                twice_permille: 0,
+            },
             faults,
             faults_until_ms: at_ms + 100,
             pace_ms: 400,
@@ -68,12 +76,14 @@ impl World {
     /// Signs in, and gets calls without answering. The last one rings until the run ends, so I4 fails if the phone's
     /// monitor never returns.
     pub(super) async fn get_calls(self: Rc<Self>, person: Rc<Person>) {
-        let (until_ms, phone) = (self.plan.faults_until_ms, device(person.number));
+        let until_ms = self.plan.faults_until_ms;
+        let phone = device(person.number);
         while self.run_log.now_ms() < until_ms && !person.sign_in().await {}
         let calls_per_s = if self.plan.seed % 6 == 4 { RUSH_CALLS_PER_S } else { CALLS_PER_S };
         let mean_pause_ms = self.plan.users * 1_000 / calls_per_s;
         loop {
-            let (pause_ms, rings_ms) = (random::within(1..2 * mean_pause_ms), random::within(RINGS_MS));
+            let pause_ms = random::within(1..2 * mean_pause_ms);
+            let rings_ms = random::within(RINGS_MS);
             if self.run_log.now_ms() + pause_ms + rings_ms >= until_ms {
                 break;
             }

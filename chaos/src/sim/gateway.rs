@@ -177,9 +177,12 @@ impl Peers for SimulatedPeers {
     }
 
     fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        let (net, own, to) = (self.net.clone(), self.local.replica().id(), self.local.named(to));
+        let net = self.net.clone();
+        let own = self.local.replica().id();
+        let to = self.local.named(to);
         Box::pin(async move {
-            let (to, within) = (to.ok_or("no such voter")?, Duration::from_millis(SEND_TIMEOUT_MS));
+            let to = to.ok_or("no such voter")?;
+            let within = Duration::from_millis(SEND_TIMEOUT_MS);
             match net.ask(own, to, Question::PeerMessage(message), within).await {
                 Ok(Answer::PeerMessage(reply)) => Ok(reply),
                 _ => Err("no reply".to_owned()),
@@ -188,6 +191,7 @@ impl Peers for SimulatedPeers {
     }
 
     fn last_contact(&self, lost: Incarnation) -> Option<Instant> {
-        self.local.lost().filter(|(incarnation, _)| *incarnation == lost).map(|(_, at)| at)
+        let (incarnation, at) = self.local.lost()?;
+        (incarnation == lost).then_some(at)
     }
 }

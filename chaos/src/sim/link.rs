@@ -28,13 +28,12 @@ pub const NAME: &str = "cm1";
 
 /// The settings of both nodes' links. The heartbeat is the default; the other times are those of a run.
 pub fn config(plan: &Plan, request_timeout_ms: u64) -> Cti {
-    let (connect_timeout_ms, backoff_min_ms, backoff_max_ms) = (request_timeout_ms, 200, 400);
     Cti {
         name: NAME.to_owned(),
         request_timeout_ms,
-        connect_timeout_ms,
-        backoff_min_ms,
-        backoff_max_ms,
+        connect_timeout_ms: request_timeout_ms,
+        backoff_min_ms: 200,
+        backoff_max_ms: 400,
         // A takeover follows phones ahead of their sessions only if there are more than this.
         recovery_window: if plan.seed % 3 == 2 { 2 } else { Cti::default().recovery_window },
         // The other profiles' faults begin before a standby has its monitors.
@@ -49,7 +48,8 @@ pub fn start(node: &Arc<Node>, port: Port, origin: Origin, config: Cti) {
     let connector = {
         let wire = wire.clone();
         move |_: &CtiAddress| -> Connecting {
-            let (opening, wire) = (port.open(origin), wire.clone());
+            let opening = port.open(origin);
+            let wire = wire.clone();
             Box::pin(async move {
                 let connection = opening.await.map_err(|_| io::ErrorKind::ConnectionRefused)?;
                 Ok(Box::new(Stream { connection, wire }) as BoxedStream)
@@ -57,7 +57,8 @@ pub fn start(node: &Arc<Node>, port: Port, origin: Origin, config: Cti) {
         }
     };
     let name_caller = {
-        let (wire, records) = (wire.clone(), node.records.clone());
+        let wire = wire.clone();
+        let records = node.records.clone();
         move |_, session: &SessionId| {
             let record = records.load::<Session>(&record::key(session)).ok().flatten();
             if let Some(ToPbx::Service { caller, .. }) = wire.lock().outgoing.back_mut() {

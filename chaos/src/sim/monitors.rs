@@ -30,7 +30,8 @@ impl World {
         loop {
             sleep(LOOK_INTERVAL).await;
             for machine in DATA {
-                let (mut users, mut reported) = (Vec::new(), 0);
+                let mut users = Vec::new();
+                let mut reported = 0;
                 // A node that is not ready, or whose link is down, reports that instead.
                 if let Some(node) = self.gateways.node(machine)
                     && let Some(link) = node.links.by_name(link::NAME)
@@ -54,7 +55,8 @@ impl World {
                 owned.insert(call_id.as_str());
             }
         }
-        let (monitored, mut phones) = (self.pbx.monitored_by(machine), Vec::new());
+        let monitored = self.pbx.monitored_by(machine);
+        let mut phones = Vec::new();
         for person in &self.people {
             let phone = device(person.number);
             let is_served_here = person.client.is_signed_in() && owned.contains(&*person.client.call_id());

@@ -248,7 +248,8 @@ impl Pbx {
 
     /// The devices that have a monitor on an open link of this machine.
     pub fn monitored_by(&self, machine: u64) -> BTreeSet<Arc<str>> {
-        let (state, mut devices) = (self.state.borrow(), BTreeSet::new());
+        let state = self.state.borrow();
+        let mut devices = BTreeSet::new();
         for monitor in state.monitors.values() {
             if state.links.get(&monitor.link).is_some_and(|link| link.machine == machine) {
                 devices.insert(monitor.device.clone());
@@ -272,23 +273,34 @@ impl Pbx {
     }
 }
 
-/// In order of time, then of arrival.
-type Agenda = BTreeMap<(Instant, u64), Scheduled>;
+/// The steps that the PBX has yet to take.
+#[derive(Default)]
+struct Agenda {
+    /// In order of time, then of arrival.
+    steps: BTreeMap<(Instant, u64), Scheduled>,
+    added: u64,
+}
+
+impl Agenda {
+    fn add(&mut self, at: Instant, step: Scheduled) {
+        self.added += 1;
+        self.steps.insert((at, self.added), step);
+    }
+}
 
 async fn work(state: Rc<RefCell<State>>, mut posted: mpsc::UnboundedReceiver<Post>) {
-    let mut agenda = Agenda::new();
-    let mut turn = 0;
+    let mut agenda = Agenda::default();
     loop {
-        let next = agenda.first_key_value().map(|((at, _), _)| *at);
+        let next = agenda.steps.first_key_value().map(|((at, _), _)| *at);
         tokio::select! {
             biased;
             post = posted.recv() => match post {
-                Some(post) => state.borrow_mut().take(post, &mut agenda, &mut turn),
+                Some(post) => state.borrow_mut().take(post, &mut agenda),
                 None => return,
             },
             () = async { sleep_until(next.unwrap_or_else(Instant::now)).await }, if next.is_some() => {
-                if let Some((_, happens)) = agenda.pop_first() {
-                    state.borrow_mut().run_scheduled(happens, &mut agenda, &mut turn);
+                if let Some((_, happens)) = agenda.steps.pop_first() {
+                    state.borrow_mut().run_scheduled(happens, &mut agenda);
                 }
             }
         }
@@ -296,11 +308,6 @@ async fn work(state: Rc<RefCell<State>>, mut posted: mpsc::UnboundedReceiver<Pos
 }
 
 impl State {
-    fn plan(agenda: &mut Agenda, turn: &mut u64, at: Instant, what: Scheduled) {
-        *turn += 1;
-        agenda.insert((at, *turn), what);
-    }
-
     fn delay(&self) -> Duration {
         Duration::from_millis(random::within(self.takes_ms.clone()))
     }
@@ -309,7 +316,7 @@ impl State {
         self.ways.get(&machine).copied().unwrap_or_default()
     }
 
-    fn take(&mut self, post: Post, agenda: &mut Agenda, turn: &mut u64) {
+    fn take(&mut self, post: Post, agenda: &mut Agenda) {
         match post {
             Post::Open { origin, port, opened } => match self.way(origin.machine) {
                 // Err: the node no longer waits, and the connection closes.
@@ -317,30 +324,30 @@ impl State {
                 Way::Refused => {}
                 Way::Silent => self.unanswered.push(opened),
             },
-            Post::Send(sent) => self.forward(sent, agenda, turn),
+            Post::Send(sent) => self.forward(sent, agenda),
             Post::Ring { device } => {
                 log_line!(self.run_log, "PBX   {device} rings");
                 let applied = self.model.ring(&device, Some("+14165550199"));
-                self.report(applied.events, agenda, turn);
+                self.report(applied.events, agenda);
             }
             Post::HangUp { device } => {
                 for call in self.model.snapshot_device(&device).unwrap_or_default() {
                     let clear = Service::ClearConnection { connection: call.connection, reason: None };
                     let applied = self.model.apply(&clear, None);
-                    self.report(applied.events, agenda, turn);
+                    self.report(applied.events, agenda);
                 }
             }
-            Post::SwitchStops(notice) => self.stop_switch(notice, agenda, turn),
+            Post::SwitchStops(notice) => self.stop_switch(notice, agenda),
             Post::SwitchReturns => {
                 if self.restart.take() != Some(RestartNotice::OnlyStops) {
-                    self.report_status(agenda, turn);
+                    self.report_status(agenda);
                 }
             }
             Post::Close { link } => drop(self.links.remove(&link)),
             Post::SetWay { machine, way } => {
                 self.ways.insert(machine, way);
                 match way {
-                    Way::Open => self.release(machine, agenda, turn),
+                    Way::Open => self.release(machine, agenda),
                     Way::Refused => self.cut(machine, agenda),
                     Way::Silent => {}
                 }
@@ -348,19 +355,19 @@ impl State {
         }
     }
 
-    fn stop_switch(&mut self, notice: RestartNotice, agenda: &mut Agenda, turn: &mut u64) {
+    fn stop_switch(&mut self, notice: RestartNotice, agenda: &mut Agenda) {
         self.restart = Some(notice);
         if matches!(notice, RestartNotice::StatusFirst | RestartNotice::OnlyStatus) {
-            self.report_status(agenda, turn);
+            self.report_status(agenda);
         }
         for (xref, monitor) in std::mem::take(&mut self.monitors) {
             if notice != RestartNotice::OnlyStatus {
                 let stop = Received::Event(Event { xref, body: EventBody::MonitorStopped });
-                self.back(monitor.link, stop, Duration::ZERO, agenda, turn);
+                self.back(monitor.link, stop, Duration::ZERO, agenda);
             }
         }
         if notice == RestartNotice::StopsFirst {
-            self.report_status(agenda, turn);
+            self.report_status(agenda);
         }
     }
 
@@ -371,22 +378,30 @@ impl State {
         }
     }
 
-    fn report_status(&mut self, agenda: &mut Agenda, turn: &mut u64) {
+    fn report_status(&mut self, agenda: &mut Agenda) {
         for link in Vec::from_iter(self.links.keys().copied()) {
-            self.back(link, Received::StatusReport { invoke: 1, status: self.status() }, Duration::ZERO, agenda, turn);
+            self.back(link, Received::StatusReport { invoke: 1, status: self.status() }, Duration::ZERO, agenda);
         }
     }
 
     fn open(&mut self, origin: Origin, port: Port) -> Connection {
-        let ((back, received), now) = (mpsc::unbounded_channel(), Instant::now());
+        let (back, received) = mpsc::unbounded_channel();
+        let now = Instant::now();
+        let link = Link {
+            machine: origin.machine,
+            back,
+            last_in: now,
+            last_out: now,
+            held_in: Vec::new(),
+            held_out: Vec::new(),
+        };
         self.next_link += 1;
-        let (machine, held_in, held_out) = (origin.machine, Vec::new(), Vec::new());
-        self.links.insert(self.next_link, Link { machine, back, last_in: now, last_out: now, held_in, held_out });
+        self.links.insert(self.next_link, link);
         Connection { port, link: self.next_link, origin, received }
     }
 
     /// Only services take the PBX's time.
-    fn forward(&mut self, sent: Sent, agenda: &mut Agenda, turn: &mut u64) {
+    fn forward(&mut self, sent: Sent, agenda: &mut Agenda) {
         let takes = if matches!(sent.message, ToPbx::Own(_)) { Duration::from_millis(1) } else { self.delay() };
         let way = self.way(sent.origin.machine);
         let Some(end) = self.links.get_mut(&sent.link) else { return };
@@ -394,10 +409,10 @@ impl State {
             return end.held_in.push(sent);
         }
         end.last_in = end.last_in.max(Instant::now() + takes);
-        Self::plan(agenda, turn, end.last_in, Scheduled::Arrives(sent));
+        agenda.add(end.last_in, Scheduled::Arrives(sent));
     }
 
-    fn release(&mut self, machine: u64, agenda: &mut Agenda, turn: &mut u64) {
+    fn release(&mut self, machine: u64, agenda: &mut Agenda) {
         let mut held = Vec::new();
         for link in self.links.values_mut().filter(|link| link.machine == machine) {
             // Err: the node has just closed the link.
@@ -407,32 +422,32 @@ impl State {
             held.append(&mut link.held_in);
         }
         for sent in held {
-            self.forward(sent, agenda, turn);
+            self.forward(sent, agenda);
         }
     }
 
     fn cut(&mut self, machine: u64, agenda: &mut Agenda) {
         let cut: Vec<u64> = self.links.iter().filter(|(_, link)| link.machine == machine).map(|(id, _)| *id).collect();
         self.links.retain(|_, link| link.machine != machine);
-        agenda.retain(|_, happens| match happens {
+        agenda.steps.retain(|_, happens| match happens {
             Scheduled::Arrives(sent) => !cut.contains(&sent.link) || random::happens(500),
             Scheduled::IsServed(_) | Scheduled::Returns { .. } | Scheduled::Due(_) => true,
         });
     }
 
-    fn run_scheduled(&mut self, happens: Scheduled, agenda: &mut Agenda, turn: &mut u64) {
+    fn run_scheduled(&mut self, happens: Scheduled, agenda: &mut Agenda) {
         match happens {
             Scheduled::Arrives(sent) => {
                 let at = self.limit.reserve(Instant::now());
                 if at <= Instant::now() && self.waiting == 0 {
-                    return self.answer(sent, agenda, turn);
+                    return self.answer(sent, agenda);
                 }
                 self.waiting += 1;
-                Self::plan(agenda, turn, at, Scheduled::IsServed(sent));
+                agenda.add(at, Scheduled::IsServed(sent));
             }
             Scheduled::IsServed(sent) => {
                 self.waiting -= 1;
-                self.answer(sent, agenda, turn);
+                self.answer(sent, agenda);
             }
             Scheduled::Returns { link, what } => {
                 let Some(link) = self.links.get_mut(&link) else { return };
@@ -446,14 +461,14 @@ impl State {
                 let applied = self.model.due(&due);
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
-                    Self::plan(agenda, turn, at, Scheduled::Due(later.what));
+                    agenda.add(at, Scheduled::Due(later.what));
                 }
-                self.report(applied.events, agenda, turn);
+                self.report(applied.events, agenda);
             }
         }
     }
 
-    fn answer(&mut self, sent: Sent, agenda: &mut Agenda, turn: &mut u64) {
+    fn answer(&mut self, sent: Sent, agenda: &mut Agenda) {
         let Sent { link, origin, at, message } = sent;
         match message {
             ToPbx::Own(request) => {
@@ -463,11 +478,11 @@ impl State {
                     LinkRequest::AskStatus => Received::Status(self.status()),
                     _ => return,
                 };
-                self.back(link, answer, Duration::ZERO, agenda, turn);
+                self.back(link, answer, Duration::ZERO, agenda);
             }
             ToPbx::Service { ticket, service, caller } => {
                 let (session, device) = caller.map(|Caller { session, device }| (session, device)).unzip();
-                let (outcome, events) = self.serve(link, device.as_deref(), &service, agenda, turn);
+                let (outcome, events) = self.serve(link, device.as_deref(), &service, agenda);
                 let is_done = !matches!(outcome, Outcome::Failed(_));
                 let Origin { machine, incarnation } = origin;
                 log_line!(
@@ -480,8 +495,8 @@ impl State {
                 // whatever the links' delays.
                 let asked = Asked::of(machine as u32, incarnation as u32, &service, is_done);
                 self.notes.add_at(at, What::Asked(Asked { session, ..asked }));
-                self.back(link, Received::Answer { ticket, outcome }, self.delay() / 4, agenda, turn);
-                self.report(events, agenda, turn);
+                self.back(link, Received::Answer { ticket, outcome }, self.delay() / 4, agenda);
+                self.report(events, agenda);
             }
         }
     }
@@ -492,7 +507,6 @@ impl State {
         device: Option<&str>,
         service: &Service,
         agenda: &mut Agenda,
-        turn: &mut u64,
     ) -> (Outcome, Vec<(Arc<str>, EventBody)>) {
         match service {
             _ if self.restart.is_some() => (Outcome::Failed(Failure::resource_out_of_service()), Vec::new()),
@@ -511,14 +525,14 @@ impl State {
                 self.model.name_trunks(&mut applied.outcome);
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
-                    Self::plan(agenda, turn, at, Scheduled::Due(later.what));
+                    agenda.add(at, Scheduled::Due(later.what));
                 }
                 (applied.outcome, applied.events)
             }
         }
     }
 
-    fn report(&mut self, events: Vec<(Arc<str>, EventBody)>, agenda: &mut Agenda, turn: &mut u64) {
+    fn report(&mut self, events: Vec<(Arc<str>, EventBody)>, agenda: &mut Agenda) {
         let links = &self.links;
         self.monitors.retain(|_, monitor| links.contains_key(&monitor.link));
         for (device, body) in events {
@@ -530,16 +544,16 @@ impl State {
                 .map(|(xref, monitor)| (xref.clone(), monitor.link))
                 .collect();
             for (xref, link) in receivers {
-                self.back(link, Received::Event(Event { xref, body: body.clone() }), self.delay() / 4, agenda, turn);
+                self.back(link, Received::Event(Event { xref, body: body.clone() }), self.delay() / 4, agenda);
             }
         }
     }
 
-    fn back(&mut self, link: u64, what: Received, takes: Duration, agenda: &mut Agenda, turn: &mut u64) {
+    fn back(&mut self, link: u64, what: Received, takes: Duration, agenda: &mut Agenda) {
         let at = Instant::now() + takes;
         let Some(end) = self.links.get_mut(&link) else { return };
         end.last_out = end.last_out.max(at);
-        Self::plan(agenda, turn, end.last_out, Scheduled::Returns { link, what });
+        agenda.add(end.last_out, Scheduled::Returns { link, what });
     }
 }
 

@@ -306,8 +306,8 @@ impl Plan {
             faults.push(Planned { at_ms: at_ms + SWITCHOVER_AFTER_MS, lasts_ms: 10, fault: Fault::LeaderMoves });
             at_ms += SILENCE_EVERY_MS + random.within(0..60);
         }
-        let (late_permille, late_us, lost_permille, twice_permille) = (0, 1..2, 0, 0);
-        let conditions = Conditions { delay_us: 1_000..9_000, late_permille, late_us, lost_permille, twice_permille };
+        let conditions =
+            Conditions { delay_us: 1_000..9_000, late_permille: 0, late_us: 1..2, lost_permille: 0, twice_permille: 0 };
         Self {
             seed,
             profile: Profile::Lease,

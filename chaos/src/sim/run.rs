@@ -121,7 +121,8 @@ impl Machines for World {
 
 impl World {
     async fn run(plan: Rc<Plan>, keeps_log: bool) -> Outcome {
-        let (run_log, notes) = (RunLog::new(keeps_log), Notes::new());
+        let run_log = RunLog::new(keeps_log);
+        let notes = Notes::new();
         node_log::copy_to(&run_log);
         let net = Net::new(plan.conditions.clone());
         for (ends, speed) in &plan.lines {
@@ -129,8 +130,8 @@ impl World {
         }
         let (ended, restarts) = mpsc::unbounded_channel();
         let timers = if plan.lan_timers { Timers::LAN } else { Timers::DEFAULT };
-        let phones = (users::device(1), plan.users as usize);
-        let (pbx, work) = Pbx::new(&phones.0, phones.1, plan.pbx_ms.clone(), run_log.clone(), notes.clone());
+        let (pbx, work) =
+            Pbx::new(&users::device(1), plan.users as usize, plan.pbx_ms.clone(), run_log.clone(), notes.clone());
         spawn_local(work);
         let spread = if random::happens(300) { Spread::ByMessage } else { Spread::ByUser };
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
@@ -140,6 +141,7 @@ impl World {
         if let Some((machine, ms)) = gateways.clocks.wrong {
             log_line!(run_log, "the clock of node {machine} is {ms} ms ahead");
         }
+
         let setting = Setting {
             net: net.clone(),
             run_log: run_log.clone(),
@@ -152,23 +154,31 @@ impl World {
         };
         let machines = ALL.iter().map(|number| Rc::new(RefCell::new(Machine::new(*number, setting.clone())))).collect();
         let numbers = Rc::new(Numbers::default());
-        let people = (1..=plan.users).map(|number| {
-            let (client, numbers) = (hub.user(number), numbers.clone());
-            let (notes, run_log) = (notes.clone(), run_log.clone());
-            let may_lose_dialog = plan.profile == Profile::Alone;
-            Rc::new(Person {
+        let mut people = Vec::new();
+        for number in 1..=plan.users {
+            people.push(Rc::new(Person {
                 number,
-                client,
-                numbers,
+                client: hub.user(number),
+                numbers: numbers.clone(),
                 leaves_permille: plan.leaves_permille,
-                may_lose_dialog,
-                notes,
-                run_log,
-            })
+                may_lose_dialog: plan.profile == Profile::Alone,
+                notes: notes.clone(),
+                run_log: run_log.clone(),
+            }));
+        }
+
+        let world = Rc::new(Self {
+            plan,
+            run_log,
+            net,
+            pbx,
+            machines,
+            notes,
+            people,
+            gateways,
+            health_alone: Default::default(),
+            found: RefCell::default(),
         });
-        let people: Vec<_> = people.collect();
-        let (health_alone, found) = Default::default();
-        let world = Rc::new(Self { plan, run_log, net, pbx, machines, notes, people, gateways, health_alone, found });
         world.clone().go(restarts, start_hub).await
     }
 
@@ -177,7 +187,8 @@ impl World {
         restarts: mpsc::UnboundedReceiver<u64>,
         start_hub: impl FnOnce(Rc<dyn Machines>),
     ) -> Outcome {
-        let (plan, until_ms) = (&self.plan, self.plan.faults_until_ms);
+        let plan = &self.plan;
+        let until_ms = self.plan.faults_until_ms;
         for machine in &self.machines {
             machine.borrow_mut().start();
         }
@@ -201,22 +212,36 @@ impl World {
         if let Some(at_ms) = plan.raises_at_ms {
             spawn_local(self.clone().raise_feature_level(at_ms));
         }
-        let (mut workloads, writers) = (Vec::new(), Rc::new(Writers::default()));
+
+        let mut workloads = Vec::new();
+        let writers = Rc::new(Writers::default());
         for (machine, node) in self.machines[..DATA.len()].iter().cloned().zip(1..) {
-            let (writers, notes, run_log) = (writers.clone(), self.notes.clone(), self.run_log.clone());
-            let client = Client { node, machine, writers, notes, run_log };
+            let client = Client {
+                node,
+                machine,
+                writers: writers.clone(),
+                notes: self.notes.clone(),
+                run_log: self.run_log.clone(),
+            };
             workloads.push(spawn_local(client.write_and_read(plan.clone(), plan.idle_from_ms() + 500)));
         }
-        workloads.extend(self.people.iter().map(|person| match plan.profile {
-            Profile::Alone => spawn_local(self.clone().live_with_lost_dialogs(person.clone())),
-            Profile::Capacity if person.number > DIALLING_USERS => spawn_local(self.clone().get_calls(person.clone())),
-            _ => spawn_local(person.clone().live(plan.idle_from_ms(), plan.pace_ms)),
-        }));
-        workloads.extend(self.gateways.trunks.clone().map(|trunks| spawn_local(self.clone().use_trunk(trunks))));
+        for person in &self.people {
+            workloads.push(match plan.profile {
+                Profile::Alone => spawn_local(self.clone().live_with_lost_dialogs(person.clone())),
+                Profile::Capacity if person.number > DIALLING_USERS => {
+                    spawn_local(self.clone().get_calls(person.clone()))
+                }
+                _ => spawn_local(person.clone().live(plan.idle_from_ms(), plan.pace_ms)),
+            });
+        }
+        if let Some(trunks) = &self.gateways.trunks {
+            workloads.push(spawn_local(self.clone().use_trunk(trunks.clone())));
+        }
         for (number, planned) in (1..).zip(&plan.faults) {
             spawn_local(self.clone().run_fault(number, *planned));
         }
         sleep(Duration::from_millis(until_ms)).await;
+
         self.heal();
         self.notes.phase(Phase::Healing);
         let within = Duration::from_millis(CONVERGENCE_MS);
@@ -230,6 +255,7 @@ impl World {
         if is_healthy && plan.profile == Profile::Alone {
             self.count_sessions().await;
         }
+
         self.notes.phase(Phase::Convergence);
         if is_healthy {
             let proofs = self.people.iter().cloned().map(|person| spawn_local(async move { person.prove().await }));
@@ -249,16 +275,16 @@ impl World {
         for node in &DATA {
             self.notes.add(What::Health { node: *node as u32, serves: is_healthy });
         }
+
         let history = self.history();
         let mut violations = self.found.take();
-        for finding in check::all(&history).into_iter().filter(|finding| !plan.loses_changes() || finding.id == "I13") {
-            let invariant = finding.id;
-            violations.extend(
-                finding
-                    .breaches
-                    .into_iter()
-                    .map(|Breach { what, .. }| Violation { invariant: invariant.clone(), what }),
-            );
+        for finding in check::all(&history) {
+            if plan.loses_changes() && finding.id != "I13" {
+                continue;
+            }
+            for Breach { what, .. } in finding.breaches {
+                violations.push(Violation { invariant: finding.id.clone(), what });
+            }
         }
         for violation in &violations {
             log_line!(self.run_log, "VIOLATION {} {}", violation.invariant, violation.what);
@@ -339,8 +365,9 @@ impl World {
         for machine in &self.machines {
             let Some(running) = machine.borrow().running() else { continue };
             for key in ops::keys(&self.plan) {
-                let (node, start_us, result) =
-                    (running.machine as u32, self.notes.now_us(), ops::seen_at(&running, &key));
+                let node = running.machine as u32;
+                let start_us = self.notes.now_us();
+                let result = ops::seen_at(&running, &key);
                 self.notes.add(What::Store { node, key, start_us, op: StoreOp::Read, result });
             }
         }

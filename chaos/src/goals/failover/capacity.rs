@@ -83,6 +83,24 @@ struct Figures {
     requests_per_idle_phone: f64,
 }
 
+impl Figures {
+    fn hidden_calls(&self) -> f64 {
+        self.calls.iter().filter(|ms| ms.is_none()).count() as f64
+    }
+
+    fn latest_call_ms(&self) -> f64 {
+        percentile(self.calls.iter().flatten().copied(), 100)
+    }
+
+    fn refused_commands(&self) -> f64 {
+        self.commands.iter().filter(|(_, was_refused)| *was_refused).count() as f64
+    }
+
+    fn command_ms(&self, per_cent: usize) -> f64 {
+        percentile(self.commands.iter().map(|(ms, _)| *ms), per_cent)
+    }
+}
+
 impl Capacity {
     /// If a case fails, the others still run.
     pub async fn measure(&self, builds: &[Build], users: usize, table: &mut Table) -> Result<()> {
@@ -130,12 +148,14 @@ impl Capacity {
         let mut site = Site::start(build, users, variant).await?;
         let node = site.prepare(Load::Idle).await?;
         let mut idle = Vec::from_iter(0..users);
-        let (called, dialling) = (site.draw(&mut idle, users / 2), site.draw(&mut idle, users / 4));
+        let called = site.draw(&mut idle, users / 2);
+        let dialling = site.draw(&mut idle, users / 4);
         let idle = BTreeSet::from_iter(site.draw(&mut idle, users).iter().map(phone_of));
         let mut requests = Requests::when_quiet(site.pbx()?).await?;
         limit_requests(site.pbx()?, self.requests_per_s);
 
-        let (began, is_over) = (Instant::now(), Cell::new(false));
+        let began = Instant::now();
+        let is_over = Cell::new(false);
         let patience = PATIENCE + 10 * self.least_recovery(users);
         let causing = async {
             timeout(patience, cause(&site, build, fault, node)).await.context("the move does not end")??;
@@ -216,7 +236,9 @@ async fn repeat<T>(
     users: &[RccUser],
     act: impl AsyncFn(&RccUser, Instant) -> Result<T>,
 ) -> Result<Vec<T>> {
-    let (mut ticks, mut open, mut results) = (interval(every), FuturesUnordered::new(), Vec::new());
+    let mut ticks = interval(every);
+    let mut open = FuturesUnordered::new();
+    let mut results = Vec::new();
     loop {
         tokio::select! {
             at = ticks.tick(), if !is_over.get() => {
@@ -242,14 +264,13 @@ fn add_rows(
         table.add(&format!("{name}: {what}"), goal, values);
     };
     let goal_if = |has_goal: bool, limit: f64| if has_goal { Goal::AtMost(limit) } else { Goal::None };
-    let (is_planned, is_kill) = (fault.is_planned(), fault == Fault::Kill);
+    let is_planned = fault.is_planned();
+    let is_kill = fault == Fault::Kill;
     let standby_takes_over = is_kill && has_monitors;
 
     add("calls", Goal::None, |run| run.calls.len() as f64);
-    add("calls never shown", goal_if(is_planned, 0.0), |run| run.calls.iter().filter(|ms| ms.is_none()).count() as f64);
-    add("latest call shown, ms", goal_if(is_planned, 500.0), |run| {
-        percentile(run.calls.iter().flatten().copied(), 100)
-    });
+    add("calls never shown", goal_if(is_planned, 0.0), Figures::hidden_calls);
+    add("latest call shown, ms", goal_if(is_planned, 500.0), Figures::latest_call_ms);
     if is_planned {
         add("the whole move, s", Goal::None, |run| run.took_s);
     } else if !standby_takes_over {
@@ -261,9 +282,7 @@ fn add_rows(
         run.requests_per_idle_phone
     });
     add("commands", Goal::None, |run| run.commands.len() as f64);
-    add("commands refused", goal_if(!is_kill, 0.0), |run| {
-        run.commands.iter().filter(|(_, was_refused)| *was_refused).count() as f64
-    });
-    add("command p50, ms", Goal::None, |run| percentile(run.commands.iter().map(|(ms, _)| *ms), 50));
-    add("longest command, ms", Goal::AtMost(200.0), |run| percentile(run.commands.iter().map(|(ms, _)| *ms), 100));
+    add("commands refused", goal_if(!is_kill, 0.0), Figures::refused_commands);
+    add("command p50, ms", Goal::None, |run| run.command_ms(50));
+    add("longest command, ms", Goal::AtMost(200.0), |run| run.command_ms(100));
 }

@@ -95,7 +95,8 @@ impl Plan {
         let Self { has_address, has_asterisk, .. } = *self;
         let link_keys = link_keys(has_monitors);
         let variant = Variant { link_keys, has_asterisk, page_users: PAGE_USERS, has_address, has_one_link: false };
-        let (mut running, mut all) = (None, Vec::new());
+        let mut running = None;
+        let mut all = Vec::new();
         for &(load, fault) in cases {
             let mut samples = Samples::default();
             for round in 1..=rounds {

@@ -85,7 +85,8 @@ impl Requests {
     pub fn followed_s(&self, phones: usize) -> f64 {
         // Only the serving node sends commands.
         let Some(command) = self.served.iter().rfind(|served| served.name == "MakeCall") else { return f64::NAN };
-        let (mut monitored, mut followed) = (BTreeSet::new(), BTreeSet::new());
+        let mut monitored = BTreeSet::new();
+        let mut followed = BTreeSet::new();
         for served in self.served.iter().filter(|served| served.peer == command.peer) {
             match served.name {
                 "MonitorStart" => _ = monitored.insert(&served.phone),

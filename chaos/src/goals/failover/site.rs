@@ -133,7 +133,9 @@ impl Site {
         let Place { pair, users, machines, .. } = &self.place;
         if let Some(lost) = self.lost {
             pair.kill(lost)?;
-            machines.iter().try_for_each(|machines| machines.set_cable(lost, true))?;
+            if let Some(machines) = machines {
+                machines.set_cable(lost, true)?;
+            }
             pair.voter(lost, Process::start)?;
             for page in &self.pages {
                 self.control(Request::Hangup { device: page.extension.to_string(), call: None }).await?;
@@ -174,7 +176,9 @@ impl Site {
         if self.place.machines.is_none() {
             return Ok(None);
         }
-        let (began, mut ticks, mut attempts) = (Instant::now(), interval(PROBE_INTERVAL), FuturesUnordered::new());
+        let began = Instant::now();
+        let mut ticks = interval(PROBE_INTERVAL);
+        let mut attempts = FuturesUnordered::new();
         while began.elapsed() < PATIENCE {
             tokio::select! {
                 _ = ticks.tick() => attempts.push(timeout(SPAN, self.place.pages[0].send("GET /readyz", "", ""))),
@@ -236,7 +240,8 @@ async fn query(user: &RccUser) -> Result<()> {
 /// Starts the actions evenly within [`SPAN`], and returns their times. Each counts from its planned start, so a busy
 /// benchmark hides no delay.
 async fn in_turn<T>(all: &[T], act: impl AsyncFn(&T) -> Result<()>) -> Result<Vec<f64>> {
-    let (first_at, act) = (Instant::now(), &act);
+    let first_at = Instant::now();
+    let act = &act;
     try_join_all((0..).zip(all).map(|(nth, one)| async move {
         let planned_at = first_at + SPAN * nth / all.len() as u32;
         tokio::time::sleep_until(planned_at.into()).await;
