@@ -3,10 +3,10 @@
 mod admin;
 mod alone;
 mod clocks;
-mod dashboard;
 mod first_start;
 mod health;
 mod layouts;
+mod phone_page;
 mod setup;
 mod side_work;
 #[path = "../support/mod.rs"]

@@ -8,8 +8,8 @@ use lyncpin::lab::ports::free_address;
 use lyncpin::lab::trunk::{Answering, Phase, Sides};
 use serde_json::{Value, json};
 
+use crate::admin::fake_node::PASSWORD;
 use crate::admin::own_phone::Stream;
-use crate::dashboard::fake_node::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{Beside, Pair, device, run, until};
 use crate::support::retry::sign_in;

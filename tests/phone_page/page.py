@@ -10,11 +10,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from browser import Browser, ask
-from rig import NotYet, until
+from browser import ALT, DOWN, ENTER, SHIFT, TAB, UP, Browser, ask
+from rig import until
 
-TAB, ENTER, SHIFT, ALT, ESCAPE, UP, DOWN = "\ue004", "\ue007", "\ue008", "\ue00a", "\ue00c", "\ue013", "\ue015"
-BACKSPACE = "\ue003"
 AXE = Path("/var/tmp/lyncpin-axe-core/node_modules/axe-core/axe.min.js")
 KEY_PRESSES_MAX = 50
 # What the browser leaves of 1366 x 768.
@@ -58,21 +56,6 @@ class Page(Browser):
             "localhost", "127.0.0.1", "chromium", "--remote-debugging-pipe", "--kiosk", "--window-size=1366,760"
         )
         self.first_tab = ask(f"{self.session}/window")
-
-    def has(self, expression: str, wanted: object = True) -> None:
-        def is_so() -> bool:
-            if (found := self.run(f"return {expression}")) != wanted:
-                raise NotYet(f"It is {found!r}. {self.excerpt()}")
-            return True
-
-        until(f"{expression} is {wanted!r}", is_so)
-
-    def shows(self, selector: str, words: str = "") -> None:
-        matches = f"[...document.querySelectorAll({selector!r})]"
-        self.has(f"{matches}.some((one) => one.checkVisibility() && one.innerText.includes({words!r}))")
-
-    def lacks(self, selector: str) -> None:
-        self.has(f"!document.querySelector({selector!r})?.checkVisibility()")
 
     def has_in_sight(self, selector: str) -> None:
         """Each of these elements can be clicked without scrolling."""
@@ -142,10 +125,6 @@ class Page(Browser):
         self.devtools(
             "Emulation.setEmulatedMedia", features=[{"name": name, "value": value} for name, value in media.items()]
         )
-
-    def press(self, *chords: str) -> None:
-        actions = [{"type": kind, "value": key} for chord in chords for kind in ("keyDown", "keyUp") for key in chord]
-        ask(f"{self.session}/actions", {"actions": [{"type": "key", "id": "keys", "actions": actions}]})
 
     def reach(self, selector: str) -> None:
         self.shows(selector)

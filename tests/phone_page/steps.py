@@ -13,7 +13,7 @@ from contextlib import closing
 from pathlib import Path
 from urllib.parse import quote
 
-from browser import start_driver
+from browser import ALT, BACKSPACE, ENTER, ESCAPE, TAB, start_driver
 from office import (
     ADMIN,
     CRM,
@@ -29,18 +29,7 @@ from office import (
     ZOE,
     Office,
 )
-from page import (
-    ALT,
-    BACKSPACE,
-    ENTER,
-    ESCAPE,
-    IS_COVERED,
-    LAPTOP,
-    NOTIFICATIONS,
-    TAB,
-    Firefox,
-    Page,
-)
+from page import IS_COVERED, LAPTOP, NOTIFICATIONS, Firefox, Page
 from rig import PASSWORD, exchange, until
 from suite import chosen, run_cases
 

@@ -30,7 +30,7 @@ HARNESS_OPTIONS = ["--include-ignored", "-Zunstable-options", "--report-time", "
 # These modules of the two large test programs are jobs of their own, the longest first.
 MODULES = {
     "node": ["asterisk", "active_directory", "people", "bad_input"],
-    "pair": ["takeover", "dashboard", "admin", "health", "setup"],
+    "pair": ["takeover", "admin", "health", "setup"],
 }
 # The pairs of these modules have the default pace, whose lease is 300 ms.
 MODULES_WITH_SHORT_TIMERS = {"pair": ["layouts"]}
@@ -94,7 +94,11 @@ def phone_page() -> list[Job]:
         return [suite("phone_page", "firefox", "steps.py")]
     # Some steps change the browser permanently, so each width of a full run has its own.
     whole = [suite("phone_page", width, "steps.py", is_usual=IS_LONG) for width in ["desk", "phone"]]
-    return [*whole, suite("phone_page", "", "steps.py", is_usual=not IS_LONG)]
+    return [
+        *whole,
+        suite("phone_page", "", "steps.py", is_usual=not IS_LONG),
+        suite("phone_page", "failover", "failover.py"),
+    ]
 
 
 def trunk() -> Iterator[Job]:
@@ -144,6 +148,10 @@ def table() -> list[Job]:
         rust_tests("unit", ["--lib", "--bins", "--exclude", "lyncpin-tidy"]),
         Job("old_tls", ["tests/setup/old_tls.py", "target/ci/lyncpin"], after=READY, needs="rust", is_isolated=True),
         suite("people"),
+        suite("admin_page", "views"),
+        # This part mostly waits for the timers of failovers and new settings.
+        replace(suite("admin_page", "changes"), load=0.5),
+        suite("admin_page", "guide", "guide.py"),
         *phone_page(),
         suite("calls"),
         *module_tests("node"),

@@ -84,7 +84,7 @@ class Runner(unittest.TestCase):
             wanted = [word for before, word in pairs if before != "--skip" and word.endswith("::")]
             return all(word in test for word in wanted) and not any(word in test for word in skipped)
 
-        for test in ["takeover::kills", "admin::takeover::kills", "dashboard::admin::shows", "new_module::works"]:
+        for test in ["takeover::kills", "admin::takeover::kills", "health::admin::shows", "new_module::works"]:
             self.assertEqual(sum(is_run_by(job, test) for job in module_tests("pair")), 1, test)
 
     def test_words_name_parts_or_else_are_arguments(self) -> None:

@@ -15,6 +15,8 @@ from rig import DIRECT, PATIENCE, NotYet, until
 HEADLESS_SHELL = "/usr/lib/chromium/chromium-headless-shell"
 DRIVER_PORT = 9515
 EXCERPT_MAX = 3000
+TAB, ENTER, SHIFT, ALT, ESCAPE, UP, DOWN = "\ue004", "\ue007", "\ue008", "\ue00a", "\ue00c", "\ue013", "\ue015"
+BACKSPACE, HOME, LEFT = "\ue003", "\ue011", "\ue012"
 
 
 def ask(path: str, body: object = None, method: str | None = None) -> Any:
@@ -44,6 +46,8 @@ def start_driver(
 
 
 class Browser:
+    poll_s = 0.2
+
     def __init__(self, name: str, address: str, program: str = HEADLESS_SHELL, *flags: str) -> None:
         """`name` resolves to `address`."""
         arguments = ["--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server", "--window-size=1280,2400"]
@@ -81,6 +85,25 @@ class Browser:
 
     def type(self, selector: str, text: str) -> None:
         until(f"{selector} takes text", lambda: self.act(selector, "value", {"text": text}) is None)
+
+    def has(self, expression: str, wanted: object = True) -> None:
+        def is_so() -> bool:
+            if (found := self.run(f"return {expression}")) != wanted:
+                raise NotYet(f"It is {found!r}. {self.excerpt()}")
+            return True
+
+        until(f"{expression} is {wanted!r}", is_so, every_s=self.poll_s)
+
+    def shows(self, selector: str, words: str = "") -> None:
+        matches = f"[...document.querySelectorAll({selector!r})]"
+        self.has(f"{matches}.some((one) => one.checkVisibility() && one.innerText.includes({words!r}))")
+
+    def lacks(self, selector: str) -> None:
+        self.has(f"!document.querySelector({selector!r})?.checkVisibility()")
+
+    def press(self, *chords: str) -> None:
+        actions = [{"type": kind, "value": key} for chord in chords for kind in ("keyDown", "keyUp") for key in chord]
+        ask(f"{self.session}/actions", {"actions": [{"type": "key", "id": "keys", "actions": actions}]})
 
     def excerpt(self) -> str:
         """For the message of a wait. WebDriver's own way to read a long page stops it until its requests time out."""

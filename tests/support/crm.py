@@ -15,13 +15,18 @@ class Crm:
     def __init__(self) -> None:
         self.is_down = False
         self.authorization = ""
+        # The signed content of the last request, and its signature.
+        self.last_signed = b"", ""
         self.by_id: dict[str, Event] = {}
         self.forgotten: set[str] = set()
         crm = self
 
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
-                body = json.loads(self.rfile.read(int(self.headers["content-length"])))
+                content = self.rfile.read(int(self.headers["content-length"]))
+                prefix = f"{self.headers['webhook-id']}.{self.headers['webhook-timestamp']}."
+                crm.last_signed = prefix.encode() + content, self.headers["webhook-signature"]
+                body = json.loads(content)
                 is_down = crm.is_down
                 # A node repeats an event if it has stopped before it stored the answer.
                 if not is_down and self.headers["webhook-id"] not in crm.forgotten:

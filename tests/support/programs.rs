@@ -15,7 +15,6 @@ pub enum Program {
     Asterisk,
     Baresip,
     Certbot,
-    Chromium,
     CiscoBridge,
     Dnsmasq,
     Faketime,
@@ -47,10 +46,6 @@ impl Program {
             ),
             Self::Baresip => ("command -v baresip", "apt-get install baresip-core"),
             Self::Certbot => ("command -v certbot && command -v pebble", "apt-get install certbot pebble"),
-            Self::Chromium => (
-                "test -x /usr/lib/chromium/chromium-headless-shell && test -x /usr/bin/chromedriver",
-                "apt-get install chromium-headless-shell chromium-driver",
-            ),
             Self::CiscoBridge => {
                 ("command -v java && test -f target/cisco/cucm-double.jar", "run `deploy/cisco/build.sh all`")
             }

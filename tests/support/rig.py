@@ -64,6 +64,18 @@ def accepted(method: str, url: str, body: object = None, token: str = "") -> Any
     return answer
 
 
+def insist(method: str, url: str, body: object = None, token: str = "") -> Any:
+    """Repeats the request until it is accepted."""
+    answers = []
+
+    def is_accepted() -> bool:
+        answers.append(accepted(method, url, body, token))
+        return True
+
+    until(f"{method} {url} is accepted", is_accepted)
+    return answers[0]
+
+
 def control(port: int, op: str, **members: object) -> Any:
     """One request to the simulated phone system, or to the simulated Lync users."""
     with socket.create_connection(("127.0.0.1", port), PATIENCE) as stream, stream.makefile() as lines:
@@ -113,6 +125,34 @@ class Processes:
     def close(self) -> None:
         for name in list(self.running):
             self.kill(name)
+
+
+class Services(Processes):
+    """Restarts each program that exits by itself, as systemd does."""
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__(folder)
+        self.changing = threading.RLock()
+        threading.Thread(target=self.restart_always, daemon=True).start()
+
+    def spawn(self, name: str, *command: str | Path) -> subprocess.Popen[bytes]:
+        with self.changing:
+            return super().spawn(name, *command)
+
+    def kill(self, name: str, how: signal.Signals = signal.SIGKILL) -> None:
+        with self.changing:
+            process = self.running.pop(name)
+        with process:
+            process.send_signal(how)
+
+    def restart_always(self) -> None:
+        while True:
+            time.sleep(0.25)
+            with self.changing:
+                for name, process in list(self.running.items()):
+                    if process.poll() is not None:
+                        assert isinstance(process.args, tuple)
+                        self.spawn(name, *process.args)
 
 
 class Lab:

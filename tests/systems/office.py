@@ -1,10 +1,7 @@
 """A pair at one phone system, with Lync users, a phone page and a CRM. tests/run ends the processes."""
 
 import itertools
-import signal
 import subprocess
-import threading
-import time
 from collections.abc import Collection, Mapping
 from functools import partial
 from pathlib import Path
@@ -20,7 +17,7 @@ from rig import (
     VOTERS,
     WITNESS,
     NotYet,
-    Processes,
+    Services,
     exchange,
     until,
     voter_tables,
@@ -61,34 +58,6 @@ def served(method: str, url: str, body: object = None, token: str = "") -> Any:
     if status != 200:
         raise Refused(f"{method} {url} {body}: {status} {answer}")
     return answer
-
-
-class Services(Processes):
-    """Restarts each program that exits by itself, as systemd does."""
-
-    def __init__(self, folder: Path) -> None:
-        super().__init__(folder)
-        self.changing = threading.RLock()
-        threading.Thread(target=self.restart_always, daemon=True).start()
-
-    def spawn(self, name: str, *command: str | Path) -> subprocess.Popen[bytes]:
-        with self.changing:
-            return super().spawn(name, *command)
-
-    def kill(self, name: str, how: signal.Signals = signal.SIGKILL) -> None:
-        with self.changing:
-            process = self.running.pop(name)
-        with process:
-            process.send_signal(how)
-
-    def restart_always(self) -> None:
-        while True:
-            time.sleep(0.25)
-            with self.changing:
-                for name, process in list(self.running.items()):
-                    if process.poll() is not None:
-                        assert isinstance(process.args, tuple)
-                        self.spawn(name, *process.args)
 
 
 class Page:

@@ -73,7 +73,7 @@ fn exists(place: &str) -> bool {
 }
 
 /// Whether the package and the help have it, at the same place as the repository. `.ci/deb.sh` checks that for the
-/// package, and `dashboard::views` for the help.
+/// package, and `tests/admin_page/views.py` for the help.
 fn is_in_manual(place: &str) -> bool {
     let file = place.split('#').next().unwrap();
     file == "CHANGELOG.md" || file.starts_with("docs/") && [".md", ".svg", ".png"].iter().any(|end| file.ends_with(end))

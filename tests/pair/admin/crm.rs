@@ -8,7 +8,7 @@ use super::fake_node::PASSWORD;
 use super::own_phone::{LINUS, Stream, ZOE, coded, hang_up};
 use super::people::rows;
 use super::restore::{ctl, lose_all_disks};
-use crate::dashboard::phone_site::Site;
+use crate::phone_page::site::Site;
 use crate::support::http::{Request, ask};
 use crate::support::pair::run;
 use crate::support::wait::{WAIT, accept_if, until, until_async};

@@ -5,15 +5,19 @@ mod backups;
 mod connections;
 mod crm;
 mod events;
+pub mod fake_node;
 mod openapi;
 pub mod own_phone;
+mod page_facts;
 mod people;
+mod phone_backend;
 mod promises;
 mod read_tokens;
 mod real;
 pub mod restore;
 mod settings;
 pub mod single_node;
+mod stranger;
 mod users;
 
 use std::io::{Read, Write};
@@ -32,7 +36,6 @@ use lyncpin::config::Admin;
 use lyncpin::machine::order::Order;
 use tempfile::TempDir;
 
-use crate::dashboard::{fake_node, stranger};
 use crate::support::wait::{WAIT_FOR_CTL, accept_if};
 
 /// A node that counts the commands it receives.

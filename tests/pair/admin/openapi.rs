@@ -165,7 +165,7 @@ async fn document(rig: &AdminRig) -> Document {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_response_matches_the_document() {
-    let rig = AdminRig::open("", None).await;
+    let rig = AdminRig::open(None).await;
     let document = document(&rig).await;
     let paths = document.0["paths"].as_object().expect("paths").clone();
     for name in ["grace", "linus"] {
@@ -181,7 +181,7 @@ async fn every_response_matches_the_document() {
                 .replace("{user}", "zoe");
             let example = example(path, &methods[method]);
             let (real, body) = example.clone().unwrap_or((real, String::new()));
-            rig.backend.change(|views| *views = well(""));
+            rig.backend.change(|views| *views = well());
             let answer = send(&rig, &method.to_uppercase(), &real, &body);
             // The phone page's routes first ask who it is.
             let is_of_phone = path.starts_with("/api/v1/phone");
@@ -204,7 +204,7 @@ async fn every_response_matches_the_document() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_route_refuses_the_roles_below_its_own_and_a_viewer_changes_nothing() {
-    let rig = AdminRig::open("", None).await;
+    let rig = AdminRig::open(None).await;
     let document = document(&rig).await;
     let mut refused = 0;
     for (name, role) in [("grace", Role::Viewer), ("linus", Role::Operator)] {
@@ -241,7 +241,7 @@ async fn every_route_refuses_the_roles_below_its_own_and_a_viewer_changes_nothin
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_response_of_the_phone_page_matches_the_document() {
-    let rig = AdminRig::open("", None).await;
+    let rig = AdminRig::open(None).await;
     let document = document(&rig).await;
     let user = Some("sip:zoe@contoso.com".to_owned());
     let zoe = Account { name: "zoe".into(), role: Role::User, password: hash_of(PASSWORD).unwrap(), user };
@@ -274,7 +274,7 @@ async fn every_response_of_the_phone_page_matches_the_document() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_command_result_matches_the_document() {
-    let rig = AdminRig::open("", None).await;
+    let rig = AdminRig::open(None).await;
     let document = document(&rig).await;
     let drained = DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() };
     let done =
@@ -341,10 +341,10 @@ fn after(event: &Event, reply: &Value) -> Option<Event> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_event_matches_the_document() {
-    let rig = AdminRig::open("", None).await;
+    let rig = AdminRig::open(None).await;
     let document = document(&rig).await;
     let schema = &document.0["components"]["schemas"]["Event"];
-    let reply = well("");
+    let reply = well();
     let mut kinds = BTreeSet::new();
     let mut next = Some(Event::Hello { node: "node1".into(), version: "1".into() });
     while let Some(event) = next {

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::fake_node::PASSWORD;
 use super::people::rows;
 use super::single_node::{SingleNode, head_of, send_from, token_of};
-use crate::dashboard::phone_site::Site;
+use crate::phone_page::site::Site;
 use crate::support::asterisk::{lab, lab_command};
 use crate::support::http::ask;
 use crate::support::pair::run;

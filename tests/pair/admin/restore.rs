@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::fake_node::PASSWORD;
 use super::single_node::token_of;
-use crate::dashboard::phone_site::{SECOND_PHONE, Site, line};
+use crate::phone_page::site::{SECOND_PHONE, Site, line};
 use crate::support::http::ask;
 use crate::support::pair::{Pair, run};
 use crate::support::voters::Voters;

@@ -8,8 +8,8 @@ use lyncpin::lab::accounts;
 use lyncpin::lab::pbx::Request;
 use serde_json::{Value, json};
 
-use crate::dashboard::fake_node::PASSWORD;
-use crate::dashboard::phone_site::{Site, line};
+use crate::admin::fake_node::PASSWORD;
+use crate::phone_page::site::{Site, line};
 use crate::support::http::ask;
 use crate::support::pair::{Beside, Pair, run};
 use crate::support::retry::sign_in;

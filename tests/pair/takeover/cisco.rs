@@ -1,6 +1,6 @@
-//! A pair in front of Cisco CUCM: each node has the bridge of `deploy/cisco`, and a test double replaces CUCM. The
-//! bridge is killed during a call, then a node. The same dialogs continue with the same calls. A user
-//! chooses among the phones that CUCM lists.
+//! A pair in front of Cisco CUCM: each node has the bridge of `deploy/cisco`, and a test double replaces CUCM.
+//! `tests/systems` has the usual calls and failovers. These tests add a shared line, a killed bridge, a transfer after
+//! a failover, and the choice among the phones that CUCM lists.
 
 use std::cell::RefCell;
 use std::fs;
@@ -11,17 +11,18 @@ use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin::client::{CallView, Phase, RccUser};
+use lyncpin::client::{Phase, RccUser};
 use lyncpin::csta::{ConnectionId, Service};
 use lyncpin::lab::ports::free_address;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
-use crate::dashboard::fake_node::PASSWORD;
+use crate::admin::fake_node::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, until};
 use crate::support::programs::{Program, require};
+use crate::support::users::{have_their_dialogs, sees};
 
 const JARS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/target/cisco");
 
@@ -149,13 +150,6 @@ async fn keep_running(folder: PathBuf, port: String, bridges: Rc<RefCell<Vec<Chi
     }
 }
 
-/// Waits until the user's client shows the call in this phase; `None`: not at all.
-async fn sees(user: &RccUser, call: &str, phase: Option<Phase>) {
-    let is_so = |view: &CallView| (view.phase(call) == phase).then_some(());
-    let seen = user.until(PATIENCE, is_so).await;
-    assert!(seen.is_some(), "{} sees {call} {:?}, not {phase:?}", user.name(), user.with_view(|view| view.phase(call)));
-}
-
 fn at(call: &str, user: &RccUser) -> ConnectionId {
     ConnectionId::new(call, user.line())
 }
@@ -234,11 +228,7 @@ fn a_cisco_call_outlives_the_bridge_and_the_node() {
         assert!(bob.hang_up(&call).await.unwrap().is_done());
         sees(carol, &call, None).await;
 
-        assert_eq!(identities(&users), were, "no user has signed in again");
-        for user in &users {
-            let grave: Vec<_> = user.violations().into_iter().filter(|one| !one.is_explained_by_takeover()).collect();
-            assert_eq!(grave, [], "{}", user.name());
-        }
+        have_their_dialogs(&users, &were);
         for id in 1..=2 {
             assert_eq!(pair.count_logged(id, "cannot be read"), 0, "node {id} could not read an event");
         }

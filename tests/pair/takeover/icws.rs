@@ -1,17 +1,18 @@
-//! A pair in front of a contact centre (ICWS) with two servers. A node is killed and the contact centre switches over
-//! during calls; the same dialogs continue with the same calls.
+//! A pair in front of a contact centre (ICWS). `tests/systems` has the usual calls and failovers, with one server.
+//! This test adds a transfer across two failovers, and a call that ends while the second server takes over.
 
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use lyncpin::client::{CallView, Phase, RccUser};
+use lyncpin::client::Phase;
 use lyncpin::csta::{ConnectionId, LocalState, Service};
 use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, LinkOptions, Occurrence, PbxLab, PbxOptions, Reply, Request};
 use lyncpin::lab::ports::free_address;
 
 use super::{all_sign_in, identities, talk};
 use crate::support::pair::{self, PATIENCE, Pair, device, until};
+use crate::support::users::{have_their_dialogs, sees};
 
 pub const USERS: usize = 6;
 
@@ -38,11 +39,6 @@ pub fn link(centre: &PbxLab, folder: &Path) -> String {
         password.display(),
         accounts.display()
     )
-}
-
-async fn sees(user: &RccUser, call: &str, phase: Option<Phase>) {
-    let seen = user.until(PATIENCE, |view: &CallView| (view.phase(call) == phase).then_some(())).await;
-    assert!(seen.is_some(), "{} sees {call} {:?}, not {phase:?}", user.name(), user.with_view(|view| view.phase(call)));
 }
 
 async fn calls(centre: &PbxLab) -> Vec<CallSeen> {
@@ -123,10 +119,8 @@ fn calls_at_a_contact_centre_outlive_the_node_and_its_server() {
                 "{}",
                 user.name()
             );
-            let grave: Vec<_> = user.violations().into_iter().filter(|one| !one.is_explained_by_takeover()).collect();
-            assert_eq!(grave, [], "{}", user.name());
         }
-        assert_eq!(identities(&users), were, "no user has signed in again");
+        have_their_dialogs(&users, &were);
         let mut numbers = dialled(&centre).await;
         let all = numbers.len();
         numbers.sort();

@@ -114,6 +114,8 @@ class FrontEnd:
 class Client:
     """Signs in once. Its dialog must survive everything that follows."""
 
+    user_agent = "UCCAPI/4.0.7577.314 OC/4.0.7577.314 (Microsoft Lync 2010)"
+
     def __init__(self, front_end: FrontEnd, user: str, line: str) -> None:
         self.front_end, self.user, self.line = front_end, user, line
         self.call_id, self.to, self.cseq = token(), "<sip:rccgw@localhost>", 0
@@ -144,7 +146,7 @@ class Client:
             ("Call-ID", self.call_id),
             ("CSeq", f"{self.cseq} {method}"),
             ("Contact", f"<{self.user}>"),
-            ("User-Agent", "UCCAPI/4.0.7577.314 OC/4.0.7577.314 (Microsoft Lync 2010)"),
+            ("User-Agent", self.user_agent),
             ("Content-Type", "application/csta+xml"),
         ]
         return Message(f"{method} sip:rccgw@localhost SIP/2.0", headers, body)

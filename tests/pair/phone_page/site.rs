@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 
-use super::fake_node::PASSWORD;
+use crate::admin::fake_node::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{Beside, Pair};
 use crate::support::wait::{WAIT, accept_if};
@@ -22,7 +22,7 @@ pub fn line(extension: &str) -> String {
 }
 
 /// Leads each connection to the first node that accepts it, as browsers do with a name that has both addresses.
-pub async fn one_name(nodes: Vec<SocketAddr>) -> SocketAddr {
+async fn one_name(nodes: Vec<SocketAddr>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::task::spawn_local(async move {

@@ -1,8 +1,5 @@
 //! A node in the test process, whose status the test sets.
 
-#[path = "phone_backend.rs"]
-mod phone_backend;
-
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
@@ -11,9 +8,9 @@ use argon2::{Algorithm, Argon2, Params, Version};
 use futures_util::future::BoxFuture;
 use lyncpin::admin::{
     Account, AccountStore, AdminCommand, AdminServer, Author, Availability, Backend, ClusterView, DirectoryColumn,
-    DirectoryEntryView, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView,
-    NodeCommand, NodePointsView, NodeView, NotDone, PhoneBackend, PhoneState, RefusalView, Role, SessionColumn,
-    SessionView, ShownPresenceView, UserColumn, UserSourceView,
+    DirectoryEntryView, Done, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
+    NodePointsView, NodeView, NotDone, PhoneBackend, PhoneState, RefusalView, Role, SessionColumn, SessionView,
+    ShownPresenceView, UserColumn, UserSourceView,
 };
 use lyncpin::config::{Admin, Users};
 use lyncpin::gateway::SiteAccounts;
@@ -26,8 +23,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use self::phone_backend::OnePhone;
-use crate::support::wait::WAIT;
+use super::phone_backend::OnePhone;
 
 pub const PASSWORD: &str = "correct horse battery";
 
@@ -69,10 +65,7 @@ impl FakeBackend {
                 users.extend(imported.into_iter().map(|user| entry(user, 1)));
                 "the users were entered"
             }
-            command => {
-                let why = format!("not now, {}", self.part::<String>("word"));
-                return Err(NotDone::Refused(format!("{}: {why}", command.name())));
-            }
+            command => return Err(NotDone::Refused(format!("{}: not now", command.name()))),
         };
         self.change(|views| views["users"] = json!(users));
         Ok(Done::new(done))
@@ -158,7 +151,7 @@ impl Backend for FakeBackend {
         let entry = |(Contact { person, sip: user, numbers, .. }, state)| {
             let Person { name, department, title, mail } = person;
             // Lync shows nothing of a person whose phone rings.
-            let text = format!("At Lunch{}", self.part::<String>("word"));
+            let text = "At Lunch".to_owned();
             let shown = ShownPresenceView { availability: Availability::Away, text };
             let presence = (state != PhoneState::Ringing).then_some(shown);
             DirectoryEntryView { name, department, title, mail, user, numbers, state, presence }
@@ -183,21 +176,11 @@ impl Backend for FakeBackend {
     fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
         Ok(&self.2)
     }
-    fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
-        let mut history: HistoryView = self.part("history");
-        let is_like = |text: &String| text.to_lowercase().contains(&query.like);
-        history.entries.retain(|entry| {
-            (query.since_ms..=query.until_ms).contains(&entry.at_ms)
-                && (query.kinds.is_empty() || query.kinds.contains(&entry.kind))
-                && (is_like(&entry.user) || is_like(&entry.by))
-        });
-        history.has_more = history.entries.len() > query.max;
-        history.entries.truncate(query.max);
-        Box::pin(async { history })
+    fn history(&self, _: Query) -> BoxFuture<'_, HistoryView> {
+        Box::pin(async { self.part("history") })
     }
     fn history_figures(&self, span: Span) -> BoxFuture<'_, HistoryFiguresView> {
-        let word: String = self.part("word");
-        Box::pin(async move { figures(span, &word) })
+        Box::pin(async move { figures(span) })
     }
     fn test_link(&self, link: String, phone: Option<String>) -> BoxFuture<'_, Result<LinkTestView, NotDone>> {
         let mut found: LinkTestView = self.part("test");
@@ -212,13 +195,6 @@ impl Backend for FakeBackend {
     fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
         Vec::new()
     }
-    fn figures(&self) -> Figures {
-        let day = 24 * 3600;
-        Figures {
-            certificates: vec![("sip", 100 * day), ("cluster", 10 * day + 60), ("admin", -day)],
-            ..Figures::default()
-        }
-    }
     fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
         Box::pin(async { Ok(Vec::new()) })
     }
@@ -227,8 +203,8 @@ impl Backend for FakeBackend {
     }
 }
 
-/// The same points at each request, so that the graphs do not change.
-fn figures(span: Span, word: &str) -> HistoryFiguresView {
+/// The same points at each request.
+fn figures(span: Span) -> HistoryFiguresView {
     let begin_ms = 1_700_006_400_000;
     let points = |node: u64| {
         let point = |at: u64| Point {
@@ -239,13 +215,13 @@ fn figures(span: Span, word: &str) -> HistoryFiguresView {
             takeovers: u64::from(at == 70 && node == 2),
             switchovers: u64::from(at == 20 && node == 1),
         };
-        NodePointsView { node: format!("node{node}{word}"), points: (0..144).map(point).collect() }
+        NodePointsView { node: format!("node{node}"), points: (0..144).map(point).collect() }
     };
     HistoryFiguresView { span, step_s: span.step_s(), nodes: vec![points(1), points(2)], missing: Vec::new() }
 }
 
-/// A healthy pair. `word` is added to every text that comes from outside.
-pub fn well(word: &str) -> Value {
+/// A healthy pair.
+pub fn well() -> Value {
     let voters = json!({
         "1": { "name": "node1", "address": "10.0.0.1:7400", "role": "data" },
         "2": { "name": "node2", "address": "10.0.0.2:7400", "role": "data" },
@@ -260,71 +236,68 @@ pub fn well(word: &str) -> Value {
     };
     let service = json!({
         "is_ready": true, "not_ready": [], "is_draining": false, "is_starting": false, "sessions": 1, "calls": 1, "flows": 1, "links_up": 2,
-        "links": 2, "links_down": [], "backup": { "folder": format!("/backups{word}"), "files": 7, "newest_at_ms": 1 },
+        "links": 2, "links_down": [], "backup": { "folder": "/backups", "files": 7, "newest_at_ms": 1 },
         "last_takeover": {
-            "at_ms": 1, "is_planned": false, "from": format!("node2{word}"), "to": "node1", "moved": 1, "stayed": 1,
+            "at_ms": 1, "is_planned": false, "from": "node2", "to": "node1", "moved": 1, "stayed": 1,
             "gap_ms": 41,
         },
     });
     let node = |id: u64, role: &str, service: Value| {
         json!({
-            "id": id, "name": format!("node{id}{word}"), "role": role, "address": format!("10.0.0.{id}:7400{word}"), "lag": 0,
+            "id": id, "name": format!("node{id}"), "role": role, "address": format!("10.0.0.{id}:7400"), "lag": 0,
             "says": {
-                "name": format!("node{id}{word}"), "version": format!("0.1.0{word}"), "feature_level_max": 1, "uptime_s": 7200,
+                "name": format!("node{id}"), "version": "0.1.0", "feature_level_max": 1, "uptime_s": 7200,
                 "voter": voter(id, role), "service": service,
             },
         })
     };
     let link = |name: &str| {
         json!({
-            "name": format!("{name}{word}"), "address": format!("csta://10.0.0.9:1234{word}"), "state": "up", "generation": 1,
+            "name": name, "address": "csta://10.0.0.9:1234", "state": "up", "generation": 1,
             "last_error": null, "next_try_in_ms": null, "sessions": 1, "monitors": 1, "recovering": 0, "outstanding": 0,
             "heartbeat_rtt_ms": 2,
         })
     };
-    let call =
-        |state: &str| json!({ "state": state, "with": [format!("xxx02{word}")], "since_ms": 1_700_000_000_000_u64 });
+    let call = |state: &str| json!({ "state": state, "with": ["xxx02"], "since_ms": 1_700_000_000_000_u64 });
     let session = |user: &str, calls: Value| {
         json!({
-            "id": format!("{user}{word}"), "user": format!("sip:{user}@contoso.com{word}"), "device": format!("5101{word}"),
-            "line": format!("tel:5101{word}"), "link": format!("cm1{word}"), "node": format!("node1{word}"),
-            "client": format!("lync2013{word}"), "since_ms": 1_700_000_000_000_u64, "is_out_of_service": false, "monitors": 1,
+            "id": user, "user": format!("sip:{user}@contoso.com"), "device": "5101",
+            "line": "tel:5101", "link": "cm1", "node": "node1",
+            "client": "lync2013", "since_ms": 1_700_000_000_000_u64, "is_out_of_service": false, "monitors": 1,
             "calls": calls,
         })
     };
     let user = |id: &str, version: u64, source: &str, name: &str, number: u64| {
         json!({
-            "id": id, "version": version, "source": source, "user": format!("sip:{}@contoso.com{word}", name.to_lowercase()),
-            "name": format!("{name} Ager{word}"), "department": format!("Sales{word}"), "title": word, "mail": word,
-            "line": format!("tel:+1425555{number};ext={number}{word}"), "device": format!("{number}{word}"), "partition": (!word.is_empty()).then_some(word),
+            "id": id, "version": version, "source": source, "user": format!("sip:{}@contoso.com", name.to_lowercase()),
+            "name": format!("{name} Ager"), "department": "Sales", "title": "", "mail": "",
+            "line": format!("tel:+1425555{number};ext={number}"), "device": number.to_string(), "partition": null,
             "system": null, "is_licensed": true, "problem": null, "remedy": null,
         })
     };
     let happened = |at: u64, kind: &str, is_problem: bool, by: &str, says: &str| {
         let is_of_user = !matches!(kind, "takeover" | "node" | "link");
-        let of_user = |text: &str| if is_of_user { format!("{text}{word}") } else { String::new() };
+        let of_user = |text: &str| if is_of_user { text.to_owned() } else { String::new() };
         json!({
-            "at_ms": 1_700_000_000_000_u64 + at * 1_000, "node": format!("node1{word}"), "kind": kind, "is_problem": is_problem,
-            "user": of_user("sip:alice@contoso.com"), "by": format!("{by}{}", if by.is_empty() { "" } else { word }),
+            "at_ms": 1_700_000_000_000_u64 + at * 1_000, "node": "node1", "kind": kind, "is_problem": is_problem,
+            "user": of_user("sip:alice@contoso.com"), "by": by,
             "user_name": of_user("Alice Ager"), "device": of_user("5101"),
-            "number": if kind == "call" { format!("xxx02{word}") } else { String::new() },
-            "name": if kind == "call" { format!("Bob Ager{word}") } else { String::new() },
-            "says": format!("{says}{word}"), "reason": if kind == "refusal" { "line_unknown" } else { "" },
-            "remedy": if kind == "refusal" { format!("give the line to a user here{word}") } else { String::new() },
+            "number": if kind == "call" { "xxx02" } else { "" },
+            "name": if kind == "call" { "Bob Ager" } else { "" },
+            "says": says, "reason": if kind == "refusal" { "line_unknown" } else { "" },
+            "remedy": if kind == "refusal" { "give the line to a user here" } else { "" },
         })
     };
-    let function = |name: &str, works: &str, is_needed: bool, trouble: Value| json!({ "name": format!("{name}{word}"), "works": works, "is_needed": is_needed, "trouble": trouble });
-    let source = |name: &str, problem: Option<String>| json!({ "source": name, "users": 1, "read_at_ms": 1_700_000_000_000_u64, "remedy": problem, "problem": problem });
+    let function = |name: &str, works: &str, is_needed: bool, trouble: Value| json!({ "name": name, "works": works, "is_needed": is_needed, "trouble": trouble });
+    let source = |name: &str, problem: Option<&str>| json!({ "source": name, "users": 1, "read_at_ms": 1_700_000_000_000_u64, "remedy": problem, "problem": problem });
     let mut directory = source("active_directory", None);
     directory["left_out"] = json!([{
-        "why": format!("there is no Line URI{word}"), "remedy": format!("enter it{word}"), "accounts": 7,
-        "named": (1..=7).map(|user| format!("sip:left{user}@contoso.com{word}")).collect::<Vec<_>>(),
+        "why": "there is no Line URI", "remedy": "enter it", "accounts": 7,
+        "named": (1..=7).map(|user| format!("sip:left{user}@contoso.com")).collect::<Vec<_>>(),
     }]);
     let mut dave = user("guid-4", 0, "active_directory", "Dave", 5104);
-    (dave["problem"], dave["remedy"]) =
-        (json!(format!("the phone is bob's{word}")), json!(format!("give him another{word}")));
+    (dave["problem"], dave["remedy"]) = (json!("the phone is bob's"), json!("give him another"));
     json!({
-        "word": word,
         "users": [
             user("guid-1", 0, "active_directory", "Alice", 5101),
             user("5f0c27d1a3b94e66", 3, "entered", "Bob", 5102),
@@ -333,18 +306,18 @@ pub fn well(word: &str) -> Value {
         ],
         "sources": [
             source("entered", None),
-            source("file", Some(format!("users.csv, line 7{word}"))),
+            source("file", Some("users.csv, line 7")),
             directory,
         ],
         "cluster": {
-            "name": format!("contoso{word}"), "epoch": 0, "feature_level": 1, "leader": 1,
+            "name": "contoso", "epoch": 0, "feature_level": 1, "leader": 1,
             "nodes": [node(1, "data", service.clone()), node(2, "data", service), node(3, "witness", Value::Null)],
             "spare_failures": 1, "ready_for_switchover": { "is_so": true, "reasons": [] },
-            "ready_for_upgrade": { "is_so": word.is_empty(), "reasons": [format!("because {word}")] },
+            "ready_for_upgrade": { "is_so": true, "reasons": [] },
         },
         "links": [link("cm1"), link("cm2")],
         "sessions": [
-            session("alice", json!([call("connected"), call("hold"), call(&format!("odd{word}"))])),
+            session("alice", json!([call("connected"), call("hold"), call("odd")])),
             session("bob", json!([call("alerting")])),
             session("carol", json!([])),
         ],
@@ -358,23 +331,23 @@ pub fn well(word: &str) -> Value {
             happened(3, "node", false, "", "started, version 0.2.0"),
         ] },
         "test": {
-            "link": "", "system": null, "address": format!("csta://10.0.0.9:1234{word}"), "logged_in_ms": 12, "trouble": null,
+            "link": "", "system": null, "address": "csta://10.0.0.9:1234", "logged_in_ms": 12, "trouble": null,
             "advice": null, "phones": [{ "phone": "", "functions": [
                 function("see calls", "yes", true, Value::Null),
                 function("make calls", "offered", true, Value::Null),
                 function("conference", "no", false, json!({
-                    "cause": format!("the phone system does not offer it{word}"), "remedy": format!("look into the manual{word}"),
+                    "cause": "the phone system does not offer it", "remedy": "look into the manual",
                 })),
             ] }],
         },
         "refusals": [{
-            "at_ms": 1_700_000_000_000_u64, "user": format!("sip:dave@contoso.com{word}"),
-            "node": format!("node2{word}"), "line": format!("tel:+xxxxxxxxx99{word}"),
-            "reason": format!("line_unknown{word}"), "remedy": format!("give the line to a user here{word}"),
-            "client": format!("UCCAPI/16.0{word}"),
+            "at_ms": 1_700_000_000_000_u64, "user": "sip:dave@contoso.com",
+            "node": "node2", "line": "tel:+xxxxxxxxx99",
+            "reason": "line_unknown", "remedy": "give the line to a user here",
+            "client": "UCCAPI/16.0",
             "nearest": {
-                "user": format!("sip:dave@contoso.com{word}"), "name": format!("Dave Ager{word}"), "line": format!("tel:+14255555104{word}"),
-                "device": format!("5104{word}"), "source": "file",
+                "user": "sip:dave@contoso.com", "name": "Dave Ager", "line": "tel:+14255555104",
+                "device": "5104", "source": "file",
             },
         }],
     })
@@ -382,13 +355,13 @@ pub fn well(word: &str) -> Value {
 
 pub struct AdminRig {
     pub backend: Arc<FakeBackend>,
-    server: Option<AdminServer>,
+    _server: AdminServer,
     config: Admin,
     _folder: TempDir,
 }
 
 impl AdminRig {
-    pub async fn open(word: &str, token: Option<&str>) -> Self {
+    pub async fn open(token: Option<&str>) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
         if let Some(token) = token {
@@ -397,10 +370,10 @@ impl AdminRig {
             config.secret_file = Some(file);
         }
         let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
-        let backend = Arc::new(FakeBackend(Mutex::new(well(word)), SiteAccounts::new(records), OnePhone::default()));
+        let backend = Arc::new(FakeBackend(Mutex::new(well()), SiteAccounts::new(records), OnePhone::default()));
         let server = AdminServer::start(&config, backend.clone()).await.unwrap();
         config.listen = vec![format!("tcp://{}", server.addresses()[0]).parse().unwrap()];
-        Self { backend, server: Some(server), config, _folder: folder }
+        Self { backend, _server: server, config, _folder: folder }
     }
 
     /// An account with [`PASSWORD`]. The hash is cheap to compare, so that the tests are fast.
@@ -418,15 +391,5 @@ impl AdminRig {
 
     pub fn address(&self) -> SocketAddr {
         self.url().trim_start_matches("http://").trim_end_matches('/').parse().unwrap()
-    }
-
-    /// Stops the node.
-    pub fn shut(&mut self) {
-        self.server = None;
-    }
-
-    pub async fn open_again(&mut self) {
-        let start = async || AdminServer::start(&self.config, self.backend.clone()).await;
-        self.server = Some(WAIT.every_ms(20).until_async("the port is free", start).await);
     }
 }

@@ -1,0 +1,199 @@
+"""The set-up guide, on a machine that `lyncpin init` has just set up. Each case has a new site."""
+
+import re
+import subprocess
+import tempfile
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+from checked_page import CheckedPage
+from lab_pair import pbx, received
+from rig import PROGRAM, Asterisk, Services, exchange, insist, until
+from suite import chosen, run_cases
+
+LINK = "#guide-cti-0"
+EXAMPLES = "#guide-dial_plan-test-result"
+
+
+class NewSite(Services):
+    def __init__(self) -> None:
+        super().__init__(Path(tempfile.mkdtemp()))
+        self.welcome = self.set_up(1, "init")
+
+    def set_up(self, node: int, *arguments: str) -> str:
+        """Runs `init` or `join` with the test as service manager. Returns the command's output."""
+        folder = self.folder / f"node{node}"
+        command = [str(PROGRAM), *arguments, "--dir", str(folder), "--address", f"127.0.0.{node}"]
+        subprocess.check_output([*command, "--no-start"])
+        # A busy machine needs the longer timers.
+        file = folder / "lyncpin.toml"
+        file.write_text(file.read_text().replace('pace = "default"', 'pace = "wan"'))
+        self.spawn(folder.name, PROGRAM, "serve", "--config", file)
+        until("the node listens", lambda: exchange("GET", f"http://127.0.0.{node}:8481/api/v1/node"))
+        return subprocess.check_output(command, text=True)
+
+    def printed(self, label: str) -> str:
+        return str(re.findall(rf"^ *{label} +(\S+)", self.welcome, re.MULTILINE)[0])
+
+    def stored(self, section: str) -> Any:
+        token = (self.folder / "node1/admin-token").read_text().strip()
+        return insist("GET", "http://127.0.0.1:8481/api/v1/settings", None, token)["sections"].get(section)
+
+
+def call(page: CheckedPage, number: str) -> None:
+    page.enter("#guide-call-phone", "5101")
+    page.enter("#guide-call-number", number)
+    page.activate("#guide-call-start")
+
+
+def guide_leads_to_a_first_call_and_a_pair(site: NewSite, page: CheckedPage) -> None:
+    site.spawn("pbx", PROGRAM, "lab", "pbx", "--listen", "127.0.0.1:8801")
+    until("the PBX runs", lambda: pbx("calls"))
+    connect_the_pbx(site, page)
+
+    page.activate("#guide-by-hand")
+    page.enter("#edit-name", "Ada Lovelace")
+    page.enter("#edit-device", "5101")
+    page.activate("#edit-yes")
+    page.shows("#edit-outcome", "Ada Lovelace")
+    page.activate("#edit-no")
+    page.shows("#guide-people-state", "1 user: Ada Lovelace")
+
+    page.activate("#guide-next")
+    page.shows(EXAMPLES, "Choose the country")
+    page.activate("#guide-next")
+    page.shows("#guide-call", "choose the country and the outside line")
+    call(page, "5102")
+    page.shows("#guide-call-outcome [data-level=ok]")
+    assert [request["called"] for request in received("MakeCall")] == ["5102"]
+    page.shows("#guide-phone-page", site.printed("Phone page"))
+
+    page.activate("#guide-next", "#join-node")
+    page.shows("#join-node-command", "lyncpin join ")
+    site.set_up(2, "join", page.text("#join-node-command").split()[-1])
+    page.shows("#join-node-state", "Joined: node1 and node2")
+    page.activate("#guide-next")
+    page.enter("#balancer-sip-fqdn", "phones.contoso.test")
+    page.activate("#balancer-sip-save")
+    page.shows("#balancer-address", "https://phones.contoso.test")
+    page.shows("#balancer-text", "server node2")
+
+
+def unfold_front_desk(page: CheckedPage, is_open: bool) -> None:
+    page.run(f"document.querySelector('{LINK}-front_desk').open = arguments[0]", is_open)
+
+
+def connect_the_pbx(site: NewSite, page: CheckedPage) -> None:
+    page.activate(f"{LINK}-test")
+    page.shows(f"{LINK}-host-problems", "Enter a host name")
+    unfold_front_desk(page, True)
+    # Only Asterisk has this key.
+    page.enter(f"{LINK}-queue_pause_code", "*46")
+    page.enter(f"{LINK}-kind", "csta")
+    page.has_count(f"{LINK}-queue_pause_code", 0)
+    for key, value in {"host": "127.0.0.1", "port": "8801", "test-phone": "5101"}.items():
+        page.enter(f"{LINK}-{key}", value)
+    page.activate(f"{LINK}-test")
+    page.shows(f"{LINK}-test-result", "Phone 5101 can be used")
+    assert site.stored("cti") is None, "a test stores nothing"
+    page.is_legible("guide")
+    page.activate("#guide-cti-save")
+    page.shows("#guide-step-system[data-done]")
+    assert site.stored("cti") == [{"name": "pbx1", "address": "csta://127.0.0.1:8801"}]
+
+
+def guide_prepares_freepbx_for_outside_calls(site: NewSite, page: CheckedPage) -> None:
+    with closing(Asterisk(1)) as asterisk:
+        asterisk.ask("phone 5101")
+        fill_in_the_codes_of_freepbx(site, page, asterisk.host)
+        page.activate("#guide-next")
+        choose_country_and_outside_line(site, page)
+        call(page, "+49 40 555099")
+        until("Asterisk dials with the outside line", lambda: asterisk.ask("dialled") == {"0040555099": 1})
+        page.lacks("#guide-no-country")
+
+
+def fill_in_the_codes_of_freepbx(site: NewSite, page: CheckedPage, host: str) -> None:
+    for key, value in {"host": host, "user": "lyncpin", "password_file": "wrong"}.items():
+        page.enter(f"{LINK}-{key}", value)
+    unfold_front_desk(page, True)
+    page.enter(f"{LINK}-park_number", "700")
+    unfold_front_desk(page, False)
+    page.activate(f"{LINK}-freepbx")
+    page.shows(f"{LINK}-freepbx-result", "are not accepted")
+
+    page.enter(f"{LINK}-password_file", "lab")
+    page.activate(f"{LINK}-freepbx", f"{LINK}-freepbx-queue-0")
+    assert page.text(f"{LINK}-freepbx-result .choices") == "600\nq5101"
+    page.is_legible("guide-freepbx")
+    page.activate("#guide-cti-save")
+    page.shows("#guide-step-system[data-done]")
+    page.shows("#guide-people")
+    page.has("location.hash", "#setup/people")
+    [link] = site.stored("cti")
+    del link["password_file"]
+    assert link == {
+        "name": "pbx1",
+        "address": f"ami://{host}",
+        "user": "lyncpin",
+        # A code that was typed stays.
+        "park_number": "700",
+        "pickup_code": "**",
+        "mailbox_code": "*",
+        "own_mailbox_number": "*97",
+        "queue_log_in_code": "*45",
+        "queue_pause_code": "*46",
+        "queues": ["600"],
+    }, link
+
+
+def choose_country_and_outside_line(site: NewSite, page: CheckedPage) -> None:
+    page.enter("#guide-dial_plan-country_code", "1")
+    page.has("document.getElementById('guide-dial_plan-country').selectedOptions[0]?.text", "United States")
+    page.enter("#guide-dial_plan-outside_line", "nine")
+    page.shows(EXAMPLES, "Outside line: ")
+    page.enter("#guide-dial_plan-outside_line", "9")
+    page.shows(EXAMPLES, "calls +12015550123 on the page\tThe phone system gets 912015550123.")
+
+    page.enter("#guide-dial_plan-country", "DE")
+    page.enter("#guide-dial_plan-outside_line", "0")
+    page.shows(EXAMPLES, "comes from 030123456\tIt is shown as +4930123456. A click on it dials 0030123456.")
+    page.is_legible("guide-numbers")
+    page.enter("#guide-dial_plan-test", "+44 161 496 0123")
+    page.shows(EXAMPLES, "The phone system gets 000441614960123.")
+    page.enter("#guide-dial_plan-test", "<b>me</b>")
+    page.shows(EXAMPLES, "calls <b>me</b> on the page\tIt cannot be called.")
+    assert site.stored("dial_plan") is None, "an example stores nothing"
+    page.activate("#guide-dial_plan-save")
+    page.shows("#guide-step-numbers[data-done]")
+    assert site.stored("dial_plan") == {
+        "country_code": "49",
+        "outside_line": "0",
+        "program_numbers": "without_outside_line",
+    }
+
+
+def main() -> None:
+    by_name = {
+        case.__name__: case
+        for case in (guide_leads_to_a_first_call_and_a_pair, guide_prepares_freepbx_for_outside_calls)
+    }
+    names = chosen(list(by_name), by_name)
+    # Each `lyncpin init` creates a certificate authority of its own.
+    page = CheckedPage("--ignore-certificate-errors")
+
+    def run(name: str) -> None:
+        page.reset()
+        with closing(NewSite()) as site:
+            page.open(site.printed("Admin page"))
+            page.enter("#account", site.printed("Name"))
+            page.enter("#password", site.printed("Password"))
+            page.activate("#enter")
+            by_name[name](site, page)
+
+    run_cases(names, run, share_a_site=False)
+
+
+if __name__ == "__main__":
+    main()

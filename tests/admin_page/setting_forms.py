@@ -1,0 +1,243 @@
+"""The forms for the site's settings, with both nodes behind one address."""
+
+import base64
+import hmac
+import json
+import socket
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from balancer import Balancer
+from company import Company, Page
+from crm import PORT, Crm
+from lab_pair import ADMIN
+from rig import NODES, PROGRAM
+
+IN_USE = "In use on node1 and node2"
+# tests/pair/admin/page_facts.rs compares this file with the program.
+FACTS = json.loads(Path(__file__).with_name("facts.json").read_text())
+THEIR_DIAL_PLAN = {"country_code": "43", "outside_line": "0"}
+CHOOSE_KINDS = """
+    const [table, kinds] = arguments;
+    const { address_fields, address_of } = await import("/page/link_address.js");
+    const setting = { form: { id_of: (key) => key, redraw() {} }, key: "address", table };
+    for (const kind of kinds) {
+        const select = address_fields(setting, address_of(table))[0].querySelector("select");
+        select.value = kind;
+        for (const name of ["input", "change"]) select.dispatchEvent(new Event(name));
+    }
+    return table.standby_monitors ?? false;
+"""
+SHOW_PROBLEM = """
+    const [id, remedy] = arguments;
+    (await import("/page/verdict.js")).show("warn", "", "", [{ id, level: "warn", says: "it fails", remedy }]);
+    return document.getElementById("verdict-problems").textContent;
+"""
+
+
+def kinds_of_phone_systems_match_the_drivers(site: Company, page: Page) -> None:
+    site.open()
+    kinds = page.run("return (await import('/page/link_address.js')).KINDS")
+    for scheme, driver in FACTS["drivers"].items():
+        assert kinds[scheme].items() >= driver.items(), kinds[scheme]
+    # Only a new link to Cisco or Avaya gets standby monitors.
+    for link, choices, has_standby_monitors in [
+        ({}, ["dmcc"], True),
+        ({}, ["icws", "csta+unix"], True),
+        ({}, ["dmcc", "csta"], False),
+        ({"address": "dmcc://aes"}, ["csta", "dmcc"], False),
+        ({"address": "dmcc://aes", "standby_monitors": True}, ["csta"], True),
+    ]:
+        assert page.run(CHOOSE_KINDS, link, choices) == has_standby_monitors, (link, choices)
+
+
+def status_names_the_fields_of_active_directory(site: Company, page: Page) -> None:
+    site.open()
+    remedies = FACTS["remedies"]
+    for problem, remedy, expected in [
+        ("active_directory", remedies["unknown_issuer"], 'Set "Certificate authority" to the PEM file'),
+        ("domain_controllers/node1", remedies["no_rights"], 'Check "Account", and'),
+        ("active_directory", remedies["tls_required"], '"Send the password unencrypted" (under Advanced) to off'),
+        ("active_directory", "read `memberOf`", "Read memberOf."),
+        ("users_file", "correct `user`", "Correct user."),
+    ]:
+        shown = page.run(SHOW_PROBLEM, problem, remedy)
+        assert expected in shown, shown
+
+
+def draft_is_rebased_on_the_changes_of_others(site: Company, page: Page) -> None:
+    site.open()
+    base = [{"name": "a"}, {"name": "b"}, {"name": "c"}]
+    mine = [{"name": "a", "user": "mine"}, {"name": "c"}]
+    theirs = [{"name": "d"}, {"name": "a", "user": "theirs", "system": "x"}, {"name": "b"}]
+    rebased = page.run("return (await import('/page/setting_values.js')).rebased(...arguments)", base, mine, theirs)
+    assert rebased == [{"name": "a", "user": "mine", "system": "x"}, {"name": "d"}], rebased
+
+
+def forms_keep_their_input_until_it_is_in_use(site: Company, page: Page) -> None:
+    site.add_account("ada", "administrator")
+    page.open(f"{Balancer(ADMIN[1], ADMIN[2]).url}/#settings")
+    # This button shows "Sign in" to a visitor.
+    page.activate("#sign-out")
+    page.sign_in("#account", "ada")
+    page.shows("#me-name", "ada")
+
+    every_section_has_a_form(site, page)
+    remedy_names_the_label_of_its_field(page)
+    fault_is_shown_at_its_field(page)
+    conflict_loses_no_input(site, page)
+    password_is_kept_and_not_shown(site, page)
+    rollback_is_reported(page)
+    version_is_restored(site, page)
+    receiver_gets_a_generated_secret(page)
+    last_link_is_only_removed_on_purpose(site, page)
+    input_survives_the_loss_of_its_node(site, page)
+
+
+def stored(site: Company, section: str) -> Any:
+    return site.admin("GET", "settings", node=2)["sections"].get(section)
+
+
+def save(page: Page, section: str, *outcome: str) -> None:
+    page.activate(f"#set-{section}-save")
+    page.shows_all(f"#set-{section}-outcome", *outcome)
+
+
+def every_section_has_a_form(site: Company, page: Page) -> None:
+    for section in site.admin("GET", "settings/schema"):
+        name = section["name"]
+        topic, prefix = ("machines", "way") if name == "pair_address" else (name, "set")
+        page.activate(f"#topic-{topic}")
+        page.has(f"Boolean(document.querySelector('#{prefix}-{name}-form:not([data-changed]) button'))")
+
+
+def remedy_names_the_label_of_its_field(page: Page) -> None:
+    page.activate("#topic-active_directory")
+    # No server listens in the job's own network.
+    page.enter("#set-active_directory-servers", "ldaps://127.0.0.1:6360")
+    page.enter("#set-active_directory-user", "reader@contoso.test")
+    page.enter("#set-active_directory-password_file", "a secret")
+    page.activate("#set-active_directory-test")
+    page.shows("#set-active_directory-test-result", 'Check the name in "Domain controllers", and')
+    page.activate("#set-active_directory-discard")
+
+
+def fault_is_shown_at_its_field(page: Page) -> None:
+    page.activate("#topic-dial_plan")
+    page.enter("#set-dial_plan-country_code", "49")
+    for row, pattern in enumerate(["110", "(112"]):
+        page.activate("#set-dial_plan-rule-add")
+        page.enter(f"#set-dial_plan-rule-{row}-pattern", pattern)
+        page.enter(f"#set-dial_plan-rule-{row}-translation", "9")
+    page.activate("#set-dial_plan-rule-1-up")
+    save(page, "dial_plan", "Correct the marked fields")
+    page.has_focus("#set-dial_plan-rule-0-pattern")
+    assert page.text("#set-dial_plan-rule-0-pattern-problems")
+    page.is_legible("form-with-a-fault")
+    page.enter("#set-dial_plan-rule-0-pattern", "112")
+
+
+def conflict_loses_no_input(site: Company, page: Page) -> None:
+    site.admin("POST", "settings", {"base": 0, "sections": {"dial_plan": THEIR_DIAL_PLAN}}, node=2)
+    page.run("document.getElementById('set-dial_plan-advanced').open = true")
+    page.upload("#set-dial_plan-address_book_rules", "rules.txt", "(\\d{4})\n+4989123$1\n")
+    page.shows("#set-dial_plan-form", "rules.txt")
+    save(page, "dial_plan", "changed meanwhile", "Country code\tnot set\t43")
+    page.activate("#set-dial_plan-keep")
+    page.shows("#set-dial_plan-outcome", IN_USE)
+    plan = stored(site, "dial_plan")
+    assert plan.pop("address_book_rules").startswith("stored:")
+    rules = [{"pattern": pattern, "translation": "9"} for pattern in ("112", "110")]
+    assert plan == {"country_code": "49", "outside_line": "0", "rule": rules}, plan
+
+
+def password_is_kept_and_not_shown(site: Company, page: Page) -> None:
+    page.activate("#topic-mail")
+    page.enter("#set-mail-password_file", "a secret")
+    save(page, "mail", IN_USE)
+    page.has_value("#set-mail-password_file", "")
+    password = stored(site, "mail")["password_file"]
+    page.enter("#set-mail-user", "lyncpin")
+    save(page, "mail", IN_USE)
+    assert stored(site, "mail") == {"user": "lyncpin", "password_file": password}
+
+
+def rollback_is_reported(page: Page) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        listener = f"tcp://127.0.0.1:{taken.getsockname()[1]}"
+        page.activate("#topic-phone_page")
+        page.enter("#set-phone_page-listen", listener)
+        save(page, "phone_page", "rolled back")
+    page.has_value("#set-phone_page-listen", listener)
+    page.activate("#set-phone_page-discard")
+    page.has_value("#set-phone_page-listen", "")
+
+
+def version_is_restored(site: Company, page: Page) -> None:
+    page.go("settings/versions")
+    page.shows("#versions", "Version 2 by ada")
+    page.activate("#version-1-restore", "#version-yes")
+    page.shows("#versions-outcome", IN_USE)
+    assert stored(site, "dial_plan") == THEIR_DIAL_PLAN
+
+
+def receiver_gets_a_generated_secret(page: Page) -> None:
+    crm, fields = Crm(), "#set-webhooks-receivers-0"
+    page.activate("#topic-webhooks", "#set-webhooks-receivers-add")
+    for key, value in {"name": "crm", "url": f"http://127.0.0.1:{PORT}/hook", "password_file": "too short"}.items():
+        page.enter(f"{fields}-{key}", value)
+    save(page, "webhooks", "Correct the marked fields")
+    page.activate(f"{fields}-password_file-generate")
+    secret = base64.b64decode(page.text(f"{fields}-password_file-new").removeprefix("whsec_"))
+    save(page, "webhooks", IN_USE)
+    assert "whsec_" not in page.text("#set-webhooks-form")
+
+    page.go("webhooks")
+    page.shows("#receivers", "Working")
+    for is_down, result in [(True, "answered 503"), (False, "has accepted")]:
+        crm.is_down = is_down
+        page.activate("#receiver-crm-test")
+        page.shows("#receivers .test-result", result)
+    content, signature = crm.last_signed
+    assert signature == "v1," + base64.b64encode(hmac.digest(secret, content, "sha256")).decode()
+    page.go("settings")
+
+
+def last_link_is_only_removed_on_purpose(site: Company, page: Page) -> None:
+    links = stored(site, "cti")
+    page.activate("#topic-cti")
+    page.shows("#set-cti-adopt", "lyncpin ctl config adopt")
+    page.has_count("#set-cti-0-host:disabled", 1)
+    page.has_count("#set-cti-save", 0)
+
+    for node in NODES:
+        command = [str(PROGRAM), "ctl", "--config", f"{site.folder}/voter{node}.toml", "config", "adopt"]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+    page.reload()
+    page.has_count("#guide-step-system[data-done]", 1)
+    for _ in links:
+        page.activate("#set-cti-0-remove")
+    save(page, "cti", "this change would stop the service")
+    assert stored(site, "cti") == links
+    page.activate("#set-cti-force")
+    page.shows("#set-cti-outcome", IN_USE)
+    assert stored(site, "cti") is None
+
+
+def input_survives_the_loss_of_its_node(site: Company, page: Page) -> None:
+    page.activate("#topic-history")
+    page.enter("#set-history-days_max", "7")
+    site.kill("voter1")
+    save(page, "history", "Saved as version")
+    page.shows("#place", "seen from node2")
+    newest = site.admin("GET", "settings/versions", node=2)[0]
+    assert (newest["author"], newest["changes"]) == ("ada", [{"key": "history.days_max", "from": None, "to": "7"}])
+
+
+CASES = [
+    kinds_of_phone_systems_match_the_drivers,
+    status_names_the_fields_of_active_directory,
+    draft_is_rebased_on_the_changes_of_others,
+    forms_keep_their_input_until_it_is_in_use,
+]

@@ -1,0 +1,129 @@
+"""The navigation between the views, the phone book and the help."""
+
+from browser import ENTER, TAB
+from company import Company, Page
+from lab_pair import ADMIN
+from rig import WITNESS
+
+# Returns Markdown that stays visible, missing pictures, and links to headings that do not exist.
+FAULTS_OF_HELP = r"""
+    const [{ draw }, { help_address }, { SECTIONS }, { KINDS }] = await Promise.all(
+      ["help", "dom", "setting_labels", "link_address"].map((name) => import(`/page/${name}.js`)));
+    const [faults, places] = [[], []];
+    const links = [...Object.values(SECTIONS), ...Object.values(KINDS)].map(({ guide }) => help_address(guide));
+    for (const line of (await (await fetch("/page/help_moved.txt")).text()).trim().split("\n")) {
+      const [released, place] = line.split(" ");
+      links.push(help_address(place));
+      if (!released.includes("/") && !(await fetch(`/page/${released}.md`)).ok) faults.push(released);
+    }
+    for (const { hash } of document.querySelectorAll("#help-guides a")) {
+      const page = document.createElement("div");
+      page.append(...(await draw(hash.replace("#help/", hash.endsWith("CHANGELOG") ? "" : "docs/") + ".md")));
+      for (const { dataset } of page.querySelectorAll("[data-anchor]")) places.push(hash, `${hash}#${dataset.anchor}`);
+      for (const link of page.querySelectorAll("a")) if (link.origin === location.origin) links.push(link.hash);
+      for (const picture of page.querySelectorAll("img")) await picture.decode().catch(() => faults.push(picture.src));
+      for (const code of page.querySelectorAll("pre, code")) code.replaceWith("code");
+      const unread = /`|\*\*|\]\(|\|--|^[-#>] |<\/?[a-z]+>/;
+      for (const { textContent } of page.querySelectorAll("p, td, th")) if (unread.test(textContent)) faults.push(textContent);
+    }
+    return [...faults, ...links.filter((link) => !places.includes(link)), ...(places.length > 500 ? [] : ["few pages"])];
+"""
+
+
+def is_at(page: Page, view: str) -> None:
+    visible = "[...document.querySelectorAll('.view')].filter((one) => one.checkVisibility()).map(({ id }) => id)"
+    page.has(visible, [f"view-{view}"])
+    page.has("document.querySelector('[aria-current=page]').textContent.trim()", view.title())
+
+
+def has_no_users(page: Page) -> None:
+    for part in ("#node-menu", "#node-menu-there", "#links-title", "#sessions-title", "#refusals-title"):
+        page.lacks(part)
+
+
+def address_selects_the_view(site: Company, page: Page) -> None:
+    site.open()
+    page.has_verdict()
+    is_at(page, "overview")
+    page.focus("#views a")
+    while page.run("return document.activeElement.hash") != "#settings":
+        page.has_focus("#views > a")
+        page.press(TAB)
+    page.press(ENTER)
+    page.has("location.hash", "#settings")
+    page.shows("#settings-title:focus", "Settings")
+    is_at(page, "settings")
+    page.has("document.title.includes('Settings')")
+
+    page.reload()
+    page.shows("#own", "node1")
+    is_at(page, "settings")
+    page.run("history.back()")
+    page.shows("#verdict-title:focus")
+    for faulty_bookmark in ("nothing", "overview/%E4%", "__proto__"):
+        page.go(faulty_bookmark)
+        is_at(page, "overview")
+    page.has_clean_console()
+
+
+def narrow_screen_has_a_menu(site: Company, page: Page) -> None:
+    page.resize(375)
+    site.open()
+    page.has_verdict()
+    page.has("document.getElementById('verdict').offsetTop < innerHeight / 10")
+    page.activate("#menu", "#users-link")
+    page.has_focus("#users-title")
+    page.lacks("#views")
+
+
+def witness_shows_the_pair_and_no_users(site: Company, page: Page) -> None:
+    """A witness has no sessions to show. This does not mean that no users are signed in."""
+    page.open(ADMIN[WITNESS])
+    page.has_verdict()
+    page.shows("#place", "seen from node3")
+    page.shows("#main", "This is the witness")
+    assert "No user is signed in" not in page.text("#main")
+    has_no_users(page)
+    page.has_clean_console()
+
+
+def phone_book_is_searched_as_one_types(site: Company, page: Page) -> None:
+    site.begin_calls()
+    site.open("directory")
+    page.shows("#phone-book-status", "4 people")
+    page.shows_all("#phone-book", "Alice Ager", "alice@contoso.com", "+14255555101, ext. 5101", "Sales")
+    page.shows_all("#phone-book", "in a call", "Lync: At Lunch", "ringing", "free")
+    page.is_legible("phone-book")
+    page.focus("#phone-book-search")
+    page.press(*"ager 555-5102")
+    page.shows("#phone-book-status", "1 person")
+    page.shows("#phone-book", "Bob Ager")
+    page.press("9")
+    page.shows("#phone-book-status", "No entry matches")
+    page.has_clean_console()
+
+
+def help_shows_every_guide_and_route(site: Company, page: Page) -> None:
+    site.open("api")
+    page.shows("#api-routes", "/api/v1/drain")
+    # These addresses are released: headings that have moved, one that has not, and a whole guide.
+    for address, title, is_scrolled in [
+        ("PHONES/1-create-the-manager-user", "Asterisk", True),
+        ("RUNBOOK/lyncpinnoquorum", "Runbook", True),
+        ("features/crm#in-a-file", "Install by files", True),
+        ("INSTALL/", "Install a pair", False),
+    ]:
+        page.go(f"help/{address}")
+        page.shows("#help-guides [aria-current]", title)
+        page.has("scrollY > 200", is_scrolled)
+    faults = page.run(FAULTS_OF_HELP)
+    assert faults == [], faults
+
+
+CASES = [
+    address_selects_the_view,
+    narrow_screen_has_a_menu,
+    witness_shows_the_pair_and_no_users,
+    phone_book_is_searched_as_one_types,
+    help_shows_every_guide_and_route,
+]

@@ -1,0 +1,152 @@
+//! The phone page while nodes fail: one session for each person, and no command after its deadline.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{SocketAddr, TcpStream};
+
+use lyncpin::lab::pbx::Request;
+use serde_json::{Value, json};
+
+use super::site::Site;
+use crate::support::http::ask;
+use crate::support::pair::{self, PATIENCE};
+use crate::support::wait::until_async;
+
+/// Zoë's only phone.
+const PHONE: &str = "10002";
+
+/// A request whose answer is read later.
+struct Sent(TcpStream);
+
+impl Sent {
+    fn to(node: SocketAddr, token: &str, line: &str, headers: &str, body: &str) -> Self {
+        let mut stream = TcpStream::connect(node).unwrap();
+        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        let length = body.len();
+        let head = format!("{line} HTTP/1.0\r\nAuthorization: Bearer {token}\r\n{headers}Content-Length: {length}");
+        stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).unwrap();
+        Self(stream)
+    }
+
+    fn command(node: SocketAddr, token: &str, headers: &str, command: &Value) -> Self {
+        Self::to(node, token, "POST /api/v1/phone/command", headers, &command.to_string())
+    }
+
+    /// `None`: the node has exited without an answer.
+    async fn status(mut self) -> Option<u16> {
+        let reading = tokio::task::spawn_blocking(move || {
+            let mut start = [0; 12];
+            self.0.read_exact(&mut start).ok()?;
+            std::str::from_utf8(&start[9..]).ok()?.parse().ok()
+        });
+        reading.await.unwrap()
+    }
+}
+
+/// The headers with which a page sends a command, with a time from this node's events.
+async fn stamped(node: SocketAddr, token: &str, id: &str, left_ms: u64) -> String {
+    let events = Sent::to(node, token, "GET /api/v1/phone/events", "", "");
+    let reading = tokio::task::spawn_blocking(move || {
+        let mut lines = BufReader::new(events.0).lines().map(Result::unwrap).take(200);
+        lines.find_map(|line| line.strip_prefix(": time ").map(str::to_owned))
+    });
+    let time = reading.await.unwrap().expect("the events have the node's time");
+    let (clock, ms) = time.split_once('.').unwrap();
+    format!("lyncpin-command-id: {id}\r\nlyncpin-deadline: {clock}.{}\r\n", ms.parse::<u64>().unwrap() + left_ms)
+}
+
+impl Site {
+    /// Zoë's sessions.
+    async fn sessions(&self, node: u32) -> Vec<Value> {
+        let path = format!("/api/v1/sessions?like={PHONE}");
+        let (_, found) = ask(self.pair.admin_address(node), "", "GET", &path, Value::Null).await;
+        found["sessions"].as_array().cloned().unwrap_or_default()
+    }
+
+    /// The node that has Zoë's session before any page is open, and the other node.
+    pub async fn home_and_other(&self) -> (u32, u32) {
+        self.until_session(PHONE, |session| session["monitors"] == 1 && session["client"] == "phone_page").await;
+        if self.sessions(1).await[0]["node"] == "node1" { (1, 2) } else { (2, 1) }
+    }
+
+    async fn until_at(&self, node: u32, token: &str, is_so: impl Fn(&Value) -> bool) -> Value {
+        let phone = async || ask(self.pages[&node], token, "GET", "/api/v1/phone", Value::Null).await.1;
+        until_async("the page at that node shows it", async || is_so(&phone().await)).await;
+        phone().await
+    }
+
+    async fn begin_call(&self) {
+        self.ask_pbx(Request::Ring { device: PHONE.into(), from: Some("+14165550199".into()) }).await;
+        self.ask_pbx(Request::Answer { device: Some(PHONE.into()), call: None }).await;
+    }
+}
+
+fn talks(phone: &Value) -> bool {
+    phone["calls"][0]["state"] == "talking"
+}
+
+#[test]
+fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
+    pair::run(async {
+        let site = Site::open().await;
+        let zoe = site.token("zoe").await;
+        let (home, other) = site.home_and_other().await;
+        site.begin_call().await;
+        for node in [home, other] {
+            site.until_at(node, &zoe, talks).await;
+        }
+        let before = site.sessions(other).await;
+        assert_eq!(before.len(), 1, "with a page at each node: {before:?}");
+
+        // The session moves to the other node, and its client stays.
+        site.pair.order(home, "drain").await;
+        let call = site.until_at(other, &zoe, talks).await["calls"][0]["id"].clone();
+        for what in ["hold", "resume"] {
+            let command = json!({ "do": what, "call": call });
+            assert_eq!(Sent::command(site.pages[&other], &zoe, "", &command).status().await, Some(200), "{what}");
+            site.until_at(other, &zoe, |phone| talks(phone) == (what == "resume")).await;
+        }
+
+        site.pair.kill(home);
+        let is_replaced = async || matches!(&site.sessions(other).await[..], [one] if one["id"] != before[0]["id"]);
+        until_async("a new session has replaced the one of the lost client", is_replaced).await;
+        site.until_at(other, &zoe, talks).await;
+        site.pair.start_again(&[home]).await;
+        site.until_at(home, &zoe, talks).await;
+        assert_eq!(site.sessions(other).await.len(), 1, "with a page at the restarted node");
+
+        site.ask_pbx(Request::Hangup { device: PHONE.into(), call: None }).await;
+        let path = format!("/api/v1/history?kind=call&like={PHONE}");
+        let calls =
+            async || ask(site.pair.admin_address(other), "", "GET", &path, Value::Null).await.1["entries"].clone();
+        until_async("the call is in the history", async || calls().await[0].is_object()).await;
+        let calls = calls().await;
+        assert!(calls[1].is_null() && calls[0]["says"].as_str().unwrap().contains("talked"), "{calls}");
+        site.pair.stop();
+    });
+}
+
+#[test]
+fn copies_of_a_command_dial_once_at_either_node_and_after_a_takeover() {
+    pair::run(async {
+        let site = Site::open().await;
+        let zoe = site.token("zoe").await;
+        let (home, other) = site.home_and_other().await;
+        let dial = json!({ "do": "call", "number": "+12065550100" });
+        let send =
+            async |node: u32, headers: &str| Sent::command(site.pages[&node], &zoe, headers, &dial).status().await;
+
+        let late = stamped(site.pages[&other], &zoe, "late", 0).await;
+        assert_eq!((send(home, &late).await, send(other, &late).await), (Some(412), Some(412)));
+        assert_eq!(send(home, "lyncpin-deadline: soon\r\n").await, Some(400));
+        let first = stamped(site.pages[&other], &zoe, "first", 9_000).await;
+        assert_eq!(tokio::join!(send(home, &first), send(other, &first)), (Some(200), Some(200)));
+        site.until_at(other, &zoe, talks).await;
+
+        site.pair.kill(home);
+        until_async("the other node has taken over", async || send(other, &first).await == Some(412)).await;
+        let copy = stamped(site.pages[&other], &zoe, "first", 9_000).await;
+        assert_eq!(send(other, &copy).await, Some(503), "the result is not known there");
+        assert_eq!(site.pair.dialled().await.len(), 1);
+        site.pair.stop();
+    });
+}
