@@ -178,13 +178,13 @@ impl<'i> Input<'i> {
         // The search for a similar key needs memory for each character.
         let key = key.char_indices().nth(KEY_CHARS_MAX).map_or(key, |(end, _)| &key[..end]);
         let name = key.rsplit('.').next().unwrap_or(key);
-        let is_secret = ["password", "secret", "token", "passwd"].iter().any(|word| name.contains(word));
+        let is_secret = names_secret(name);
         let problem = Problem::fault("unknown_key", key).at(Some(self.line(span)));
         let written = self.text.get(value.span()).unwrap_or_default();
         let problem = match value.get_ref() {
             DeValue::Table(_) => problem,
             _ if is_secret => problem.value("***"),
-            _ => problem.value(written.lines().next().unwrap_or_default()),
+            _ => problem.value(without_password(written.lines().next().unwrap_or_default())),
         };
         if is_secret && siblings.contains(&"password_file") {
             self.report(
@@ -228,6 +228,13 @@ fn without_password(text: &str) -> Cow<'_, str> {
         return Cow::Owned(format!("{url}?***"));
     }
     shown
+}
+
+/// Whether an unknown key may hold a secret, also if it is misspelt.
+fn names_secret(key: &str) -> bool {
+    const WORDS: [&str; 5] = ["password", "passwd", "pwd", "secret", "token"];
+    let key = key.to_lowercase();
+    WORDS.iter().any(|word| key.contains(word) || strsim::damerau_levenshtein(&key, word) == 1)
 }
 
 /// A table that is being read. [`Reader::finish`] reports every key that was not requested as unknown.

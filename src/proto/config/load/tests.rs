@@ -99,6 +99,15 @@ fn secrets_in_the_file_are_refused_and_not_repeated() {
 }
 
 #[test]
+fn a_misspelt_key_does_not_reveal_its_password() {
+    for line in ["adress = 'dmcc://cti:hunter2@aes'", "pasword = 'hunter2'", "Password = 'hunter2'"] {
+        let checked = examine(&SAMPLE.replace("name = \"cm1\"", &format!("name = \"cm1\"\n{line}")));
+        assert_eq!(checked.problems.len(), 1, "{line}");
+        assert!(!format!("{checked:?}").contains("hunter2"), "{line}");
+    }
+}
+
+#[test]
 fn bounds_hold_at_both_ends() {
     for good in ["keepalive_s = 0", "keepalive_s = 1199", "session_expires_s = 1_800", "event_wait_ms = 0x7d0"] {
         assert_eq!(with_sip(good), "", "{good}");
