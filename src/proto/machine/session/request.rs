@@ -10,7 +10,7 @@
 //! | is a CANCEL | 200 or 481, without any effect |
 //! | is the first INVITE by another path | 482 |
 //! | is a retransmission | that of its first copy |
-//! | has a CSeq out of order | 500 |
+//! | has a CSeq out of order that `cseq_tolerant` does not allow | 500 |
 //! | requires an unknown extension | 420 |
 //! | is any other one | that of its method |
 

@@ -360,7 +360,7 @@ impl Session {
         }
     }
 
-    /// Handles the result of one of the session's own services. Each advances the diagram at the top of this file.
+    /// Handles the result of one of the session's own services.
     pub(super) fn on_internal_settled(
         &mut self,
         cx: Context<'_>,
