@@ -8,8 +8,8 @@
 //! |---|---|---|---|
 //! | outbound | dials, or never alerts | outgoing | called |
 //! | outbound | alerts | incoming | called, by a colleague |
-//! | inbound | | incoming | a caller, unless a gateway has dialled it |
-//! | none | | incoming | of unknown origin |
+//! | inbound | | incoming | a caller, unless Lyncpin has dialled it |
+//! | none | | incoming | of unknown origin, unless Lyncpin has dialled it |
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,7 @@
 //! Brings the register up to date with the user list, and then the accounts and records that name its people.
 //!
+//! A *review* is one such update. The *register* stores which person holds each SIP address.
+//!
 //! Each step can be repeated, and both nodes may do it at once. Data that names no person belongs to the present holder
 //! of its address, because older versions write it so. Therefore it is given that holder's id before the holder leaves.
 
@@ -262,7 +264,7 @@ pub(super) fn phone_records(register: &Register) -> impl Iterator<Item = (Addres
     all.map(|stored| (Address::of(stored.key.trim_start_matches(personal_phone::PREFIX)), stored.value))
 }
 
-/// Adds the entry for an address that has none.
+/// Returns the record of an address, which may have a holder. Adds a vacant one only if there is none.
 pub(super) fn add_vacant<'r>(address_records: &'r mut AddressRecords, address: &Address) -> &'r mut AddressRecord {
     address_records.entry(address.clone()).or_insert_with(|| AddressRecord::first(address.clone(), State::Vacant))
 }

@@ -38,7 +38,7 @@ pub enum Stake {
     Nothing,
     /// Recent calls, which the person would find after a first sign-in to the phone page.
     Calls,
-    /// An account, a sign-in, a token or an invitation.
+    /// An account, a sign-in, a token, an invitation, or a right that the settings give by name.
     Access,
 }
 
