@@ -54,7 +54,7 @@ pub enum Source {
 pub struct Readings {
     /// At least one. A program gets exactly one.
     pub targets: Vec<Target>,
-    /// A person must choose, because there are several targets, or because the party is uncertain.
+    /// A person must choose, because there are several targets, or because the party is uncertain or foreign.
     pub needs_choice: bool,
 }
 
@@ -104,8 +104,38 @@ impl Numbers<'_> {
         if targets.is_empty() {
             return Err(NumberError::NotANumber);
         }
+        if source != Source::Program && self.has_foreign_scope(text) {
+            for target in &mut targets {
+                target.number = verbatim(&target.digits);
+            }
+            return Ok(Readings { needs_choice: true, targets });
+        }
         let is_uncertain = Tel::parse(text).is_ok_and(|tel| tel.phone_context.as_deref() == Some(UNCERTAIN));
         Ok(Readings { needs_choice: is_uncertain || targets.len() > 1, targets })
+    }
+
+    /// Whether the digits are valid only in a domain or `phone-context` that the site is not known to use, as in
+    /// `sip:5102@example.net`. That may still be a name of the PBX, so a person is asked and not refused.
+    fn has_foreign_scope(&self, text: &str) -> bool {
+        let Ok(tel) = Tel::parse(text) else { return false };
+        if tel.is_global() || self.plan.is_emergency(&tel.number) {
+            return false;
+        }
+        let Some(scope) = tel.phone_context.as_deref().or(host(text)) else { return false };
+        if scope == "dialstring" || scope.ends_with(".invalid") || scope.eq_ignore_ascii_case(self.phone_context) {
+            return false;
+        }
+        if scope.starts_with('+') && !self.plan.is_foreign_prefix(scope) {
+            return false;
+        }
+        for entry in self.directory.iter() {
+            let mut contexts = entry.line.split(';').filter_map(|parameter| parameter.strip_prefix("phone-context="));
+            let is_user_domain = host(entry.sip).is_some_and(|domain| domain.eq_ignore_ascii_case(scope));
+            if is_user_domain || contexts.any(|context| context.eq_ignore_ascii_case(scope)) {
+                return false;
+            }
+        }
+        true
     }
 
     /// A program gets at most one route.
@@ -238,6 +268,11 @@ impl Numbers<'_> {
     }
 }
 
+/// The host of a SIP address.
+fn host(address: &str) -> Option<&str> {
+    address.trim().split_once('@')?.1.split([':', ';']).next()
+}
+
 /// The digits that a PBX can dial; `None` for a device name such as `SEP001122334455`.
 fn dialable(device: &str) -> Option<String> {
     Tel::parse(device).ok().map(|tel| tel.number)
@@ -303,6 +338,27 @@ mod tests {
         assert_eq!(office.shown("5101"), "tel:+14255550101;ext=5101");
         assert_eq!(plant.shown("5101"), "tel:+15035550101;ext=5101");
         assert_eq!(office.shown("5102"), "tel:5102;phone-context=contoso.com", "a phone of the office without a user");
+    }
+
+    #[test]
+    fn digits_of_a_foreign_domain_are_dialled_only_after_a_choice() {
+        let (user_list, plan) = (user_list(), DialPlan::default());
+        let numbers = Numbers { phone_context: "pbx", ..numbers(&user_list, &plan) };
+        for (is_foreign, texts) in [
+            (true, "sip:5102@example.net 5102@example.net tel:5102;phone-context=example.net"),
+            (true, "tel:555012;phone-context=030 tel:12;phone-context=+4930555"),
+            (false, "sip:5102@Contoso.com;user=phone tel:5102;phone-context=pbx tel:5102;phone-context=dialstring"),
+            (false, "sip:+14255550102@example.net sip:112@example.net"),
+        ] {
+            for text in texts.split(' ') {
+                for source in [Source::Person, Source::Link] {
+                    let readings = numbers.readings(text, source).expect("a number");
+                    assert_eq!(readings.needs_choice, is_foreign, "{text}");
+                    assert!(!numbers.readings(&readings.targets[0].number, source).expect("a number").needs_choice);
+                }
+                assert!(!numbers.readings(text, Source::Program).expect("a number").needs_choice, "{text}");
+            }
+        }
     }
 
     #[test]

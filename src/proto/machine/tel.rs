@@ -190,7 +190,9 @@ pub(super) fn trunk_zero(text: &str) -> Option<usize> {
         (1..=3).contains(&country.len())
             && !country.starts_with('0')
             && country.bytes().all(|b| b.is_ascii_digit())
-            && (!ZERO_IS_DIALLED.contains(&country) || is_only_italian_mobile(country, after))
+            && (!ZERO_IS_DIALLED.contains(&country)
+                || after.trim_start().starts_with('0')
+                || is_only_italian_mobile(country, after))
             && !needs_leading_zero(country, after)
     };
     let has_country = |start: &str| ABROAD.iter().any(|prefix| start.strip_prefix(prefix).is_some_and(is_country));
@@ -305,6 +307,7 @@ mod tests {
         assert_eq!(number("+39 (0)6 1234"), "+39061234", "Italian numbers keep their zero");
         assert_eq!(number("+39 (0)346 123456"), "+390346123456");
         assert_eq!(number("+39 (0)347 1234567"), "+393471234567", "but mobiles have none");
+        assert_eq!(number("+39 (0)06 55501234"), "+390655501234");
         assert_eq!(number("+39 (0)430 1234567"), "+394301234567");
         assert_eq!(number("(0)89 123"), "089123", "dialled inside the country");
         assert_eq!(number("0 (0)89 123"), "0089123", "behind the digit for an outside line");

@@ -1,13 +1,18 @@
 //! Italy's fixed lines keep their zero after the country code, and its mobiles have none. People write `(0)` before both.
 
+use super::DialPlan;
 use super::country::{Country, Fit};
 use crate::machine::tel::Tel;
 
-/// The mobile number that a text such as `+39 (0)346 1234567` may also mean. `tel` is that text, read as a fixed line.
-pub(super) fn mobile_reading(tel: &Tel, text: &str) -> Option<Tel> {
-    let mobile = tel.number.strip_prefix("+390")?;
-    let mut groups = text.split(|c: char| !c.is_ascii_digit()).filter(|group| !group.is_empty());
-    let is_zero_set_apart = groups.nth(1) == Some("0");
+/// The mobile number that `+39 (0)346 1234567` or `0039 (0)346…` may also mean. `tel` is that text, with its zero.
+pub(super) fn mobile_reading(plan: &DialPlan, tel: &Tel, text: &str) -> Option<Tel> {
+    let (prefix, mobile) = tel.number.split_once("390")?;
+    let abroad = plan.international_prefix.as_str();
+    if !["+", abroad, &plan.with_outside_line(abroad)].contains(&prefix) {
+        return None;
+    }
+    let groups = Vec::from_iter(text.split(|c: char| !c.is_ascii_digit()).filter(|group| !group.is_empty()));
+    let is_zero_set_apart = groups.windows(2).any(|pair| pair[0].ends_with("39") && pair[1] == "0");
     if !is_zero_set_apart || !mobile.starts_with('3') || Country::with_code("39")?.fit(mobile) < Fit::Assigned {
         return None;
     }

@@ -4,6 +4,7 @@
 //! A number that is not certain stays unchanged.
 
 mod argentina;
+mod brazil;
 mod certainty;
 mod country;
 mod forms;
@@ -286,7 +287,7 @@ impl DialPlan {
     /// The national prefix that is dialled before this number of the site's country.
     fn prefix_before(&self, country: &Country, national: &str) -> &str {
         // Brazil's carrier code, as in 015, stands only before an area code. Unlike 800 and 4004, none has a zero.
-        let has_carrier_code = country.code == "55" && self.national_prefix.len() == 3;
+        let has_carrier_code = country.code == brazil::COUNTRY_CODE && self.national_prefix.len() == 3;
         let is_non_geographic = national.get(1..2) == Some("0") || country.never_has_prefix(national);
         if self.settings.national_prefix.is_some() && !(has_carrier_code && is_non_geographic) {
             return &self.national_prefix;

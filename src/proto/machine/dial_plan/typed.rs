@@ -17,9 +17,9 @@
 
 use super::country::Country;
 use super::network::{Reading, SHORT_DIGITS_MAX, Site};
-use super::{By, DialPlan, italy};
+use super::{By, DialPlan, brazil, italy};
 use crate::config::{Direction, ProgramNumbers};
-use crate::machine::tel::Tel;
+use crate::machine::tel::{Tel, unescape};
 
 /// Who has written a text: the columns of the table above.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,27 +53,49 @@ struct Typed<'t> {
 
 impl DialPlan {
     /// The numbers that a text may mean, each ready for [`Self::digits_for`]. `tel` is the parsed `text`. The list is
-    /// empty only if a program contradicts its stated form, or if a person would call the emergency service by mistake.
+    /// empty if the digits would reach a party that the writer cannot mean, such as the emergency service.
     pub(in crate::machine) fn typed_readings(&self, tel: &Tel, text: &str, writer: Writer, link: &str) -> Vec<Tel> {
-        if matches!(writer, Writer::Person | Writer::Link)
-            && let Some(mobile) = italy::mobile_reading(tel, text)
-        {
-            return vec![tel.clone(), mobile];
+        let mut readings = self.readings_at_site(tel, text, writer, link);
+        if matches!(writer, Writer::Person | Writer::Link) {
+            readings.extend(italy::mobile_reading(self, tel, &unescape(text)));
         }
-        let Some(site) = self.site() else { return vec![tel.clone()] };
-        if self.is_internal(&tel.number)
-            || site.is_service(&tel.number)
-            || self.by_rules(&self.rules, tel, Direction::Dialled, link, By::Rule).is_some()
-        {
+        readings
+    }
+
+    /// Reads `030 555012 #22`. `digits` stand before the first `*` or `#`. If the PBX needs other digits for that number,
+    /// a final `#` is dropped. Any other keys are refused then, because they may be an extension, a PIN or a code.
+    fn readings_before_keys(&self, tel: &Tel, digits: &str, text: &str, writer: Writer, link: &str) -> Vec<Tel> {
+        let number = Tel { number: digits.to_owned(), ..tel.clone() };
+        let text = unescape(text);
+        let readings = self.readings_at_site(&number, text.split(['*', '#']).next().unwrap_or_default(), writer, link);
+        if readings == [number] {
             return vec![tel.clone()];
         }
-        let typed = Typed { site, tel, spelling: Spelling::new(tel, text, self.outside_line()) };
+        if tel.number.strip_suffix('#') == Some(digits) { readings } else { Vec::new() }
+    }
+
+    fn readings_at_site(&self, tel: &Tel, text: &str, writer: Writer, link: &str) -> Vec<Tel> {
+        let Some(site) = self.site() else { return vec![tel.clone()] };
+        if tel.is_global() || self.by_rules(&self.rules, tel, Direction::Dialled, link, By::Rule).is_some() {
+            return vec![tel.clone()];
+        }
         // A number with a context was written by Lync or by Lyncpin, even if a person or a script sends it.
         let writer = if tel.phone_context.is_some() { Writer::LYNC } else { writer };
+        if writer != Writer::LYNC
+            && let Some((digits, _)) = tel.number.split_once(['*', '#'])
+            && digits.len() > SHORT_DIGITS_MAX
+        {
+            return self.readings_before_keys(tel, digits, text, writer, link);
+        }
+        if self.is_internal(&tel.number) || site.is_service(&tel.number) {
+            return vec![tel.clone()];
+        }
+
+        let typed = Typed { site, tel, spelling: Spelling::new(tel, text, self.outside_line()) };
         match writer {
             Writer::Person if typed.is_repeated_emergency() => typed.in_emergency(),
-            Writer::Person => typed.without_false_emergency(typed.by_person()),
-            Writer::Link => typed.without_false_emergency(typed.in_link()),
+            Writer::Person => typed.without_false_emergency(typed.with_any_carrier(typed.by_person())),
+            Writer::Link => typed.without_false_emergency(typed.with_any_carrier(typed.in_link())),
             Writer::Program(ProgramNumbers::AsDialled) => typed.unchanged(),
             Writer::Program(ProgramNumbers::WithoutOutsideLine) => typed.by_program_without_line(),
             Writer::Program(ProgramNumbers::Unknown) => typed.by_unknown_program(),
@@ -106,6 +128,22 @@ impl Typed<'_> {
         if !is_only_written && is_another && self.site.is_valid(&at_phone) {
             numbers.push(self.tel.clone());
         }
+        numbers
+    }
+
+    /// Adds the number that is written with a Brazilian carrier code, and without the outside line.
+    fn with_any_carrier(&self, mut numbers: Vec<Tel>) -> Vec<Tel> {
+        let (site, digits) = (self.site, self.tel.number.as_str());
+        let Some(written) = brazil::with_any_carrier(site, digits) else { return numbers };
+        if site.plan.outside_line().is_empty() {
+            return numbers;
+        }
+        let is_valid_at_phone = site.at_phone(digits).is_some_and(|reading| reading.is_assigned())
+            || site.after_outside_line(digits).is_some_and(|rest| brazil::with_any_carrier(site, rest).is_some());
+        if !is_valid_at_phone {
+            numbers.retain(|number| number != self.tel);
+        }
+        numbers.insert(0, self.number(&written));
         numbers
     }
 
@@ -187,7 +225,10 @@ impl Typed<'_> {
     /// `0 11 2345 6789` in Delhi does.
     fn numbers(&self, readings: &[Reading]) -> Vec<Tel> {
         let reached = self.site.at_phone(&self.tel.number).and_then(|at_phone| at_phone.global);
-        let is_safe = !self.site.begins_with_emergency(&self.tel.number);
+        // Brazilians write an area code without the prefix and the carrier code, but must dial both.
+        let needs_prefix = self.site.country.code == brazil::COUNTRY_CODE
+            && (!self.site.plan.outside_line().is_empty() || self.site.plan.settings.national_prefix.is_some());
+        let is_safe = !needs_prefix && !self.site.begins_with_emergency(&self.tel.number);
         let mut numbers = Vec::new();
         for reading in readings {
             let is_reached = reached.is_some() && reading.global == reached;

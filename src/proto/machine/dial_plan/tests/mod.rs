@@ -444,6 +444,34 @@ fn a_brazilian_carrier_code_is_dialled_only_before_an_area_code() {
 }
 
 #[test]
+fn keys_carrier_codes_and_italian_zeros_do_not_hide_a_written_number() {
+    let brazil = "country_code = '55'\noutside_line = '0'\nnational_prefix = '015'\ninternational_prefix = '0015'";
+    let [munich, seattle, brazil] = [plan(MUNICH), site("1", "425", "9"), plan(brazil)].map(Office::new);
+    for (office, text, offered) in [
+        (&munich, "030 555012#", "0030555012"),
+        (&munich, "030 555012 #22", ""),
+        (&munich, "030555012*22", ""),
+        (&seattle, "438-266-3913 * 9", ""),
+        (&munich, "0030555012#22", "0030555012#22"),
+        (&munich, "*21*030555012#", "*21*030555012#"),
+        (&seattle, "72#2065550123", "72#2065550123"),
+        (&brazil, "021 3456-7890", "00152134567890"),
+        (&brazil, "021 31 3456-7890", "00153134567890"),
+        (&brazil, "0021 47 2234 5678", "000154722345678 00214722345678?"),
+    ] {
+        for source in [Source::Person, Source::Link] {
+            assert_eq!(office.offered(text, source), offered, "{source:?}: {text}");
+        }
+    }
+    assert_eq!(munich.offered("030 555012#", Source::Program), "030555012#", "as in version 0.6");
+    for text in ["0039 (0)346 1234567", "0 0039 (0)346 1234567", "tel:0039%20(0)346%201234567"] {
+        for source in [Source::Person, Source::Link] {
+            assert!(munich.offered(text, source).ends_with(" 000393461234567?"), "{source:?}: {text}");
+        }
+    }
+}
+
+#[test]
 fn a_renamed_party_is_uncertain_if_the_provider_may_mean_another_one() {
     let (new_york, munich) = (Office::new(site("1", "212", "9")), Office::new(plan(MUNICH)));
     for (office, digits) in [
