@@ -181,7 +181,7 @@ impl UserList {
     /// Whether this node reads Active Directory: the one that has run longest. While a node is being replaced,
     /// two may do so, or none.
     pub fn reads_active_directory(&self) -> bool {
-        job::worker(&self.records).is_some_and(|node| node.incarnation == self.records.incarnation())
+        job::is_worker(&self.records)
     }
 
     /// Merges the list again, on a thread that serves no session. If nothing has changed, it costs little.

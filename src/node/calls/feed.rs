@@ -190,7 +190,10 @@ impl CallFeed {
     /// Whether this user has an answered call.
     #[doc(hidden)]
     pub fn is_in_call(&self, user: &str) -> bool {
-        self.index.lock().open_calls_of(user_hash(user)).iter().any(|call| call.answered_ms.is_some())
+        let user = user_hash(user);
+        let index = self.index.lock();
+        let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
+        phones.flat_map(JournalSummary::talking).any(|other| user_hash(other) == user)
     }
 
     #[doc(hidden)]

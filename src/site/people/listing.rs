@@ -63,9 +63,12 @@ impl Listing {
     ) -> Self {
         let mut further = BTreeSet::new();
         for row in source_rows::all(list) {
-            let is_similar = !people.find(&row.description()).is_empty();
-            if is_similar && !records.contains_key(&row.address()) {
-                further.insert(row.address());
+            if people.find(&row.description()).is_empty() {
+                continue;
+            }
+            let address = row.address();
+            if !records.contains_key(&address) {
+                further.insert(address);
             }
         }
         if !further.is_empty() {

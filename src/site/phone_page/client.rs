@@ -335,7 +335,9 @@ impl PhoneClient {
 
     /// A request of this session was answered 481.
     pub fn sign_in_again(&self, denied: &RccUser) {
-        self.state.lock().session.take_if(|session| session.call_id() == denied.call_id());
+        let removed = self.state.lock().session.take_if(|session| session.call_id() == denied.call_id());
+        // The session is dropped after the lock is released.
+        drop(removed);
         self.nudge.notify_one();
     }
 

@@ -97,14 +97,19 @@ pub fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Problem> {
 
     let mut warnings = Vec::new();
     for rule in configured {
+        if warnings.len() >= PROBLEMS_MAX {
+            break;
+        }
         warnings.extend(unknown_group(rule, format!("dial_plan.rule[{}].translation", rule.place - 1)));
     }
     for rule in address_book {
+        if warnings.len() >= PROBLEMS_MAX {
+            break;
+        }
         if let Some(warning) = unknown_group(rule, "translation".to_owned()) {
             warnings.push(Problem { file: file.clone(), ..warning.at(Some(rule.place)) });
         }
     }
-    warnings.truncate(PROBLEMS_MAX);
     warnings
 }
 

@@ -2,7 +2,7 @@
 //! So stopping the wrong machine leaves no user without service.
 //!
 //! A drain finds a successor, and then moves the virtual IP, the leadership, the sessions and the trunk's calls, in this
-//! order. The health check of the load balancer fails last.
+//! order. The admin API's `/readyz` fails before the leadership moves, and SIP OPTIONS fails last.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
