@@ -140,7 +140,7 @@ impl Situation {
         if !people_at(&self.list, phone).is_empty() {
             return None;
         }
-        let AddressRecord { address, holder, kept_calls, .. } = self.register.address_record(&placeholder(phone));
+        let AddressRecord { address, holder, kept_calls, .. } = self.register.load(&placeholder(phone)).ok()?;
         if kept_calls.iter().any(|kept| kept.stay.until_ms == u64::MAX) {
             return None;
         }
@@ -192,7 +192,7 @@ impl Situation {
     /// `asked`: the addresses of the people with an open question.
     fn next_step(&self, mut kept: KeptCalls, asked: &BTreeSet<Address>, waiting: &WaitingPhones) -> Option<Step> {
         let has_waiting_row = waiting.contains_key(&kept.phone.phone_hash());
-        if kept.is_of_placeholder() && has_waiting_row {
+        if (kept.is_of_placeholder() && has_waiting_row) || self.register.is_untraceable(&kept.person) {
             return None;
         }
         let address = self.register.address_of(&kept.person);
@@ -214,6 +214,9 @@ impl Situation {
         let has_just_lost_it = kept.stay.until_ms == u64::MAX;
         kept.stay.until_ms = kept.stay.until_ms.min(self.now_ms);
         let mut heirs = people_at(&self.list, &kept.phone);
+        if heirs.iter().any(|heir| self.register.is_unreadable(heir)) {
+            return None;
+        }
         heirs.retain(|heir| !self.register.address_record(heir).holder.has_left());
         if !heirs.is_empty() {
             return Some(Step::Pass(kept, heirs));
@@ -232,7 +235,7 @@ impl Register {
     /// Whether this person was removed, and has no calls that a successor may still inherit.
     pub(crate) fn is_forgotten(&self, person: &PersonId) -> bool {
         for address in self.places(&person.first_address) {
-            let record = self.address_record(&address);
+            let Ok(record) = self.load(&address) else { return false };
             if record.holder.has_id(person) || record.kept_calls.iter().any(|kept| kept.person == *person) {
                 return false;
             }

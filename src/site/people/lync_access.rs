@@ -4,13 +4,14 @@
 //! |---|---|
 //! | is that of a person whose page the question "same person, or successor?" closes | ends, and sign-ins are refused |
 //! | is barred by the [guard](super::guard) | ends, and sign-ins are refused |
+//! | is that of an address whose record is unreadable | ends, and sign-ins are refused |
 //! | is now listed only for other people, or the session's line has another phone | ends |
 //! | is only missing from the list, or disabled | continues until its next refresh, because a list may be incomplete |
 //!
 //! If a list takes the phones of most sessions, it is probably faulty, so it ends only those of removed people.
 //! A session ends with a BYE to its client, which does not affect a call at the PBX.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Instant;
@@ -22,25 +23,32 @@ use lyncpin_node::actor::node::barred_phones::{Bar, BarredPhones, is_lync_sessio
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_node::store::changes::Changed;
-use lyncpin_node::store::{Records, part_of};
+use lyncpin_node::store::{Loaded, Records, Unreadable, part_of};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::session::Session;
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
 use super::guard::people_at;
 use super::machine::{AddressRecord, Holder, State};
-use super::register::{PREFIX, Register, key};
+use super::register::{PREFIX, Register};
 use super::{CHECK_INTERVAL, PAUSE_FACTOR, PAUSE_MAX, People};
 
 /// Fewer sessions than this end even if they are most of the site's.
 const HELD_BACK_MIN: usize = 3;
+/// Further unreadable records are not logged.
+const LOGGED_MAX: usize = 10;
 
-/// The people with barred phones, by the keys of their records.
-type BarredByKey = BTreeMap<Arc<str>, (Address, Bar)>;
+/// The bars that the register requires.
+#[derive(Default)]
+pub(super) struct Bars {
+    pub by_key: BTreeMap<Arc<str>, Bar>,
+    /// The keys of the unreadable records that have been logged.
+    logged: BTreeSet<Arc<str>>,
+}
 
 /// Applies the register and the user list to the Lync sessions of this node.
 pub struct LyncAccess {
@@ -66,25 +74,25 @@ impl LyncAccess {
     async fn follow_register(self: Arc<Self>) {
         let records = &self.node.records;
         let mut changes = records.follow(PREFIX);
-        let mut barred = BarredByKey::new();
+        let mut barred = Bars::default();
         let mut next = Some(Changed::All);
         while let Some(changed) = next {
             let has_changed = match changed {
                 Changed::Put(key) | Changed::Deleted(key) => {
-                    let before = barred.remove(&key);
-                    if let Ok(Some(stored)) = records.load::<AddressRecord>(&key) {
-                        add_barred(&mut barred, stored.value);
+                    let before = barred.by_key.remove(&key);
+                    if let Some(loaded) = records.load(&key).transpose() {
+                        barred.add(loaded);
                     }
-                    barred.get(&key) != before.as_ref()
+                    barred.by_key.get(&key) != before.as_ref()
                 }
                 Changed::All => {
                     let register = self.people.register.clone();
-                    barred = run_blocking(move || all_barred(&register)).await;
-                    !barred.is_empty() || !BarredPhones::load(&self.node).0.is_empty()
+                    barred = run_blocking(move || barred.reloaded(&register)).await;
+                    !barred.by_key.is_empty() || !BarredPhones::load(&self.node).0.is_empty()
                 }
             };
             if has_changed {
-                BarredPhones(barred.values().cloned().collect()).store(&self.node);
+                BarredPhones(barred.by_key.clone()).store(&self.node);
             }
             next = changes.next().await;
         }
@@ -143,18 +151,35 @@ pub(super) fn bar_for(holder: &Holder) -> Option<Bar> {
     if phones.is_empty() { None } else { Some(Bar::Phones(phones)) }
 }
 
-fn add_barred(barred: &mut BarredByKey, record: AddressRecord) {
-    if let Some(bar) = bar_for(&record.holder) {
-        barred.insert(key(&record.address), (record.address, bar));
+impl Bars {
+    fn add(&mut self, loaded: Result<Loaded<AddressRecord>, Unreadable>) {
+        match loaded {
+            Ok(stored) => {
+                if let Some(bar) = bar_for(&stored.value.holder) {
+                    self.by_key.insert(stored.key, bar);
+                }
+            }
+            Err(Unreadable { key, why }) => {
+                if self.logged.len() < LOGGED_MAX && self.logged.insert(key.clone()) {
+                    error!(
+                        %key,
+                        reason = %why,
+                        "a person's record is unreadable, so its address has no access; after a rollback, upgrade again"
+                    );
+                }
+                self.by_key.insert(key, Bar::AllPhones);
+            }
+        }
     }
-}
 
-fn all_barred(register: &Register) -> BarredByKey {
-    let mut barred = BarredByKey::new();
-    for record in register.all() {
-        add_barred(&mut barred, record);
+    /// Reads every record.
+    pub fn reloaded(mut self, register: &Register) -> Self {
+        self.by_key.clear();
+        for loaded in register.0.load_all(PREFIX) {
+            self.add(loaded);
+        }
+        self
     }
-    barred
 }
 
 /// Searches the sessions of both nodes. It decodes a record only if its claim on the phone is in doubt.
@@ -171,7 +196,7 @@ fn sessions_to_end(records: &Records, barred: &BarredPhones, list: Option<&Direc
         let Some(claim) = stored.claims.iter().find(|claim| claim.name.starts_with("station/")) else { continue };
         sessions_count += 1;
         let is_listed = list.is_none_or(|list| lists_station(list, &claim.holder, &claim.name));
-        if is_listed && !barred.0.contains_key(&Address::of(&claim.holder)) {
+        if is_listed && barred.bar_of(&claim.holder).is_none() {
             continue;
         }
         // Err: its owner logs the reason.

@@ -15,6 +15,9 @@ use super::kept_calls::KeptCalls;
 /// The account, calls and favourites of a missing person are kept for this long, and while a question is open.
 pub(super) const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
 
+/// Marks the substitute for an unreadable record. No person has this generation.
+const UNKNOWN_GENERATION: u64 = u64::MAX;
+
 /// The register's entry for one address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AddressRecord {
@@ -239,6 +242,17 @@ impl AddressRecord {
         }
     }
 
+    /// The substitute for an unreadable record. Its holder has no access and no calls.
+    pub(super) fn unreadable(address: Address) -> Self {
+        let holder = Holder {
+            since_ms: u64::MAX,
+            closed_since_ms: Some(0),
+            is_closed_in_lync: true,
+            ..Holder::new(&address, UNKNOWN_GENERATION, State::Unchecked)
+        };
+        Self { holder, generation: UNKNOWN_GENERATION, ..Self::first(address, State::Unchecked) }
+    }
+
     /// Whether its first holder has never left.
     pub fn is_first(&self) -> bool {
         self.generation == 0 && self.holder.id.first_address == self.address
@@ -246,6 +260,10 @@ impl AddressRecord {
 
     /// The person who is credited with a call. `None`: the last person has left, and the id is that of the next one.
     pub fn present_person(self) -> Option<PersonId> {
+        // The time of the call decides, when the record is readable again.
+        if self.generation == UNKNOWN_GENERATION {
+            return None;
+        }
         if self.holder.state != State::Vacant || self.generation == 0 {
             return Some(self.holder.id);
         }

@@ -1,14 +1,16 @@
 //! Reads and changes the register in the store. An address without a record has its first holder.
+//!
+//! If a record is unreadable, its address has no access, and the data of the people whom it may name is kept.
 
 use std::sync::Arc;
 
+pub(crate) use lyncpin_node::actor::node::barred_phones::register_key as key;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
-use lyncpin_node::store::{RecordBody, Records};
+use lyncpin_node::store::{RecordBody, Records, Unreadable};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
-use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::machine::{AddressRecord, State};
 
@@ -18,24 +20,33 @@ impl RecordBody for AddressRecord {
     const KIND: u8 = RecordType::AddressRecord as u8;
 }
 
-/// An address may be longer than a key.
-pub(crate) fn key(address: &Address) -> Arc<str> {
-    format!("{PREFIX}{:016x}", fingerprint(address.as_str().as_bytes())).into()
-}
-
 /// A view of the store that maps addresses to people, and people to addresses.
 #[derive(Clone)]
 pub struct Register(pub Records);
 
 impl Register {
+    /// If the record is unreadable, it returns a substitute without access.
     pub fn address_record(&self, address: &Address) -> AddressRecord {
-        match self.0.load::<AddressRecord>(&key(address)) {
-            Ok(Some(stored)) => stored.value,
-            Ok(None) | Err(_) => AddressRecord::first(address.clone(), State::Vacant),
+        self.load(address).unwrap_or_else(|_| AddressRecord::unreadable(address.clone()))
+    }
+
+    pub(crate) fn load(&self, address: &Address) -> Result<AddressRecord, Unreadable> {
+        match self.0.load::<AddressRecord>(&key(address))? {
+            Some(stored) => Ok(stored.value),
+            None => Ok(AddressRecord::first(address.clone(), State::Vacant)),
         }
     }
 
-    /// Reads every record.
+    pub(super) fn is_unreadable(&self, address: &Address) -> bool {
+        self.load(address).is_err()
+    }
+
+    /// Whether an unreadable record leaves it open where this person is, or whether the person was removed.
+    pub(super) fn is_untraceable(&self, person: &PersonId) -> bool {
+        self.address_of(person).is_none() && self.places(&person.first_address).any(|place| self.is_unreadable(&place))
+    }
+
+    /// Reads every record, and skips unreadable ones.
     pub fn all(&self) -> impl Iterator<Item = AddressRecord> {
         self.0.load_all::<AddressRecord>(PREFIX).flatten().map(|stored| stored.value)
     }
@@ -51,7 +62,7 @@ impl Register {
         self.address_record(address).holder.id
     }
 
-    /// `None`: the person was removed.
+    /// `None`: the person was removed, or is untraceable.
     pub fn address_of(&self, person: &PersonId) -> Option<Address> {
         let mut places = self.places(&person.first_address);
         places.find(|address| self.address_record(address).holder.has_id(person))

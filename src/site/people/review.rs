@@ -264,6 +264,15 @@ pub(super) fn phone_records(register: &Register) -> impl Iterator<Item = (Addres
     all.map(|stored| (Address::of(stored.key.trim_start_matches(personal_phone::PREFIX)), stored.value))
 }
 
+/// Gives favourites their present addresses. An untraceable person keeps the last one.
+fn follow_favourites(register: &Register, phone: &mut PersonalPhone) {
+    let before = phone.clone();
+    phone.follow_favourites(|person| match register.address_of(person) {
+        None if register.is_untraceable(person) => before.address_of_favourite(person),
+        address => address,
+    });
+}
+
 /// Returns the record of an address, which may have a holder. Adds a vacant one only if there is none.
 pub(super) fn add_vacant<'r>(address_records: &'r mut AddressRecords, address: &Address) -> &'r mut AddressRecord {
     address_records.entry(address.clone()).or_insert_with(|| AddressRecord::first(address.clone(), State::Vacant))
@@ -282,7 +291,7 @@ impl Survey {
     fn new(register: &Register, book: &AccountBook, callers: &[String]) -> Self {
         let mut address_records: AddressRecords =
             register.all().map(|address_record| (address_record.address.clone(), address_record)).collect();
-        let stored = address_records.keys().cloned().collect();
+        let stored: BTreeSet<Address> = address_records.keys().cloned().collect();
 
         let mut named: Vec<Address> = account_addresses(book).collect();
         let mut with_access: BTreeSet<Address> = named.iter().cloned().collect();
@@ -300,6 +309,8 @@ impl Survey {
         for address in named {
             add_vacant(&mut address_records, &address);
         }
+        // An unreadable record cannot be replaced, and the attempt would stop the review of all other people.
+        address_records.retain(|address, _| stored.contains(address) || !register.is_unreadable(address));
 
         for AddressRecord { address, holder, .. } in address_records.values() {
             if holder.subject.is_some() || holder.invitation.is_some() || !holder.names_in_settings.is_empty() {
@@ -500,7 +511,7 @@ impl People {
             for account in book.accounts() {
                 let Some(person) = book.person_of(&account.name) else { continue };
                 let address = register.address_of(person);
-                if address != account.user.as_deref().map(Address::of) {
+                if address != account.user.as_deref().map(Address::of) && !register.is_untraceable(person) {
                     moves.push((account.name.clone(), person.clone(), address));
                 }
             }
@@ -524,8 +535,13 @@ impl People {
             let mut arrivals = BTreeMap::new();
             let mut outdated = Vec::new();
             for (address, phone) in phone_records(&register) {
+                if register.is_unreadable(&address)
+                    || phone.person.as_ref().is_some_and(|person| register.is_untraceable(person))
+                {
+                    continue;
+                }
                 let mut current = register.own_record(&address, phone.clone());
-                current.follow_favourites(|person| register.address_of(person));
+                follow_favourites(&register, &mut current);
                 if current != phone {
                     outdated.push(address.clone());
                 }
@@ -547,7 +563,7 @@ impl People {
                 Some(arrival) if arrival.person != phone.person => *phone = arrival.clone(),
                 _ => *phone = self.register.own_record(address, std::mem::take(phone)),
             }
-            phone.follow_favourites(|person| self.register.address_of(person));
+            follow_favourites(&self.register, phone);
         })
         .await
     }

@@ -99,6 +99,9 @@ impl People {
                         problems.push(format!("{name} has passed to another person, who does not get the right"));
                     }
                 }
+                (_, Ok(address)) if self.register.is_unreadable(&address) => {
+                    problems.push(format!("{name} fits a person whose record cannot be read"));
+                }
                 (former, Ok(address)) => {
                     self.bind_name(name, former, Some(&address)).await?;
                     front_desk.insert(personal_phone::key(address.as_str()));

@@ -79,11 +79,11 @@ impl PhonePage {
         let mut changes = self.node.records.follow(register::PREFIX);
         while let Some(changed) = changes.next().await {
             match changed {
-                Changed::Put(stored) => {
-                    if let Ok(Some(record)) = self.node.records.load::<AddressRecord>(&stored) {
-                        self.changed(Some(&key(record.value.address.as_str())));
-                    }
-                }
+                Changed::Put(stored) => match self.node.records.load::<AddressRecord>(&stored) {
+                    Ok(Some(record)) => self.changed(Some(&key(record.value.address.as_str()))),
+                    Ok(None) => {}
+                    Err(_) => self.changed(None),
+                },
                 Changed::Deleted(_) => {}
                 Changed::All => self.changed(None),
             }

@@ -34,7 +34,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus};
+use lyncpin_admin::{AccountStore, NotDone, PhoneError, PhoneProblem, PhoneStatus};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::{choice, follow_choices, key};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
@@ -329,10 +329,12 @@ impl PhonePage {
     ) -> Result<(), PhoneError> {
         let address = Address::of(user);
         let register = &self.people.register;
+        // Without its holder, the stored record would be replaced like that of a former one.
+        register.load(&address).map_err(NotDone::failed)?;
         let change = |phone: &mut PersonalPhone| {
             *phone = register.own_record(&address, std::mem::take(phone));
             change(phone)?;
-            phone.name_people(&address, |address| Some(register.person_at(address)));
+            phone.name_people(&address, |address| Some(register.load(address).ok()?.holder.id));
             Ok(())
         };
         edit(&self.node, &key(user), &change).await

@@ -13,7 +13,6 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::machine::directory::{Directory, user_hash};
 use lyncpin_proto::machine::nearest::nearest;
-use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::phone_book::PhoneBook;
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::machine::user_list::Source;
@@ -86,7 +85,7 @@ fn note_sign_ins(refusals: &mut [RefusalView], page: &dyn PhoneBackend) {
 /// A refusal at a barred phone is fixed if an answer or the list has lifted the bar.
 fn note_lifted_bars(refusals: &mut [RefusalView], barred: &BarredPhones) {
     for refusal in refusals.iter_mut().filter(|refusal| refusal.reason == barred_phones::REASON) {
-        refusal.is_fixed = !barred.0.contains_key(&Address::of(&refusal.user));
+        refusal.is_fixed = barred.bar_of(&refusal.user).is_none();
     }
 }
 

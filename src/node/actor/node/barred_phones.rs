@@ -8,9 +8,11 @@ use std::sync::Arc;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::session::Session;
+use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::Node;
 use super::recent_attempts::is_own_client;
+use crate::store::kinds::RecordType;
 
 /// The reason in the list of refused sign-ins.
 pub const REASON: &str = "phone_has_new_person";
@@ -21,15 +23,20 @@ pub const REMEDY: &str = "answer the question about this user under Users, or ru
 /// The phones from which one user is barred.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Bar {
-    /// The user may have a successor.
+    /// The user may have a successor, or the user's record is unreadable.
     AllPhones,
     /// These phones, by [`Appearance::phone_hash`], have gained a person.
     Phones(BTreeSet<u64>),
 }
 
-/// The barred phones of each user.
+/// The key of an address's record in the register. It has a hash, because an address may be longer than a key.
+pub fn register_key(address: &Address) -> Arc<str> {
+    format!("{}{:016x}", RecordType::AddressRecord.prefix(), fingerprint(address.as_str().as_bytes())).into()
+}
+
+/// The barred phones of each user, by [`register_key`], because the address of an unreadable record is unknown.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct BarredPhones(pub BTreeMap<Address, Bar>);
+pub struct BarredPhones(pub BTreeMap<Arc<str>, Bar>);
 
 impl BarredPhones {
     /// The phones that are barred at this node now.
@@ -41,12 +48,17 @@ impl BarredPhones {
         *node.refusals.barred.lock() = Arc::new(self);
     }
 
-    /// The bar that keeps the user of this entry from its phone.
-    pub fn bar_on(&self, phone: &Appearance) -> Option<&Bar> {
+    /// The bar on any phone of this user.
+    pub fn bar_of(&self, user: &str) -> Option<&Bar> {
         if self.0.is_empty() {
             return None;
         }
-        let bar = self.0.get(&Address::of(&phone.sip))?;
+        self.0.get(&register_key(&Address::of(user)))
+    }
+
+    /// The bar that keeps the user of this entry from its phone.
+    pub fn bar_on(&self, phone: &Appearance) -> Option<&Bar> {
+        let bar = self.bar_of(&phone.sip)?;
         let applies = match bar {
             Bar::AllPhones => true,
             Bar::Phones(hashes) => {

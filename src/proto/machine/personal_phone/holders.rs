@@ -77,6 +77,13 @@ impl PersonalPhone {
         }
     }
 
+    /// The address under which this person is a favourite.
+    #[doc(hidden)]
+    pub fn address_of_favourite(&self, person: &PersonId) -> Option<Address> {
+        let (favourite, _) = self.favourite_people.iter().find(|(_, other)| *other == person)?;
+        Some(Address::of(favourite))
+    }
+
     /// Gives favourites their present addresses, and removes those who have none.
     #[doc(hidden)]
     pub fn follow_favourites(&mut self, address_of: impl Fn(&PersonId) -> Option<Address>) {

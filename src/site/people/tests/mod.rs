@@ -7,6 +7,7 @@ mod held;
 mod history;
 mod model;
 mod stories;
+mod unreadable;
 mod waiting;
 
 use lyncpin_admin::Role;

@@ -1,0 +1,66 @@
+//! A record of the register that this version cannot decode.
+
+use lyncpin_node::actor::node::barred_phones::{Bar, BarredPhones};
+use lyncpin_node::store::RecordBody;
+use lyncpin_node::store::site::Edit;
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use serde::{Deserialize, Serialize};
+
+use super::*;
+use crate::people::lync_access::Bars;
+use crate::people::review::phone_records;
+
+/// An address record with any content.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+struct RawRecord(serde_json::Value);
+
+impl RecordBody for RawRecord {
+    const KIND: u8 = AddressRecord::KIND;
+}
+
+fn domain(anna: &str, bert: &str) -> String {
+    format!("sip,line,device,name,title\n{anna}@x.test,tel:5101,5101,Anna,1\n{bert}@x.test,tel:5102,5102,Bert,2\n")
+}
+
+#[tokio::test]
+async fn an_unreadable_record_closes_its_address_and_deletes_nothing() {
+    for (user, phones) in [("anna@x.test", &["5101"][..]), ("berg@x.test", &[])] {
+        let mut people = People::in_memory().await;
+        let register = people.register.clone();
+        people.read_domain(&domain("anna", "bert")).await;
+        people.add_account("anna", "5101").await;
+        people.add_account("bert", "5102").await;
+        let call = people.miss_call("5101").unwrap();
+        people.read_domain(&domain("berg", "bert")).await;
+        let addresses = [people.user_at("5101"), people.user_at("5102")];
+        let anna = register.person_at(&addresses[0]);
+        let add_favourite = |address: &Address, phone: &mut PersonalPhone| {
+            phone.add_favourite("sip:berg@x.test");
+            phone.name_people(address, |address| Some(register.person_at(address)));
+        };
+        people.change_records(&addresses, add_favourite).await.unwrap();
+        let pages = || Vec::from_iter(phone_records(&register).map(|(_, phone)| phone));
+        let pages_before = pages();
+
+        let address = Address::of(user);
+        let set_unknown_state = |stored: Option<&RawRecord>| {
+            let mut record = stored.unwrap().clone();
+            record.0["holder"]["state"] = "of_a_newer_version".into();
+            Ok::<_, Infallible>(Edit::Put(record))
+        };
+        register.0.edit(&register::key(&address), set_unknown_state).await.unwrap();
+        people.read_domain(&domain("berg", "kurz")).await;
+
+        let holder = register.address_record(&address).holder;
+        assert!(holder.is_closed(), "{user}");
+        assert!(!holder.stays(&address).any(|stay| holder.has_made(&call, &stay)), "{user}");
+        let barred = BarredPhones(Bars::default().reloaded(&register).by_key);
+        assert_eq!((barred.bar_of(user), barred.0.len()), (Some(&Bar::AllPhones), 1), "{user}");
+        assert_eq!(people.phones_of("anna"), phones, "{user}");
+
+        assert!(register.is_unreadable(&address) && !register.is_forgotten(&anna), "{user}");
+        assert_eq!(people.address_of_account("anna").as_ref(), Some(&addresses[0]), "{user}");
+        assert_eq!(pages(), pages_before, "{user}");
+        assert_eq!(people.address_of_account("bert"), Some(Address::of("kurz@x.test")), "{user}");
+    }
+}
