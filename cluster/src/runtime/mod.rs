@@ -72,7 +72,6 @@ pub async fn ends_node_by_panic(what: &'static str, over: Sender<Option<String>>
     }
 }
 
-mod blocking_queue;
 #[doc(hidden)]
 pub mod boxed;
 #[doc(hidden)]

@@ -6,9 +6,6 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-/// A quarter of the usual stack. All files are probed at once, and a memory limit of the process counts whole stacks.
-const STACK_BYTES: usize = 512 << 10;
-
 /// The path and the deadline of each [`Pending`].
 static ALL: Mutex<Vec<(PathBuf, Instant)>> = Mutex::new(Vec::new());
 
@@ -44,7 +41,7 @@ pub fn watch<T>(path: &Path, timeout: Duration, work: impl FnOnce() -> T) -> T {
 /// Does work on a new thread. It belongs to no runtime, because a runtime waits for its threads when it ends.
 pub(super) fn spawn(path: &Path, timeout: Duration, work: impl FnOnce(&Path) + Send + 'static) -> io::Result<()> {
     let pending = Pending::begin(path, timeout);
-    std::thread::Builder::new().name("file".into()).stack_size(STACK_BYTES).spawn(move || {
+    std::thread::Builder::new().name("file".into()).spawn(move || {
         work(&pending.path);
         drop(pending);
     })?;
