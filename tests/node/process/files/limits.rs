@@ -56,13 +56,14 @@ fn an_import_that_would_exceed_the_memory_limit_of_the_node_is_refused() {
 fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_good_ones_stay() {
     let long = ["x".repeat(128).as_str(); 4].join(",");
     let large = |header: &str, row: fn(usize) -> String| {
-        (0..20_000).fold(format!("{header},name,department,title,mail\n"), |text, n| text + &row(n) + &long + "\n")
+        (0..32_000).fold(format!("{header},name,department,title,mail\n"), |text, n| text + &row(n) + &long + "\n")
     };
     let files = [("users.csv", table(30)), ("contacts.csv", "name,phone\nCity Taxi,+49895550100\n".to_owned())];
     let settings = "[users]\nfile = \"users.csv\"\ncontacts_file = \"contacts.csv\"\nreload_s = 1\n";
     let mut node = start(settings, &files.each_ref().map(|(name, text)| (*name, text.as_bytes())));
     assert_reply(node.ctl(&["reload"]), true, &["30 users, 1 contact and"]);
-    node.limit_memory(150);
+    // This leaves room for the memory that threads only reserve, while both files are read at once.
+    node.limit_memory(220);
     let are_both_refused = |node: &Node| troubles(node).matches("left below its memory limit").count() == 2;
 
     fs::write(node.path("users.csv"), large("sip,line,device", |n| format!("u{n}@contoso.com,tel:7{n},7{n},")))
@@ -73,11 +74,15 @@ fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_goo
 
     files.iter().for_each(|(name, text)| fs::write(node.path(name), text).unwrap());
     node.until("the good files are read", || troubles(&node) == "[]");
-    // These are refused before they are parsed, whichever line ends they have.
-    let remarks = format!("#{}\r", "x".repeat(150)).repeat(200_000);
-    files.iter().for_each(|(name, text)| fs::write(node.path(name), text.clone() + &remarks).unwrap());
+    // These are refused before they are parsed, whichever line ends they have. The last byte is Latin-1, so the
+    // estimate includes a conversion, and is far above the memory that reading them takes.
+    let mut remarks = format!("#{}\r", "x".repeat(150)).repeat(200_000).into_bytes();
+    remarks.extend_from_slice(b"#\xe4");
+    for (name, text) in &files {
+        fs::write(node.path(name), [text.as_bytes(), remarks.as_slice()].concat()).unwrap();
+    }
     node.until("both are refused after a change", || are_both_refused(&node));
-    node.restart_within(150);
+    node.restart_within(220);
     until_it_serves(&node);
     node.until("both are refused at a start", || are_both_refused(&node));
     assert_eq!(users(&node), 30);

@@ -49,12 +49,14 @@ fn an_emptied_users_file_is_held_back_at_a_small_site_too() {
     until_it_serves(&node);
     node.until("it is still held back", || troubles(&node).contains("0 of 2 users"));
     assert_eq!(users(&node), 2);
-    assert_reply(node.users(&["accept-loss"]), true, &["0 users"]);
+    assert_reply(node.users(&["accept-loss"]), true, &[]);
+    assert_eq!(users(&node), 0);
 
     // Removing the only user needs no confirmation.
-    for (count, reply) in [(1, "1 user"), (0, "0 users")] {
+    for count in [1, 0] {
         fs::write(node.path("users.csv"), table(count)).unwrap();
-        assert_reply(node.ctl(&["reload"]), true, &[reply]);
+        assert_reply(node.ctl(&["reload"]), true, &[]);
+        assert_eq!(users(&node) == 0, count == 0);
     }
 }
 
