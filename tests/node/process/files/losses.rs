@@ -56,7 +56,7 @@ fn an_emptied_users_file_is_held_back_at_a_small_site_too() {
     for count in [1, 0] {
         fs::write(node.path("users.csv"), table(count)).unwrap();
         assert_reply(node.ctl(&["reload"]), true, &[]);
-        assert_eq!(users(&node) == 0, count == 0);
+        assert_eq!(users(&node), count);
     }
 }
 
