@@ -17,10 +17,12 @@ awk -v out="$out/interfaces" '
                  file = out "/" folder "/" name ".java"; print package "\n" imports > file }
     { print > file }' deploy/cisco/jtapi.txt
 
+# The compiler runs too briefly to gain from the JVM's optimiser.
+options=(-J-XX:TieredStopAtLevel=1 --release 17 -encoding UTF-8)
 compile() {
-    javac --release 17 -Xlint:all -Werror -encoding UTF-8 "$@"
+    javac "${options[@]}" -Xlint:all -Werror "$@"
 }
-find "$out/interfaces" -name '*.java' -print0 | xargs -0 javac --release 17 -encoding UTF-8 -d "$out/jtapi"
+find "$out/interfaces" -name '*.java' -print0 | xargs -0 javac "${options[@]}" -d "$out/jtapi"
 compile -cp "$out/jtapi" -d "$out/bridge" deploy/cisco/bridge/*.java
 jar --create --file "$out/lyncpin-cisco.jar" --main-class lyncpin.cisco.Main --date 2020-01-01T00:00:00Z -C "$out/bridge" .
 if [ "${1:-}" = all ]; then
