@@ -1,4 +1,7 @@
-"""The table of jobs: everything that a change must pass, in the order in which the jobs start."""
+"""The table of jobs: everything that a change must pass, in the order in which the jobs start.
+
+A job with real timers leaves a part of the machine idle. Work without timers starts before it, at idle priority, and uses that part.
+"""
 
 import json
 import os
@@ -12,15 +15,18 @@ from job import ALONE, IDLE, Job
 
 BUILT = ("build",)
 READY = ("build", "install")
+# Cargo locks its folder while it compiles, so `cargo test` would only wait for that job.
+CARGO_READY = (*READY, "build_units")
 IS_LONG = bool(os.environ.get("LYNCPIN_LONG"))
 # The longest first.
-SYSTEMS = ["csta", "cisco", "asterisk", "avaya", "genesys"]
+SYSTEMS = ["csta", "cisco", "asterisk", "genesys", "avaya"]
+# Each of these jobs has one site, whereas a job of Rust tests has two.
+SYSTEM_LOAD = 0.65
 SUITE_PATH = {"PYTHONPATH": "tests/support:tests/asterisk"}
 
 # One profile and one set of features serve all jobs, because each other choice would compile the large crates again.
 CARGO_OPTIONS = ["--all-features", "--profile", "ci", "--locked"]
-# `--all-targets` would leave out the slow test programs, which have `test = false`.
-BUILD_ALL = ["cargo", "test", "--no-run", "--workspace", "--lib", "--bins", "--test=*", "--bench=*"]
+BUILD = [".ci/build", "cargo", "test", "--no-run", "--workspace", *CARGO_OPTIONS]
 CARGO_ENVIRONMENT = {"RUSTC_WORKSPACE_WRAPPER": str(Path(".ci/rustc").resolve()), "CARGO_TERM_COLOR": "never"}
 # Without this variable, the slowest unit tests try only a sample of their inputs.
 TEST_ENVIRONMENT = CARGO_ENVIRONMENT | {"LYNCPIN_FULL": "1"}
@@ -50,7 +56,7 @@ def rust_tests(
 ) -> Job:
     command = [*readme_test_command(), *CARGO_OPTIONS, *TEST_OPTIONS, *targets, "--", *HARNESS_OPTIONS, *filters]
     return Job(
-        subject, command, part, after=READY, needs="rust", load=load, is_isolated=True, environment=TEST_ENVIRONMENT
+        subject, command, part, CARGO_READY, needs="rust", load=load, is_isolated=True, environment=TEST_ENVIRONMENT
     )
 
 
@@ -120,32 +126,52 @@ def trunk() -> Iterator[Job]:
         )
 
 
+def systems() -> list[Job]:
+    jobs = [suite("systems", system) for system in SYSTEMS]
+    jobs += [suite("systems", name, f"{name}.py") for name in ["countries", "dialling", "origins"]]
+    return [replace(job, load=SYSTEM_LOAD) for job in jobs]
+
+
 def table() -> list[Job]:
+    pair = list(module_tests("pair"))
     return [
         # These report within the first minutes.
         Job("tidy", ["cargo", "test", "--package", "lyncpin-tidy", "--locked", "--target-dir", "target/tidy"]),
         Job("format", ["cargo", "fmt", "--all", "--check"]),
         Job("lint", [".ci/lint.sh"]),
-        # The benches are compiled to be linted, and `released` to guard the interface of the library.
-        Job("build", [".ci/build", *BUILD_ALL, *CARGO_OPTIONS], environment=CARGO_ENVIRONMENT),
+        # With the test programs, Cargo builds `lyncpin` and `chaos`. `released` guards the interface of the library.
+        Job("build", [*BUILD, "--test=*"], environment=CARGO_ENVIRONMENT),
         Job("dependencies", [".ci/deny.sh"]),
         Job("runner", [sys.executable, "-B", "tests/runner/test_runner.py"], after=["install"]),
         Job("install", [".ci/install", "all"]),
         Job("cisco", ["tests/cisco/run.sh"], after=["install"], needs="systems", is_isolated=True),
         # A run with too few operations proves nothing.
         Job("chaos", [".ci/chaos", "live"], "live", READY, load=ALONE, environment=LIVE_CHAOS),
-        Job("sipp", ["tests/sipp/run.sh", "100", "3", "3"], after=READY, needs="sipp", load=ALONE, is_isolated=True),
         Job("types", [".ci/types.sh"], after=BUILT, load=IDLE),
         Job("openapi", [".ci/openapi.sh"], after=BUILT, load=IDLE),
         Job(
             "chaos", ["target/ci/chaos", "sim", "--seeds", "24", "--no-corpus", "--twice", "2"], "sim", BUILT, load=IDLE
         ),
+        # These end before Cargo compiles again.
+        *(replace(job, after=READY) for job in pair if job.load == ALONE),
+        # The benches are compiled to be linted.
+        Job(
+            "build_units",
+            [*BUILD, "--lib", "--bins", "--bench=*"],
+            after=READY,
+            load=IDLE,
+            environment=CARGO_ENVIRONMENT,
+        ),
+        Job("sipp", ["tests/sipp/run.sh", "100", "3", "3"], after=READY, needs="sipp", load=ALONE, is_isolated=True),
         # The build above has planted bugs, OpenSSL and the simulator's runtime. A user's own build has none of these.
-        Job("shipped", [".ci/build", "cargo", "check", "--no-default-features", "--locked"], after=BUILT, load=IDLE),
+        Job(
+            "shipped",
+            [".ci/build", "cargo", "check", "--no-default-features", "--locked"],
+            after=CARGO_READY,
+            load=IDLE,
+        ),
         # The calls of a day are shorter than the delays of a saturated node.
         *(replace(suite("systems", system, "day.py"), subject="day", load=ALONE) for system in SYSTEMS),
-        *module_tests("pair"),
-        rust_tests("unit", ["--lib", "--bins", "--exclude", "lyncpin-tidy"]),
         Job("old_tls", ["tests/setup/old_tls.py", "target/ci/lyncpin"], after=READY, needs="rust", is_isolated=True),
         suite("people"),
         suite("admin_page", "views"),
@@ -154,11 +180,11 @@ def table() -> list[Job]:
         suite("admin_page", "guide", "guide.py"),
         *phone_page(),
         suite("calls"),
+        *(job for job in pair if job.load != ALONE),
+        rust_tests("unit", ["--lib", "--bins", "--exclude", "lyncpin-tidy"]),
         *module_tests("node"),
-        *small_test_programs(),
+        # At idle priority, Cargo holds its lock for long. So no other Cargo starts after those jobs.
+        *sorted(small_test_programs(), key=lambda job: job.load == IDLE),
         *trunk(),
-        *(suite("systems", system) for system in SYSTEMS),
-        suite("systems", "countries", "countries.py"),
-        suite("systems", "dialling", "dialling.py"),
-        suite("systems", "origins", "origins.py"),
+        *systems(),
     ]

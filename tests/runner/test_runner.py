@@ -7,7 +7,7 @@ from typing import Any
 
 import schedule
 from job import ALONE, Job, Outcome, Result
-from jobs import module_tests
+from jobs import module_tests, table
 from main import select
 
 
@@ -86,6 +86,12 @@ class Runner(unittest.TestCase):
 
         for test in ["takeover::kills", "admin::takeover::kills", "health::admin::shows", "new_module::works"]:
             self.assertEqual(sum(is_run_by(job, test) for job in module_tests("pair")), 1, test)
+
+    def test_each_job_comes_after_subjects_that_exist(self) -> None:
+        jobs = table()
+        subjects = {job.subject for job in jobs}
+        for job in jobs:
+            self.assertLessEqual(set(job.after), subjects, job.name)
 
     def test_words_name_parts_or_else_are_arguments(self) -> None:
         jobs = [
