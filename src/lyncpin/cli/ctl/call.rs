@@ -363,11 +363,12 @@ fn with_scheme(address: &str) -> String {
     if is_here { format!("http://{address}") } else { format!("https://{address}") }
 }
 
-/// A node that listens on all addresses is reached over loopback.
+/// The host for a URL. A node that listens on all addresses is reached over loopback.
 fn reachable(host: &str) -> String {
     match host {
         "0.0.0.0" => "127.0.0.1".to_owned(),
-        "::" | "[::]" => "[::1]".to_owned(),
+        "::" => "[::1]".to_owned(),
+        host if host.contains(':') => format!("[{host}]"),
         host => host.to_owned(),
     }
 }
@@ -381,6 +382,11 @@ pub fn escaped(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_ipv6_host_gets_brackets() {
+        assert_eq!(["::", "fd00::5", "10.0.0.5"].map(reachable), ["[::1]", "[fd00::5]", "10.0.0.5"]);
+    }
 
     #[test]
     fn queries_are_escaped() {

@@ -250,6 +250,8 @@ pub(super) fn successor(cluster: &ClusterView, local_name: &str) -> Result<Strin
             format!("{name} is draining; end that first (`lyncpin ctl undrain` at {name}), or stop {name} instead")
         } else if !has_links && !service.is_starting {
             format!("{name} has no CTI link that is up")
+        } else if service.is_ready && !has_caught_up(node) {
+            format!("{name} has not yet received the latest changes")
         } else {
             format!("{name} is not ready: {}", service.not_ready.join(", "))
         });
