@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use lyncpin_proto::csta::{DeviceRef, LocalState};
 use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_proto::machine::party::EXTERNAL_HOST;
 use serde_json::Value;
 
 /// Our own attributes of a call: the id of the command that made it, and the number as it was dialled. So each
@@ -24,10 +25,11 @@ pub const INTENT: &str = "Lyncpin_Intent";
 pub const DIALLED: &str = "Lyncpin_Dialled";
 
 /// The attributes that a subscription asks for.
-pub const ATTRIBUTES: [&str; 10] = [
+pub const ATTRIBUTES: [&str; 11] = [
     "Eic_State",
     "Eic_ObjectType",
     "Eic_CallDirection",
+    "Eic_CallType",
     "Eic_RemoteTnRaw",
     "Eic_RemoteTn",
     "Eic_RemoteAddress",
@@ -39,6 +41,8 @@ pub const ATTRIBUTES: [&str; 10] = [
 
 /// Limit of interactions in one queue. More are ignored.
 const INTERACTIONS_MAX: usize = 1_024;
+/// A longer caller ID is a public number, whichever host has sent it.
+const EXTENSION_DIGITS_MAX: usize = 6;
 
 /// PureConnect's object for a call or for a party of a conference.
 #[derive(Debug, Default)]
@@ -296,6 +300,12 @@ fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, 
 fn remote_number(interaction: &Interaction) -> Option<String> {
     let names = ["Eic_RemoteTnRaw", "Eic_RemoteTn", "Eic_RemoteAddress"];
     let number = names.into_iter().map(|name| number(text(interaction, name))).find(|number| !number.is_empty());
+    if let Some(digits) = &number
+        && digits.len() <= EXTENSION_DIGITS_MAX
+        && let Some(host) = external_host(interaction)
+    {
+        return Some(format!("{digits}{EXTERNAL_HOST}{host}"));
+    }
     if !is_outgoing(interaction) {
         return number;
     }
@@ -309,6 +319,21 @@ fn remote_number(interaction: &Interaction) -> Option<String> {
         }
         (number, dialled) => number.or(dialled),
     }
+}
+
+/// The domain name in the address of an external caller. An IP address or a name without a dot may be a tie line.
+fn external_host(interaction: &Interaction) -> Option<String> {
+    if is_outbound(interaction) || !text(interaction, "Eic_CallType").starts_with(['E', 'e']) {
+        return None;
+    }
+    let (_, after_user) = text(interaction, "Eic_RemoteAddress").split_once('@')?;
+    let host = after_user.split(|c: char| !c.is_ascii_alphanumeric() && c != '.' && c != '-').next()?;
+    let (_, top_level) = host.rsplit_once('.')?;
+    // A caller must not be able to write the marks of parties, which end with `.invalid`.
+    if !top_level.starts_with(char::is_alphabetic) || top_level.eq_ignore_ascii_case("invalid") {
+        return None;
+    }
+    Some(host.to_ascii_lowercase())
 }
 
 /// `sip:5102@ic1.contoso.com` → 5102. Empty if the address has no number.
@@ -377,6 +402,21 @@ mod tests {
                 let call = queue.legs("5101").remove("1").expect("the call").call;
                 assert_eq!((call.local, call.calling.as_device()), (local, calling), "{states}");
             }
+        }
+    }
+
+    #[test]
+    fn an_external_caller_with_short_digits_keeps_its_domain() {
+        for (kind, address, party) in [
+            ("E", "sip:5102@Example.net:5060", "5102;external-host=example.net"),
+            ("I", "sip:5102@example.net", "5102"),
+            ("E", "sip:5102@192.0.2.1", "5102"),
+            ("E", "sip:5102@branch", "5102"),
+            ("E", "sip:030555012@example.net", "030555012"),
+        ] {
+            let mut queue = Queue::default();
+            queue.apply(&added("1", &json!({"Eic_State": "A", "Eic_CallType": kind, "Eic_RemoteAddress": address})));
+            assert_eq!(queue.legs("5101")["1"].call.calling.as_device(), Some(party), "{address}");
         }
     }
 

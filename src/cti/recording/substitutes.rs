@@ -11,7 +11,8 @@ const SECRET: &str = "authoriz characters cookie digit dtmf passw secret token";
 /// The fields whose words are the protocol's own.
 const OF_PROTOCOL: &str = "__type action allow application autooriginate bridgetechnology bridgetype cause cause-txt \
     channelstate channelstatedesc content-disposition content-type cseq definedendreason definederror destchannelstate \
-    destchannelstatedesc desttype dialstatus eic_calldirection eic_objecttype eic_state encoding errorid event eventlist \
+    destchannelstatedesc desttype dialstatus eic_calldirection eic_calltype \
+    eic_objecttype eic_state encoding errorid event eventlist \
     exceptionclass forwardingtype libraryevent localconnectioninfo localconnectionstate mediaclass method operation \
     performancemanagement privilege require response result security simplecallstate state stateincompatibility \
     subscribedresourceavailability supported systemresourceavailability systemresourceavailibility systemstatus \

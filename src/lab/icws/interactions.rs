@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use lyncpin_proto::csta::{ConnectionListItem, DeviceRef, LocalState, Outcome};
 use serde_json::Value;
 
-use crate::pbx::{Call, Connection, SharedPbx};
+use crate::pbx::{Call, Connection, PartyKind, SharedPbx};
 
 pub type Attributes = BTreeMap<String, String>;
 
@@ -156,10 +156,12 @@ impl Interactions {
         // The direction is that of the whole system (Data Dictionary, "Call Detail View"), so a blind transfer keeps it.
         let is_other_called = other.is_some_and(|other| other.alert != 0);
         let is_outbound = is_outgoing || (is_other_called && self.transferred.contains_key(&call.id));
+        let is_external = other.is_some_and(|other| other.party.kind != PartyKind::Device);
         for (name, value) in [
             ("Eic_State", state),
             ("Eic_ObjectType", "Call"),
             ("Eic_CallDirection", if is_outbound { "O" } else { "I" }),
+            ("Eic_CallType", if is_external { "E" } else { "I" }),
             ("Eic_RemoteAddress", &remote),
         ] {
             attributes.insert(name.to_owned(), value.to_owned());

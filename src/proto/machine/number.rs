@@ -3,7 +3,7 @@
 use super::device::plain;
 use super::dial_plan::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER, Writer, region_of};
 use super::directory::Directory;
-use super::party::{Party, UNCERTAIN, uncertain};
+use super::party::{EXTERNAL_HOST, Party, UNCERTAIN, uncertain};
 pub use super::tel::NumberError;
 use super::tel::Tel;
 
@@ -200,6 +200,19 @@ impl Numbers<'_> {
             .all(|writer| matches!(self.routes(text, writer).as_deref(), Ok([route]) if route.digits == digits))
     }
 
+    /// Whether a host, in lower case, is a user's SIP domain or below one, as those of Lync and of tie lines are.
+    fn is_under_user_domain(&self, name: &str) -> bool {
+        for entry in self.directory.iter() {
+            if let Some(domain) = host(entry.sip)
+                && let Some(subdomain) = name.strip_suffix(domain.to_ascii_lowercase().as_str())
+                && (subdomain.is_empty() || subdomain.ends_with('.'))
+            {
+                return true;
+            }
+        }
+        false
+    }
+
     fn is_listed(&self, device: &str) -> bool {
         self.directory.line_of_device(device, self.system).is_some()
     }
@@ -226,6 +239,11 @@ impl Numbers<'_> {
     #[doc(hidden)]
     pub fn shown_from(&self, device: &str, origin: Origin) -> String {
         let Party { device, origin } = Party::parse(device, origin);
+        if let Some((digits, host)) = device.split_once(EXTERNAL_HOST)
+            && !self.is_under_user_domain(host)
+        {
+            return format!("tel:{digits};phone-context={host}");
+        }
         self.shown_by(device, |tel| {
             if let Some(digits) = self.plan.without_false_plus(&tel, self.link) {
                 return uncertain(digits);
@@ -358,6 +376,20 @@ mod tests {
                 }
                 assert!(!numbers.readings(text, Source::Program).expect("a number").needs_choice, "{text}");
             }
+        }
+    }
+
+    #[test]
+    fn an_external_caller_of_a_foreign_host_is_no_colleague() {
+        let (user_list, plan) = (user_list(), DialPlan::default());
+        let numbers = numbers(&user_list, &plan);
+        for (host, shown, needs_choice) in [
+            ("example.net", "tel:5102;phone-context=example.net", true),
+            ("notcontoso.com", "tel:5102;phone-context=notcontoso.com", true),
+            ("lync.contoso.com", "tel:+14255550102", false),
+        ] {
+            assert_eq!(numbers.shown_from(&format!("5102{EXTERNAL_HOST}{host}"), Origin::Caller), shown);
+            assert_eq!(numbers.readings(shown, Source::Person).expect("a number").needs_choice, needs_choice);
         }
     }
 

@@ -21,6 +21,8 @@ use super::tel::Tel;
 /// The `phone-context` of digits that may mean two parties. Such a number is shown, but never dialled without a choice.
 pub const UNCERTAIN: &str = "uncertain.invalid";
 const CONTEXT: &str = ";phone-context=";
+/// Stands between the short digits and the SIP host of a caller whom the PBX reports as external.
+pub const EXTERNAL_HOST: &str = ";external-host=";
 
 /// A device id of the PBX with its origin. [`fmt::Display`] writes the text that [`Party::parse`] reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use lyncpin_node::transport::{chain, library_tls};
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::{Config, LastGood};
 use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
+use lyncpin_proto::machine::phone_book::{Contact, contact_uri};
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info, warn};
@@ -175,7 +175,7 @@ impl Poll {
 
 async fn store_contacts(list: &UserList, plan: &DialPlan, mut contacts: Vec<(String, Contact)>) {
     for (_, contact) in &mut contacts {
-        contact.numbers = contact.numbers.iter().filter_map(|number| uri_of_number(plan, number)).collect();
+        contact.numbers = contact.numbers.iter().filter_map(|number| contact_uri(plan, number)).collect();
     }
     let count = contacts.len();
     match list.replace_contacts(contacts).await {

@@ -20,7 +20,7 @@ use lyncpin_node::store::kinds::ENTERED_CONTACTS;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{Record, part_of};
 use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
+use lyncpin_proto::machine::phone_book::{Contact, contact_uri};
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 
@@ -56,7 +56,7 @@ enum ContactRefused {
 
 /// A stored contact with `tel:` URIs.
 pub(crate) fn translated(contact: Contact, plan: &DialPlan) -> Contact {
-    Contact { numbers: contact.numbers.iter().filter_map(|number| uri_of_number(plan, number)).collect(), ..contact }
+    Contact { numbers: contact.numbers.iter().filter_map(|number| contact_uri(plan, number)).collect(), ..contact }
 }
 
 /// The text by which a removal is remembered for a restore.

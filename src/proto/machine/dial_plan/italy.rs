@@ -5,7 +5,7 @@ use super::country::{Country, Fit};
 use crate::machine::tel::Tel;
 
 /// The mobile number that `+39 (0)346 1234567` or `0039 (0)346…` may also mean. `tel` is that text, with its zero.
-pub(super) fn mobile_reading(plan: &DialPlan, tel: &Tel, text: &str) -> Option<Tel> {
+pub fn mobile_reading(plan: &DialPlan, tel: &Tel, text: &str) -> Option<Tel> {
     let (prefix, mobile) = tel.number.split_once("390")?;
     let abroad = plan.international_prefix.as_str();
     if !["+", abroad, &plan.with_outside_line(abroad)].contains(&prefix) {

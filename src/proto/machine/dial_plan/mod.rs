@@ -27,7 +27,7 @@ use self::country::{Country, Fit, without_stray_prefix};
 pub(super) use self::country::{needs_leading_zero, region_of};
 pub use self::forms::CallerFit;
 use self::forms::Forms;
-pub(super) use self::italy::is_only_italian_mobile;
+pub(super) use self::italy::{is_only_italian_mobile, mobile_reading as italian_mobile_reading};
 use self::network::Site;
 pub use self::rivals::CallerEvidence;
 use self::translation::Translation;

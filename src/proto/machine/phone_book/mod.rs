@@ -18,7 +18,7 @@ pub use self::namesakes::{Namesakes, name_key};
 pub use self::phones::{NamedPhone, NamesOfUsers, find_users};
 pub use self::search::Search;
 use self::sharers::{SHARERS_MAX, Sharer};
-pub use self::written_number::uri_of_number;
+pub use self::written_number::{contact_uri, uri_of_number};
 use super::tel::Tel;
 use super::text_rows::TextRows;
 use super::user_list::{ListedUser, Person};

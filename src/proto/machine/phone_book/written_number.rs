@@ -1,6 +1,6 @@
 //! Numbers as people write them in an address book.
 
-use crate::machine::dial_plan::{DialPlan, Origin};
+use crate::machine::dial_plan::{DialPlan, Origin, italian_mobile_reading};
 use crate::machine::tel::Tel;
 use crate::machine::written_number::WrittenNumber;
 
@@ -15,10 +15,40 @@ pub fn uri_of_number(plan: &DialPlan, number: &str) -> Option<String> {
     Some(Tel { ext: tel.ext.or(translated.ext), ..translated }.shown())
 }
 
+/// [`uri_of_number`] for a contact. An Italian zero that may be wrong keeps its brackets, which RFC 3966 allows, so that a
+/// click offers both the fixed line and the mobile.
+#[doc(hidden)]
+pub fn contact_uri(plan: &DialPlan, number: &str) -> Option<String> {
+    let uri = uri_of_number(plan, number)?;
+    if let Some(rest) = uri.strip_prefix("tel:+390")
+        && let Ok(written) = WrittenNumber::read(number)
+        && italian_mobile_reading(plan, &written.tel, &written.text).is_some()
+    {
+        return Some(format!("tel:+39(0){rest}"));
+    }
+    Some(uri)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::config::DialPlan as Settings;
+    use crate::machine::dial_plan::Writer;
+
+    #[test]
+    fn a_contact_with_a_doubtful_italian_zero_keeps_both_readings() {
+        let plan = DialPlan::default();
+        for (text, uri, readings) in [
+            ("+39 (0)346 1234567", "tel:+39(0)3461234567", 2),
+            ("tel:+39(0)3461234567", "tel:+39(0)3461234567", 2),
+            ("+39 0346 1234567", "tel:+3903461234567", 1),
+            ("+39 (0)347 1234567", "tel:+393471234567", 1),
+        ] {
+            assert_eq!(contact_uri(&plan, text).as_deref(), Some(uri));
+            let tel = Tel::parse(uri).expect("a number");
+            assert_eq!(plan.typed_readings(&tel, uri, Writer::Person, "").len(), readings, "{text}");
+        }
+    }
 
     #[test]
     fn numbers_become_global_however_people_write_them() {

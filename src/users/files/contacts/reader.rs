@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use lyncpin_proto::config::{Problem, Text};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::USERS_MAX;
-use lyncpin_proto::machine::phone_book::{Contact, Namesakes, name_key, uri_of_number};
+use lyncpin_proto::machine::phone_book::{Contact, Namesakes, contact_uri, name_key, uri_of_number};
 use lyncpin_proto::machine::user_list::Person;
 
 use super::NUMBERS_MAX;
@@ -222,7 +222,7 @@ impl Reader<'_> {
             warn("contact_number", &damage.to_string(), damage.remedy());
             return None;
         }
-        let Some(uri) = uri_of_number(self.plan, text) else {
+        let Some(uri) = contact_uri(self.plan, text) else {
             warn("contact_number", "this number cannot be dialled", "write e.g. +49 89 1234-5130");
             return None;
         };
