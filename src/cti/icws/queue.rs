@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use lyncpin_proto::csta::{DeviceRef, LocalState};
 use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::party::EXTERNAL_HOST;
+use lyncpin_proto::machine::party::with_external_host;
 use serde_json::Value;
 
 /// Our own attributes of a call: the id of the command that made it, and the number as it was dialled. So each
@@ -304,7 +304,7 @@ fn remote_number(interaction: &Interaction) -> Option<String> {
         && digits.len() <= EXTENSION_DIGITS_MAX
         && let Some(host) = external_host(interaction)
     {
-        return Some(format!("{digits}{EXTERNAL_HOST}{host}"));
+        return Some(with_external_host(digits, &host));
     }
     if !is_outgoing(interaction) {
         return number;

@@ -3,7 +3,7 @@
 use super::device::plain;
 use super::dial_plan::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER, Writer, region_of};
 use super::directory::Directory;
-use super::party::{EXTERNAL_HOST, Party, UNCERTAIN, uncertain};
+use super::party::{Party, UNCERTAIN, split_external_host, uncertain};
 pub use super::tel::NumberError;
 use super::tel::Tel;
 
@@ -239,7 +239,7 @@ impl Numbers<'_> {
     #[doc(hidden)]
     pub fn shown_from(&self, device: &str, origin: Origin) -> String {
         let Party { device, origin } = Party::parse(device, origin);
-        if let Some((digits, host)) = device.split_once(EXTERNAL_HOST)
+        if let Some((digits, host)) = split_external_host(device)
             && !self.is_under_user_domain(host)
         {
             return format!("tel:{digits};phone-context={host}");
@@ -388,7 +388,7 @@ mod tests {
             ("notcontoso.com", "tel:5102;phone-context=notcontoso.com", true),
             ("lync.contoso.com", "tel:+14255550102", false),
         ] {
-            assert_eq!(numbers.shown_from(&format!("5102{EXTERNAL_HOST}{host}"), Origin::Caller), shown);
+            assert_eq!(numbers.shown_from(&format!("5102;external-host={host}"), Origin::Caller), shown);
             assert_eq!(numbers.readings(shown, Source::Person).expect("a number").needs_choice, needs_choice);
         }
     }

@@ -21,8 +21,7 @@ use super::tel::Tel;
 /// The `phone-context` of digits that may mean two parties. Such a number is shown, but never dialled without a choice.
 pub const UNCERTAIN: &str = "uncertain.invalid";
 const CONTEXT: &str = ";phone-context=";
-/// Stands between the short digits and the SIP host of a caller whom the PBX reports as external.
-pub const EXTERNAL_HOST: &str = ";external-host=";
+const EXTERNAL_HOST: &str = ";external-host=";
 
 /// A device id of the PBX with its origin. [`fmt::Display`] writes the text that [`Party::parse`] reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,6 +64,16 @@ fn mark(origin: Origin) -> &'static str {
 /// The device id as the PBX writes it.
 pub fn unmarked(text: &str) -> &str {
     Party::parse(text, Origin::Unknown).device
+}
+
+/// The device id of a caller with short digits and a SIP host, whom the PBX reports as external.
+pub fn with_external_host(digits: &str, host: &str) -> String {
+    format!("{digits}{EXTERNAL_HOST}{host}")
+}
+
+/// The digits and the host in a device id of [`with_external_host`].
+pub(super) fn split_external_host(device: &str) -> Option<(&str, &str)> {
+    device.split_once(EXTERNAL_HOST)
 }
 
 /// The URI that clients get for digits without a single reading.
