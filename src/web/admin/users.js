@@ -74,7 +74,9 @@ const is_in_use = ({ source, users, problem }) => source !== "file" || users > 0
 
 /** @param {Api.UserSourceView} source */
 function source(source) {
-  const name = { entered: "Added or imported", file: "Users file", active_directory: "Active Directory" }[source.source];
+  const name = { entered: "Added or imported", file: "Users file", active_directory: "Active Directory" }[
+    source.source
+  ];
   return el(
     "li",
     { "data-level": source.problem === null ? "ok" : "warn" },
