@@ -24,7 +24,7 @@ fn an_imported_export_leaves_the_other_sources_in_charge() {
     assert_reply(import(&node, "two.csv", two_lines, &["--dry-run"]), true, &["2 new", "overrules the users file"]);
 
     fs::write(node.path("users.csv"), table(0)).unwrap();
-    assert_reply(node.ctl(&["reload"]), true, &[]);
+    assert_reply(node.users(&["accept-loss"]), true, &[]);
     assert_eq!(listed(&node, "", &["user"]), ["sip:u1@contoso.com", "sip:u2@contoso.com"], "u0 left with its source");
 }
 
