@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use lyncpin_proto::csta::{DeviceRef, LocalState};
 use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::party::with_external_host;
+use lyncpin_proto::machine::party::{domain_of_extension, with_external_host};
 use serde_json::Value;
 
 /// Our own attributes of a call: the id of the command that made it, and the number as it was dialled. So each
@@ -41,8 +41,6 @@ pub const ATTRIBUTES: [&str; 11] = [
 
 /// Limit of interactions in one queue. More are ignored.
 const INTERACTIONS_MAX: usize = 1_024;
-/// A longer caller ID is a public number, whichever host has sent it.
-const EXTENSION_DIGITS_MAX: usize = 6;
 
 /// PureConnect's object for a call or for a party of a conference.
 #[derive(Debug, Default)]
@@ -301,8 +299,7 @@ fn remote_number(interaction: &Interaction) -> Option<String> {
     let names = ["Eic_RemoteTnRaw", "Eic_RemoteTn", "Eic_RemoteAddress"];
     let number = names.into_iter().map(|name| number(text(interaction, name))).find(|number| !number.is_empty());
     if let Some(digits) = &number
-        && digits.len() <= EXTENSION_DIGITS_MAX
-        && let Some(host) = external_host(interaction)
+        && let Some(host) = external_host(interaction, digits)
     {
         return Some(with_external_host(digits, &host));
     }
@@ -321,19 +318,12 @@ fn remote_number(interaction: &Interaction) -> Option<String> {
     }
 }
 
-/// The domain name in the address of an external caller. An IP address or a name without a dot may be a tie line.
-fn external_host(interaction: &Interaction) -> Option<String> {
+/// The domain of an external caller whose digits look like an extension.
+fn external_host(interaction: &Interaction, digits: &str) -> Option<String> {
     if is_outbound(interaction) || !text(interaction, "Eic_CallType").starts_with(['E', 'e']) {
         return None;
     }
-    let (_, after_user) = text(interaction, "Eic_RemoteAddress").split_once('@')?;
-    let host = after_user.split(|c: char| !c.is_ascii_alphanumeric() && c != '.' && c != '-').next()?;
-    let (_, top_level) = host.rsplit_once('.')?;
-    // A caller must not be able to write the marks of parties, which end with `.invalid`.
-    if !top_level.starts_with(char::is_alphabetic) || top_level.eq_ignore_ascii_case("invalid") {
-        return None;
-    }
-    Some(host.to_ascii_lowercase())
+    domain_of_extension(digits, text(interaction, "Eic_RemoteAddress"))
 }
 
 /// `sip:5102@ic1.contoso.com` → 5102. Empty if the address has no number.

@@ -22,6 +22,8 @@ use super::tel::Tel;
 pub const UNCERTAIN: &str = "uncertain.invalid";
 const CONTEXT: &str = ";phone-context=";
 const EXTERNAL_HOST: &str = ";external-host=";
+/// Longer digits are a public number, whichever host they have.
+const EXTENSION_DIGITS_MAX: usize = 6;
 
 /// A device id of the PBX with its origin. [`fmt::Display`] writes the text that [`Party::parse`] reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +66,22 @@ fn mark(origin: Origin) -> &'static str {
 /// The device id as the PBX writes it.
 pub fn unmarked(text: &str) -> &str {
     Party::parse(text, Origin::Unknown).device
+}
+
+/// The domain in an address such as `sip:5102@example.net`, whose digits may be an extension of another company.
+/// An IP address or a name without a dot does not count, because tie lines have those.
+pub fn domain_of_extension(digits: &str, address: &str) -> Option<String> {
+    if digits.len() > EXTENSION_DIGITS_MAX {
+        return None;
+    }
+    let (_, after_user) = address.split_once('@')?;
+    let host = after_user.split(|c: char| !c.is_ascii_alphanumeric() && c != '.' && c != '-').next()?;
+    let (_, top_level) = host.rsplit_once('.')?;
+    // A caller must not be able to write the marks of parties, which end with `.invalid`.
+    if !top_level.starts_with(char::is_alphabetic) || top_level.eq_ignore_ascii_case("invalid") {
+        return None;
+    }
+    Some(host.to_ascii_lowercase())
 }
 
 /// The device id of a caller with short digits and a SIP host, whom the PBX reports as external.

@@ -1,6 +1,7 @@
 //! Numbers as people write them in an address book.
 
 use crate::machine::dial_plan::{DialPlan, Origin, italian_mobile_reading};
+use crate::machine::party::domain_of_extension;
 use crate::machine::tel::Tel;
 use crate::machine::written_number::WrittenNumber;
 
@@ -15,11 +16,17 @@ pub fn uri_of_number(plan: &DialPlan, number: &str) -> Option<String> {
     Some(Tel { ext: tel.ext.or(translated.ext), ..translated }.shown())
 }
 
-/// [`uri_of_number`] for a contact. An Italian zero that may be wrong keeps its brackets, which RFC 3966 allows, so that a
-/// click offers both the fixed line and the mobile.
+/// [`uri_of_number`] for a contact. It keeps what lets a click ask: the domain of `5102@example.net`, and the brackets
+/// around an Italian zero that may be wrong, which RFC 3966 allows.
 #[doc(hidden)]
 pub fn contact_uri(plan: &DialPlan, number: &str) -> Option<String> {
     let uri = uri_of_number(plan, number)?;
+    if number.contains('@')
+        && let Ok(tel) = Tel::parse(number)
+        && let Some(domain) = domain_of_extension(&tel.number, number)
+    {
+        return Some(format!("tel:{};phone-context={domain}", tel.number));
+    }
     if let Some(rest) = uri.strip_prefix("tel:+390")
         && let Ok(written) = WrittenNumber::read(number)
         && italian_mobile_reading(plan, &written.tel, &written.text).is_some()
@@ -47,6 +54,17 @@ mod tests {
             assert_eq!(contact_uri(&plan, text).as_deref(), Some(uri));
             let tel = Tel::parse(uri).expect("a number");
             assert_eq!(plan.typed_readings(&tel, uri, Writer::Person, "").len(), readings, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_contact_with_short_digits_keeps_its_domain() {
+        for (text, uri) in [
+            ("sip:5102@Example.net", "tel:5102;phone-context=example.net"),
+            ("sip:5102@192.0.2.1", "tel:5102"),
+            ("sip:+4930555012@example.net", "tel:+4930555012"),
+        ] {
+            assert_eq!(contact_uri(&DialPlan::default(), text).as_deref(), Some(uri));
         }
     }
 
