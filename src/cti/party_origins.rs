@@ -8,7 +8,8 @@
 //! | Originated | is marked as called |
 //! | Delivered or Offered at the ringing phone | is marked as a caller, unless its call has it already, or the driver states another origin |
 //! | the same, with a cause such as `transfer` | is marked as unknown, unless its call has it already |
-//! | an answer, a transfer, a conference, an unpark or a snapshot, at any phone | gets the same mark again |
+//! | the same, with the cause `callPickup` | is remembered, and gets its mark with Established |
+//! | Established, a transfer, a conference, an unpark or a snapshot, at any phone | gets the same mark again |
 //! | any other | has no mark, because the session has named it already |
 //!
 //! The ends of a call in a later message prove nothing: after a transfer, a dialled party can be the calling end. So a
@@ -42,8 +43,8 @@ pub(crate) struct PartyOrigins {
     is_ambiguous: Option<AssertUnwindSafe<IsAmbiguous>>,
     /// The newest first.
     seen: VecDeque<SeenParty>,
-    /// Parties other than callers whose call has left a phone, the newest first. If one appears again, it was either
-    /// transferred or forwarded, or the PBX has reused the call id.
+    /// Parties other than callers whose call has left a phone, or has arrived by a transfer whose beginning was not seen.
+    /// The newest is first. If one appears again, it was either transferred or forwarded, or the PBX has reused the call id.
     departed: VecDeque<SeenParty>,
 }
 

@@ -92,7 +92,7 @@ impl Numbers<'_> {
     pub fn readings(&self, text: &str, source: Source) -> Result<Readings, NumberError> {
         let writer = match source {
             Source::Person => Writer::Person,
-            Source::Link => Writer::Link,
+            Source::Link => Writer::Hyperlink,
             Source::Program => Writer::Program(self.plan.program_numbers()),
         };
         let mut targets: Vec<Target> = Vec::new();
@@ -195,7 +195,7 @@ impl Numbers<'_> {
 
     /// Whether every source of this text dials these digits, and no others.
     fn always_dials(&self, text: &str, digits: &str) -> bool {
-        [Writer::Person, Writer::Link, Writer::Program(self.plan.program_numbers()), Writer::LYNC]
+        [Writer::Person, Writer::Hyperlink, Writer::Program(self.plan.program_numbers()), Writer::LYNC]
             .into_iter()
             .all(|writer| matches!(self.routes(text, writer).as_deref(), Ok([route]) if route.digits == digits))
     }
@@ -248,7 +248,7 @@ impl Numbers<'_> {
             if let Some(digits) = self.plan.without_false_plus(&tel, self.link) {
                 return uncertain(digits);
             }
-            match self.plan.settled(&tel, origin, self.link) {
+            match self.plan.if_certain(&tel, origin, self.link) {
                 Some((tel, origin)) => self.translated(tel, origin),
                 None => uncertain(tel),
             }

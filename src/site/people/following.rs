@@ -52,11 +52,15 @@ pub(super) fn follow(
         }
         match result {
             MatchResult::Same(own) if rows[own[0]].address == *address => {}
-            MatchResult::Same(own) => moves.push((draft.set_aside(address, is_taken), &rows[own[0]].address)),
+            MatchResult::Same(own) => moves.push((draft.mark_missing(address, is_taken), &rows[own[0]].address)),
             MatchResult::Replaced(_) => draft.end(address),
-            // Its source may not be set up yet.
-            _ if draft.holder(address).state == State::Restored && !is_taken => {}
-            _ => _ = draft.set_aside(address, is_taken),
+            MatchResult::Absent | MatchResult::Disabled | MatchResult::Doubtful(_) => {
+                // A restored person's source may not be set up yet.
+                let awaits_source = draft.holder(address).state == State::Restored && !is_taken;
+                if !awaits_source {
+                    draft.mark_missing(address, is_taken);
+                }
+            }
         }
     }
     for (from, to) in moves {
@@ -72,18 +76,20 @@ pub(super) fn follow(
 /// The sources' side of the comparison.
 fn unsettled_rows(listing: &Listing, people: &[Person], settled: &BTreeSet<Address>, context: &Context) -> Vec<Rows> {
     let addresses: BTreeSet<&Address> = people.iter().map(|person| &person.address).collect();
-    // After a start, any row may be new if the list has changed in the meantime.
+    // After a start there is no earlier list. Every row then counts as new if a listed person without an open question
+    // has changed.
     let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && !person.is_asked);
     let mut rows = Vec::new();
     for (address, listed) in &listing.rows {
         if settled.contains(address) {
             continue;
         }
+        let is_new = addresses.contains(address) || context.is_new(address).unwrap_or(has_changed);
         rows.push(Rows {
             address: address.clone(),
             description: listed.description.clone(),
             has_domain_account: listed.marks.domain.is_some(),
-            are_established: !addresses.contains(address) && !context.is_new(address).unwrap_or(has_changed),
+            are_established: !is_new,
             ..Rows::default()
         });
     }
@@ -186,7 +192,8 @@ fn find_changes(
     changes
 }
 
-/// Keeps the person in the list and masks the candidates' rows, unless no row is left, or another one has the address.
+/// Masks the candidates' rows, and keeps the person listed. If the person has no row left, or another person has the
+/// address, the person is marked as missing instead.
 fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) {
     let address = question.address.clone();
     let holder = draft.holder(&address);
@@ -216,6 +223,6 @@ fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) 
     } else {
         // Without any row, the phone would not be watched, and its missed calls would be lost.
         question.rows.hidden.clear();
-        question.address = draft.set_aside(&address, here.is_some());
+        question.address = draft.mark_missing(&address, here.is_some());
     }
 }

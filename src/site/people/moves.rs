@@ -118,7 +118,7 @@ impl Draft {
     }
 
     /// Marks a holder as missing, and returns the holder's next address. `is_taken`: the present one has other rows.
-    pub fn set_aside(&mut self, address: &Address, is_taken: bool) -> Address {
+    pub fn mark_missing(&mut self, address: &Address, is_taken: bool) -> Address {
         let now_ms = self.now_ms;
         let holder = self.holder(address);
         if matches!(holder.state, State::Listed | State::Restored) {
@@ -184,7 +184,7 @@ impl Draft {
             self.end(address);
         }
         if present.as_ref() != Some(address) && self.holder(address).state != State::Vacant {
-            self.set_aside(address, true);
+            self.mark_missing(address, true);
         }
         match present {
             Some(present) if present == *address => {}

@@ -42,7 +42,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
 /// How people can sign in to this page.
 #[utoipa::path(
     get, path = "/api/v1/sign-on", operation_id = "signInWays", tag = "Account",
-    responses((status = 200, body = WaysView, description = "The ways.")),
+    responses((status = 200, body = WaysView, description = "The sign-in methods.")),
 )]
 async fn ways(State(state): Shared) -> Json<WaysView> {
     Json(WaysView::of(&*state.backend()))

@@ -80,8 +80,8 @@ pub fn receive(node: &Arc<Node>, flow: FlowId, mut message: Box<Message>) {
 
     outage::mark_arrival(&mut message, node.clock.now());
     let sequence = node.routes.next_sequence();
-    // Without a quorum, another node may already have executed a first copy of this request. So it is queued: a
-    // refusal would mean that nothing was done.
+    // Without a quorum, a request within a dialog is queued. Another node may have executed a first copy, and a refusal
+    // would mean that nothing was done. An initial INVITE is refused.
     if is_request && !node.may_act() {
         return returned(node, sequence, flow, message);
     }

@@ -76,7 +76,7 @@ impl SessionActor {
 
         let next_attempt = if self.session.dialog.is_given_up_by(&message) { Some(message.clone()) } else { None };
         let input = if is_request { Input::Request { flow, message } } else { Input::Response { message } };
-        self.check_link();
+        self.postpone_outage_report();
         self.step(input, ctx);
         self.hurry_if_user_waits();
         if let Some(invite) = next_attempt {

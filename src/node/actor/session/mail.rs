@@ -100,7 +100,7 @@ impl SessionActor {
             Mail::Notice(notice) => self.on_notice(notice, ctx),
             Mail::Delivery(status) => self.on_delivery(status, ctx),
             Mail::Timer(fired_at) => {
-                self.check_link();
+                self.postpone_outage_report();
                 if self.has_left_flow(fired_at) {
                     self.step(Input::FlowLost, ctx);
                 } else if self.deadline() <= fired_at {

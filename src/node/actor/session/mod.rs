@@ -275,9 +275,9 @@ impl SessionActor {
         let expected = self.expected_record(&batch);
         self.is_committing = true;
         let repeat_until = self.now().after_ms(REPEAT_COMMIT_WITHIN_MS);
-        let found = record::resolve::is_committed(self.node.clone(), self.session.id.clone(), expected);
-        ctx.wait(found.into_actor(self).map(move |found, this, ctx| {
-            match found {
+        let lookup = record::resolve::is_committed(self.node.clone(), self.session.id.clone(), expected);
+        ctx.wait(lookup.into_actor(self).map(move |committed_version, this, ctx| {
+            match committed_version {
                 Some(version) => this.execute_all(version, batch, ctx),
                 // Every drain changes the leader, and a restart would lose the batch's events.
                 None if has_lost_leader && this.now() < repeat_until && this.is_record_unchanged() => {
@@ -336,6 +336,7 @@ impl SessionActor {
         info!(session = %self.session.id, reason, version = self.version, "record not committed; the session stops here");
         self.node.counters.count("session", "not_committed");
         self.is_over = true;
+        // The route is removed, but the flow is kept for the answer to the open request.
         self.node.routes.rest(&self.session, self.last_flows.received());
         router::resume(self.node.clone(), self.session.id.clone(), self.current_request.take());
         ctx.stop();
@@ -450,7 +451,7 @@ impl SessionActor {
     }
 
     /// If the link is up again before this session has recovered, delays the report of the outage to the client.
-    fn check_link(&mut self) {
+    fn postpone_outage_report(&mut self) {
         if self.node.links.by_name(&self.session.link).is_some_and(|entry| entry.is_up()) {
             let rules = self.node.rules.load();
             self.session.awaits_its_turn(lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() });
@@ -464,6 +465,7 @@ impl Actor for SessionActor {
     fn started(&mut self, ctx: &mut Self::Context) {
         ctx.set_mailbox_capacity(MAILBOX_MAX);
         let Appearance { sip, device, .. } = &self.session.appearance;
+        // An open trace of this user or phone includes the session from now on.
         self.node.tap.meets(&self.session.id, sip, device);
         // These calls began earlier, perhaps at another node.
         let _ = self.count_calls(&mut Batch::default());

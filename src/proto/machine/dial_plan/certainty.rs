@@ -9,7 +9,7 @@
 //! | renamed | it is uncertain as written, has a rival reading, or is another party in the provider's stated form |
 //! | caller | it has two readings or a rival one, or does not fit the stated form, or its digits would reach another party |
 //! | called | it is valid with and without the outside line, and `called_numbers` does not decide |
-//! | unknown | it is one party if it was dialled, and another one as a caller |
+//! | unknown | it is one party if it was dialled, and another one as a caller; otherwise as for the origin that fits |
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ use crate::machine::tel::Tel;
 
 impl DialPlan {
     /// The digits and the origin with which a reported party is translated. `None`: it is uncertain.
-    pub(in crate::machine) fn settled(&self, tel: &Tel, origin: Origin, link: &str) -> Option<(Tel, Origin)> {
+    pub(in crate::machine) fn if_certain(&self, tel: &Tel, origin: Origin, link: &str) -> Option<(Tel, Origin)> {
         let Some(site) = self.site_that_reads(tel, link) else { return Some((tel.clone(), origin)) };
         let form = self.called_numbers(link);
         match origin {
@@ -31,11 +31,11 @@ impl DialPlan {
             Origin::Written if site.is_certain_as_written(tel) => Some((tel.clone(), origin)),
             Origin::Written => None,
             Origin::Renamed if site.is_contested(&tel.number, link) || site.differs_in_provider_form(tel) => None,
-            Origin::Renamed => self.settled(tel, Origin::Written, link),
+            Origin::Renamed => self.if_certain(tel, Origin::Written, link),
             Origin::Called => Some((site.as_dialled(tel, form)?, Origin::Dialled)),
             Origin::Unknown if self.depends_on_origin(tel, link) => None,
             Origin::Unknown if site.caller_readings(&tel.number).is_empty() && site.as_called(tel, form).is_some() => {
-                self.settled(tel, Origin::Called, link)
+                self.if_certain(tel, Origin::Called, link)
             }
             Origin::Caller | Origin::Unknown if site.is_certain_at_link(tel, link) => {
                 Some((tel.clone(), Origin::Caller))
@@ -72,12 +72,12 @@ impl DialPlan {
         let digits = tel.number.as_str();
         let mut readings = Vec::from_iter(CALLER_FORMS.into_iter().filter_map(|form| site.in_form(digits, form)));
         readings.extend(site.at_phone(digits));
-        if !readings.iter().any(|reading| site.is_valid(reading)) {
+        if !readings.iter().any(|reading| site.is_plausible(reading)) {
             readings.extend(site.in_foreign_form(digits));
         }
         let mut numbers = Vec::new();
         for reading in readings {
-            if site.is_valid(&reading) {
+            if site.is_plausible(&reading) {
                 let number = reading.global.unwrap_or_else(|| digits.to_owned());
                 numbers.push(Tel { number, phone_context: None, ..tel.clone() });
             }
@@ -153,7 +153,7 @@ impl Site<'_> {
             CalledNumbers::WithoutOutsideLine => self.public(&tel.number),
             CalledNumbers::AsDialled | CalledNumbers::Unknown => self.read(tel, Origin::Dialled),
         };
-        reading.filter(|reading| self.is_valid(reading))
+        reading.filter(|reading| self.is_plausible(reading))
     }
 
     /// A called number with the outside line that the PBX may have removed. `None`: it is uncertain.

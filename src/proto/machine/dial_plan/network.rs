@@ -67,8 +67,8 @@ impl Reading {
 }
 
 impl Site<'_> {
-    /// Whether a reading of dialled digits counts beside another one.
-    pub fn is_valid(self, reading: &Reading) -> bool {
+    /// Whether a reading of dialled digits counts beside another one: it is valid, and no unusually long local number.
+    pub fn is_plausible(self, reading: &Reading) -> bool {
         reading.is_assigned() && (!reading.is_long_local() || self.plan.settings.short_local_calls)
     }
 

@@ -1,4 +1,5 @@
-//! Reads the digits that a PBX reports. Their origin and the site's settings choose the form, and no other is tried.
+//! Reads the digits that a PBX reports. Their origin and the site's settings choose the form. If the site has stated a
+//! form, the digits get no reading in another one.
 //!
 //! | origin | setting | a party in Berlin and one in Zurich, at a site in Munich with the outside line 0 |
 //! |---|---|---|
@@ -14,10 +15,11 @@
 //! | unknown | | as a caller |
 //! | written, renamed | | the national form if the digits are valid in it, and otherwise as for `"unknown"` |
 //!
-//! A *reading* is a number that the digits may mean. It is *valid* if numbers with its first digits have its length.
+//! A *reading* is a number that the digits may mean. It is *valid* if numbers with its first digits have its length
+//! ([`Reading::is_assigned`]).
 //!
-//! A caller needs exactly one reading, or `certainty.rs` marks it as uncertain. Under `"unknown"`, these coincidences do
-//! not count. For a live caller, `rivals.rs` decides whether they are rivals:
+//! A caller with several readings is uncertain, and `certainty.rs` decides about one without any. Under `"unknown"`, these
+//! coincidences do not count. For a live caller, `rivals.rs` decides whether they are rivals:
 //!
 //! | digits | are not |
 //! |---|---|
@@ -77,7 +79,7 @@ impl Site<'_> {
             return None;
         }
         let at_phone = self.at_phone(digits);
-        if at_phone.as_ref().is_some_and(|reading| self.is_valid(reading)) {
+        if at_phone.as_ref().is_some_and(|reading| self.is_plausible(reading)) {
             return at_phone;
         }
         if may_lack_outside_line && let Some(whole) = self.whole(digits).filter(Reading::is_assigned) {
@@ -98,7 +100,7 @@ impl Site<'_> {
         }
     }
 
-    /// The numbers that a contact or a link may mean.
+    /// The numbers that a contact or a hyperlink may mean.
     pub fn written_readings(self, digits: &str) -> Vec<Reading> {
         match self.in_national_form(digits) {
             Some(national) if national.is_assigned() => vec![national],

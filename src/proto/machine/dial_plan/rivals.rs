@@ -89,7 +89,7 @@ impl Site<'_> {
 
     fn is_local_after_outside_line(self, digits: &str) -> bool {
         let Some(public) = self.after_outside_line(digits) else { return false };
-        self.public(public).is_some_and(|reading| reading.is_local() && self.is_valid(&reading))
+        self.public(public).is_some_and(|reading| reading.is_local() && self.is_plausible(&reading))
     }
 
     fn contest(self, digits: &str) -> Contest {

@@ -3,7 +3,7 @@
 //! Digits have up to two readings: as at a phone, with the outside line, and as written on a letterhead, without it. In
 //! Munich, with the outside line 0:
 //!
-//! | text | person | link, or `"without_outside_line"` | `"as_dialled"` | `"unknown"`, and Lync |
+//! | text | person | hyperlink, or `"without_outside_line"` | `"as_dialled"` | `"unknown"`, and Lync |
 //! |---|---|---|---|---|
 //! | `030555012` | chooses | Berlin | Munich | Munich |
 //! | `030 555012` | Berlin | Berlin | Munich | Berlin |
@@ -25,7 +25,7 @@ use crate::machine::tel::{Tel, unescape};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::machine) enum Writer {
     Person,
-    Link,
+    Hyperlink,
     Program(ProgramNumbers),
 }
 
@@ -56,7 +56,7 @@ impl DialPlan {
     /// empty if the digits would reach a party that the writer cannot mean, such as the emergency service.
     pub(in crate::machine) fn typed_readings(&self, tel: &Tel, text: &str, writer: Writer, link: &str) -> Vec<Tel> {
         let mut readings = self.readings_at_site(tel, text, writer, link);
-        if matches!(writer, Writer::Person | Writer::Link) {
+        if matches!(writer, Writer::Person | Writer::Hyperlink) {
             readings.extend(italy::mobile_reading(self, tel, &unescape(text)));
         }
         readings
@@ -95,7 +95,7 @@ impl DialPlan {
         match writer {
             Writer::Person if typed.is_repeated_emergency() => typed.in_emergency(),
             Writer::Person => typed.without_false_emergency(typed.with_any_carrier(typed.by_person())),
-            Writer::Link => typed.without_false_emergency(typed.with_any_carrier(typed.in_link())),
+            Writer::Hyperlink => typed.without_false_emergency(typed.with_any_carrier(typed.in_hyperlink())),
             Writer::Program(ProgramNumbers::AsDialled) => typed.unchanged(),
             Writer::Program(ProgramNumbers::WithoutOutsideLine) => typed.by_program_without_line(),
             Writer::Program(ProgramNumbers::Unknown) => typed.by_unknown_program(),
@@ -125,7 +125,7 @@ impl Typed<'_> {
             Spelling::Plain => false,
         };
         let is_another = written.iter().all(|reading| reading.global != at_phone.global);
-        if !is_only_written && is_another && self.site.is_valid(&at_phone) {
+        if !is_only_written && is_another && self.site.is_plausible(&at_phone) {
             numbers.push(self.tel.clone());
         }
         numbers
@@ -166,7 +166,7 @@ impl Typed<'_> {
         if is_subscriber { self.by_person() } else { self.unchanged() }
     }
 
-    fn in_link(&self) -> Vec<Tel> {
+    fn in_hyperlink(&self) -> Vec<Tel> {
         let mut written = self.site.written_readings(&self.tel.number);
         written.retain(|reading| !self.may_be_internal(reading));
         if written.is_empty() { self.unchanged() } else { self.numbers(&written) }

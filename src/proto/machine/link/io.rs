@@ -67,7 +67,7 @@ fn backoff_max_ms(link: &Cti) -> u64 {
 /// A command, a report of the transport or the driver, or a timer that advances the link.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Input {
-    /// Connect now, and again after every loss.
+    /// Connect now, and again after every loss. It is ignored while the logout of a `Drain` is under way.
     Start,
     /// Accept no new service, let the open ones finish, log out, and stay down until `Start`.
     Drain,

@@ -88,7 +88,7 @@ impl Link {
         while let Some((ticket, kind)) = self.open.take_expired(now) {
             effects.push(Effect::Settle { ticket, result: Err(LinkFailed::TimedOut) });
             if kind == ServiceKind::CallSnapshot {
-                wants_heartbeat |= self.silence.suspect();
+                wants_heartbeat |= self.snapshot_support.note_time_out();
             } else if let Some(keep_alive) = self.keep_alive_mut() {
                 keep_alive.is_unresponsive = true;
             }
@@ -156,7 +156,7 @@ impl Link {
 
     pub(super) fn heartbeat_answered(&mut self, now: Moment) {
         self.quirks.answers_heartbeat = true;
-        self.silence.heartbeat_answered();
+        self.snapshot_support.heartbeat_answered();
         if let Some(keep_alive) = self.keep_alive_mut()
             && let Some(rtt_ms) = keep_alive.heartbeat.answered(now)
         {

@@ -24,7 +24,7 @@ pub use rest::{Rest, is_about_password};
 pub use silence::ServiceKind;
 
 use self::keep_alive::KeepAlive;
-use self::silence::Silence;
+use self::silence::SnapshotSupport;
 use super::service_request::LinkFailed;
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
@@ -55,7 +55,7 @@ pub struct Link {
     rtt_ms: Option<u64>,
     open: OpenAsks,
     quirks: Quirks,
-    silence: Silence,
+    snapshot_support: SnapshotSupport,
 }
 
 /// The observed behaviour of the phone system. It is kept when the link reconnects, so that each detection
@@ -119,7 +119,7 @@ impl Link {
             rtt_ms: None,
             open: OpenAsks::default(),
             quirks: Quirks::default(),
-            silence: Silence::default(),
+            snapshot_support: SnapshotSupport::default(),
         }
     }
 
@@ -244,7 +244,7 @@ impl Link {
 
     fn connect(&mut self, now: Moment) -> Vec<Effect> {
         self.generation += 1;
-        self.silence.new_generation();
+        self.snapshot_support.new_generation();
         self.state = State::Connecting { until: now.after_ms(self.timing.connect_timeout_ms.max(1)) };
         vec![Effect::Connect { generation: self.generation }]
     }
@@ -330,7 +330,7 @@ impl Link {
                 vec![Effect::Report(event)]
             }
             Received::Noise => {
-                self.silence.maybe_late();
+                self.snapshot_support.maybe_late();
                 Vec::new()
             }
             Received::LoginRefused(_) | Received::LoggedOut | Received::Event(_) => Vec::new(),
@@ -342,7 +342,7 @@ impl Link {
         if !is_up || self.open.len() >= self.timing.outstanding_max {
             return vec![Effect::Settle { ticket, result: Err(LinkFailed::NotSent) }];
         }
-        if kind == ServiceKind::CallSnapshot && self.silence.is_final() {
+        if kind == ServiceKind::CallSnapshot && self.snapshot_support.is_unsupported() {
             let result = Ok(Outcome::Failed(Failure::service_not_supported()));
             return vec![Effect::Settle { ticket, result }];
         }
@@ -355,7 +355,7 @@ impl Link {
     fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) -> Vec<Effect> {
         let Some(kind) = self.open.take(ticket) else { return Vec::new() };
         if kind == ServiceKind::CallSnapshot && result.is_ok() {
-            self.silence.broken();
+            self.snapshot_support.note_answer();
         }
         let mut effects = vec![Effect::Settle { ticket, result }];
         effects.extend(self.log_out_when_idle(now));

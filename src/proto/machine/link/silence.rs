@@ -29,28 +29,27 @@ const SILENCES_MAX: u32 = 2;
 /// Counts unanswered SnapshotCalls. One counts only when the phone system answers a later heartbeat, because a
 /// system that was frozen has not refused anything.
 #[derive(Debug, Default)]
-pub(super) struct Silence {
+pub(super) struct SnapshotSupport {
     /// The service was answered once, so it is supported.
-    is_broken: bool,
+    has_answered: bool,
     counted: u32,
     /// Unanswered requests that wait for a heartbeat's answer.
     suspected: u32,
 }
 
-impl Silence {
-    /// The service is not supported.
-    pub(super) fn is_final(&self) -> bool {
-        !self.is_broken && self.counted >= SILENCES_MAX
+impl SnapshotSupport {
+    pub(super) fn is_unsupported(&self) -> bool {
+        !self.has_answered && self.counted >= SILENCES_MAX
     }
 
-    pub(super) fn broken(&mut self) {
-        *self = Self { is_broken: true, ..Self::default() };
+    pub(super) fn note_answer(&mut self) {
+        *self = Self { has_answered: true, ..Self::default() };
     }
 
     /// A request timed out. Returns whether a heartbeat is needed.
-    pub(super) fn suspect(&mut self) -> bool {
+    pub(super) fn note_time_out(&mut self) -> bool {
         self.suspected += 1;
-        !self.is_broken
+        !self.has_answered
     }
 
     pub(super) fn heartbeat_answered(&mut self) {

@@ -57,7 +57,7 @@ impl Session {
 
     /// Decides before a step whether it must be recorded. A keep-alive of an idle session, or its answer,
     /// changes nothing that a restarted session needs.
-    pub(super) fn judge(&mut self, now: Moment, input: &Input) {
+    pub(super) fn decide_whether_to_record(&mut self, now: Moment, input: &Input) {
         let is_forgettable = self.is_idle_keepalive(now, input);
         self.is_to_be_recorded = !is_forgettable;
         self.is_to_be_confirmed = false;

@@ -247,8 +247,8 @@ impl Session {
     pub fn step(&mut self, cx: Context<'_>, input: Input) -> Vec<Effect> {
         let mut effects = Vec::new();
         let had_calls = !self.calls.is_empty();
-        self.judge(cx.now, &input);
-        let phone = self.phone_before(&input);
+        self.decide_whether_to_record(cx.now, &input);
+        let phone_before = self.phone_if_record_may_stay(&input);
 
         match input {
             Input::Request { flow, message } => self.on_request(cx, flow, &message, &mut effects),
@@ -281,8 +281,8 @@ impl Session {
         }
         self.shrink();
 
-        if let Some(before) = phone {
-            self.judge_unchanged(&before, &effects);
+        if let Some(before) = phone_before {
+            self.skip_record_if_unchanged(&before, &effects);
         }
         if self.is_to_be_recorded {
             self.is_written = true;
@@ -364,7 +364,7 @@ impl Session {
             return effects;
         }
 
-        self.judge_resume();
+        self.require_record_unless_quiet();
         for pending in &mut self.asked {
             pending.is_unsettled = true;
         }
@@ -394,14 +394,14 @@ impl Session {
 
     /// Ends the dialog from our side (RFC 3261 §15.1.1), best effort.
     fn bye(&mut self, cx: Context<'_>, reason: EndReason, effects: &mut Vec<Effect>) {
-        self.give_up_number();
+        self.skip_reserved_cseq();
         let (message, next_hop) = self.dialog.request("BYE", cx.rules, None, true);
         effects.push(Effect::Send { message, next_hop });
         effects.push(Effect::End(reason));
     }
 
-    /// Id of a client's service. A call that the service begins carries this id as correlator data. The next id is in
-    /// the record, so a question gets one of the session's own ids.
+    /// Id of a client's service. A call that the service begins carries this id as correlator data. Commands use a
+    /// counter in the record. Questions use an id from the time, so that they need no write.
     fn next_ask(&mut self, cx: Context<'_>, open: &OpenRequest) -> ServiceId {
         if open.is_question {
             return self.pbx.next_ask(cx.now);

@@ -142,7 +142,7 @@ impl Session {
     pub(super) fn drop_events_of(&mut self, gone: &str) {
         self.outbox.drop_events(|outgoing| matches!(outgoing, Outgoing::Event { xref, .. } if xref == gone));
         if self.outbox.returned.is_none() && !matches!(self.outbox.lane, Lane::Resting { .. }) {
-            self.give_up_number();
+            self.skip_reserved_cseq();
         }
     }
 
@@ -178,8 +178,8 @@ impl Session {
         self.outbox.is_stale |= is_stale;
     }
 
-    /// Skips a number that was reserved for an event, so that no other request uses it.
-    pub(super) fn give_up_number(&mut self) {
+    /// Skips a CSeq number that was reserved for an event, so that no other request uses it.
+    pub(super) fn skip_reserved_cseq(&mut self) {
         if std::mem::take(&mut self.outbox.is_numbered) {
             self.dialog.local_cseq += 1;
         }
@@ -187,7 +187,7 @@ impl Session {
 
     fn send(&mut self, cx: Context<'_>, outgoing: Outgoing, effects: &mut Vec<Effect>) {
         match outgoing {
-            Outgoing::RepairRoute => self.give_up_number(),
+            Outgoing::RepairRoute => self.skip_reserved_cseq(),
             _ => self.outbox.is_numbered = false,
         }
         let wait_ms = match &outgoing {

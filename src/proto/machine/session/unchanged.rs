@@ -35,7 +35,7 @@ impl Session {
 
     /// A quiet session needs no write when it resumes. Only its keep-alive time and its CSeq number change, and a later
     /// owner computes both again. The first request that uses one of the new numbers is recorded in any case.
-    pub(super) fn judge_resume(&mut self) {
+    pub(super) fn require_record_unless_quiet(&mut self) {
         self.is_written &= self.is_quiet();
     }
 
@@ -45,8 +45,8 @@ impl Session {
         self.is_written = false;
     }
 
-    /// Before a step. `Some`: it may leave the record as it is.
-    pub(super) fn phone_before(&self, input: &Input) -> Option<Phone> {
+    /// The phone's state before a step. `None`: that step must be recorded in any case.
+    pub(super) fn phone_if_record_may_stay(&self, input: &Input) -> Option<Phone> {
         let is_about_link = match input {
             Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Settled { .. } => true,
             Input::Tick => self.is_watch() || self.is_reading_due(),
@@ -58,8 +58,8 @@ impl Session {
         Some(self.phone())
     }
 
-    /// After such a step: whether it has left the record as it is.
-    pub(super) fn judge_unchanged(&mut self, before: &Phone, effects: &[Effect]) {
+    /// Saves the write after such a step, if it has changed nothing that the record holds.
+    pub(super) fn skip_record_if_unchanged(&mut self, before: &Phone, effects: &[Effect]) {
         let is_for_link =
             |effect: &Effect| matches!(effect, Effect::Invoke { .. } | Effect::Recovered | Effect::Note(_));
         if self.is_quiet() && effects.iter().all(is_for_link) && self.phone() == *before {

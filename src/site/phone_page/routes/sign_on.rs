@@ -28,7 +28,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
 /// How people can sign in to this page.
 #[utoipa::path(
     get, path = "/api/v1/phone/sign-on", operation_id = "phoneSignInWays", tag = "Phone",
-    responses((status = 200, body = WaysView, description = "The ways.")),
+    responses((status = 200, body = WaysView, description = "The sign-in methods.")),
 )]
 async fn ways(State(state): Shared) -> Json<WaysView> {
     Json(WaysView::of(&*state.backend()))

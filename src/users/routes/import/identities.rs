@@ -44,6 +44,7 @@ impl Identities {
             self.moves.insert(person.address.clone(), None);
         }
         if is_disabled && !has_successor {
+            // No new row is this person. Unlike `Successor`, this answer keeps the person's data for a week.
             self.decisions.insert(person.address.clone(), Answer::Colleague);
         } else if let Some(answer) = &person.answer {
             self.decisions.insert(person.address.clone(), answer.clone());
@@ -104,14 +105,14 @@ struct Groups {
     changed: Vec<Vec<usize>>,
     /// The hashes of the other addresses.
     unchanged: BTreeSet<u64>,
-    /// The people without a name among those who only have a new phone.
+    /// The people without a name whose only change is a new phone.
     renumbered_count: usize,
 }
 
 /// Sets aside the rows that agree with the only entry at their address, so that a large list takes little memory. The
 /// phone may differ if the person has nothing to inherit.
 ///
-/// A changed row gets another generated address if a listed person has its own.
+/// If a changed row's generated address already belongs to a listed person, the row gets an unused one.
 fn changed_groups(
     list: &PresentList<'_>,
     rows: &mut [ImportedRow],
