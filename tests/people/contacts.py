@@ -179,8 +179,10 @@ def a_call_back_outlasts_a_busy_morning(site: Site) -> None:
     anna = Person("5101")
     anna.misses_call(site, "5101", CALLER)
     answers_calls(site, anna, 55)
-    site.restart_with("")
-    [call] = pending()
+    # The page's first request races with the node, which starts the person's client by itself.
+    for _ in range(8):
+        site.restart_with("")
+        [call] = pending()
     assert (call["number"], call["can_redial"]) == (f"tel:{CALLER}", True)
     anna.page("POST", "/done", {"number": call["number"], "at_ms": call["at_ms"]})
     until("it is settled", lambda: not pending())

@@ -14,7 +14,7 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_proto::csta::{Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, Once};
 use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::debug;
@@ -46,6 +46,7 @@ pub(super) struct PhoneClient {
     pub user: String,
     phones: Weak<PhonePage>,
     published: watch::Sender<Arc<PhoneView>>,
+    first_view: Once,
     state: Mutex<State>,
     /// Something has changed on which the session depends.
     nudge: Notify,
@@ -96,6 +97,7 @@ impl PhoneClient {
             user: user.to_owned(),
             phones,
             published: watch::Sender::default(),
+            first_view: Once::new(),
             state: Mutex::default(),
             nudge: Notify::new(),
             used: Mutex::new(Instant::now()),
@@ -135,7 +137,14 @@ impl PhoneClient {
 
     pub fn watch(&self) -> watch::Receiver<Arc<PhoneView>> {
         self.touch();
+        self.publish_first_view();
         self.published.subscribe()
+    }
+
+    /// Returns when there is a view. Without it, a page that finds a client while another thread starts it would show no
+    /// phone, no recent calls and no call-backs.
+    pub fn publish_first_view(&self) {
+        self.first_view.call_once(|| self.show_own());
     }
 
     fn touch(&self) {
@@ -494,7 +503,7 @@ impl PhoneClient {
     }
 
     /// Sends this node's own state to the pages.
-    pub fn show_own(&self) {
+    fn show_own(&self) {
         let Some(phones) = self.phones.upgrade() else { return };
         // Locked until the view is published, so that no thread publishes an older one after it.
         let state = &mut *self.state.lock();

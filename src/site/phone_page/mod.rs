@@ -257,7 +257,7 @@ impl PhonePage {
         let run = spawn_task(client.clone().run());
         clients.insert(key.clone(), Running { client: client.clone(), task: run.abort_handle() });
         drop(clients);
-        client.show_own();
+        client.publish_first_view();
         if !self.home.is_here() {
             self.mirror.request(key.clone());
         }
