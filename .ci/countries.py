@@ -128,11 +128,11 @@ def without_prefix(main: Any, assigned: set[Shape]) -> tuple[set[Shape], set[Sha
 
 
 def international_prefix(main: Any) -> str:
-    """If a country has one for each carrier and prefers none, the site must choose. 00 is the ITU's recommendation."""
+    """Empty: the country has one for each carrier and prefers none, so the site must choose."""
     for prefix in (main.international_prefix, main.preferred_international_prefix):
         if (digits := (prefix or "").replace("~", "")).isdigit():
             return digits
-    return "00"
+    return "00" if re.fullmatch(main.international_prefix or "00", "00") else ""
 
 
 def country(code: int, regions: list[Any], short: Any) -> list[str]:

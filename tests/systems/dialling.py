@@ -165,6 +165,20 @@ def countries_are_named(person: Person) -> None:
     person.has_called("0041445550123")
 
 
+def assumed_plus(person: Person) -> None:
+    """These digits are valid only as a number abroad, but so are many mistyped ones."""
+    person.enters("41 44 5550123")
+    person.chooses("Switzerland")
+    person.has_called("0041445550123")
+
+
+def digits_of_following_words(person: Person) -> None:
+    person.enters("030 555012 10115 Berlin")
+    person.is_asked("55501210115")
+    person.browser.click("#readings li:last-child button")
+    person.has_called("030555012")
+
+
 def blind_transfer(person: Person) -> None:
     person.lab.ask(f"{B} dial {A}")
     answers(person.desk.page)
@@ -256,6 +270,8 @@ IN_MUNICH = [
     enter_after_the_preview,
     slow_previews,
     countries_are_named,
+    assumed_plus,
+    digits_of_following_words,
     blind_transfer,
     forwarding,
     favourite,

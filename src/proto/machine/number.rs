@@ -54,7 +54,7 @@ pub enum Source {
 pub struct Readings {
     /// At least one. A program gets exactly one.
     pub targets: Vec<Target>,
-    /// A person must choose, because there are several targets, or because the party is uncertain or foreign.
+    /// A person must choose, because there are several targets, or because the party is uncertain or assumed.
     pub needs_choice: bool,
 }
 
@@ -111,7 +111,18 @@ impl Numbers<'_> {
             return Ok(Readings { needs_choice: true, targets });
         }
         let is_uncertain = Tel::parse(text).is_ok_and(|tel| tel.phone_context.as_deref() == Some(UNCERTAIN));
-        Ok(Readings { needs_choice: is_uncertain || targets.len() > 1, targets })
+        let is_guessed = source != Source::Program && self.assumes_plus(text, &targets[0]);
+        Ok(Readings { needs_choice: is_uncertain || is_guessed || targets.len() > 1, targets })
+    }
+
+    /// Whether the target is abroad only because a plus is assumed before the text. Many mistyped national numbers have
+    /// such a reading: with one digit too many, `(312) 555-01234` is a number in the Netherlands.
+    fn assumes_plus(&self, text: &str, target: &Target) -> bool {
+        let (Ok(written), Ok(party)) = (Tel::parse(text), Tel::parse(&target.shown)) else { return false };
+        let is_dialled_as_written = target.digits.strip_prefix(self.plan.outside_line()) == Some(&written.number);
+        target.by == Some(By::InternationalCall)
+            && party.number.strip_prefix('+') == Some(&written.number)
+            && !is_dialled_as_written
     }
 
     /// Whether the digits are valid only in a domain or `phone-context` that the site is not known to use, as in

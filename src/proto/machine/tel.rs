@@ -166,11 +166,15 @@ fn cut_v_tail(number: &str) -> &str {
 
 /// Includes the dashes that word processors write instead of `-`.
 pub(super) fn is_separator(c: char) -> bool {
-    let is_direction_mark = matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}');
     matches!(c, '-' | '.' | '/' | '(' | ')' | '\u{2010}'..='\u{2015}' | '\u{2212}')
         || c.is_whitespace()
-        || is_direction_mark
-        || c == '\u{feff}'
+        || is_invisible(c)
+}
+
+/// A soft hyphen, a direction mark, a joiner, a variation selector or a byte order mark.
+pub(super) fn is_invisible(c: char) -> bool {
+    matches!(c, '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}')
+        || matches!(c, '\u{fe00}'..='\u{fe0f}' | '\u{feff}')
 }
 
 /// Country codes whose national numbers keep their leading zero when dialled from abroad: Italy, San Marino.

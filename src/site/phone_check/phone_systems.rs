@@ -77,13 +77,13 @@ impl LinkTests {
 }
 
 /// A text with several readings is refused, because a guess could call a stranger.
-fn digits_to_dial(numbers: Numbers<'_>, typed: &str, source: Source) -> Result<String, TestRefusal> {
+fn digits_to_dial(numbers: Numbers<'_>, text: &str, source: Source) -> Result<String, TestRefusal> {
     // This call cannot send a PIN. The dial plan refuses such a text, and names the fault of any other.
-    let text = match target::read(Some(numbers), typed) {
-        Ok((text, None)) => text,
-        _ => typed.to_owned(),
+    let typed = match target::read(Some(numbers), text) {
+        Ok(typed) if typed.pin.is_none() => typed,
+        _ => target::TypedNumber::plain(text),
     };
-    let mut readings = numbers.readings(&text, source).map_err(TestRefusal::BadNumber)?;
+    let mut readings = typed.readings(numbers, source).map_err(TestRefusal::BadNumber)?;
     match readings.targets.pop() {
         Some(target) if !readings.needs_choice => Ok(target.digits),
         _ => Err(TestRefusal::Ambiguous),

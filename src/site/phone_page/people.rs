@@ -186,7 +186,7 @@ impl PhonePage {
         let written = WrittenNumber::read(favourite);
         let is_doubtful = |written: &WrittenNumber| {
             let rules = self.node.rules.load();
-            written.is_doubtful_emergency(&rules.dial_plan, &rules.phone_context)
+            written.is_doubtful(&rules.dial_plan, &rules.phone_context)
         };
         let favourite = match &written {
             Ok(written) if is_doubtful(written) => return Err(PhoneProblem::InvalidNumber.refused()),

@@ -7,7 +7,7 @@ use lyncpin_admin::{PhoneCommand, PhoneError, PhoneProblem};
 use lyncpin_proto::config::ProgramNumbers;
 use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::directory::user_hash;
-use lyncpin_proto::machine::number::{Numbers, Source, Target};
+use lyncpin_proto::machine::number::{NumberError, Numbers, Readings, Source, Target};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::written_number::{Pin, ReadError, WrittenNumber};
 use serde::Serialize;
@@ -56,10 +56,40 @@ pub(super) struct TargetView {
     pin: Option<String>,
 }
 
-/// The number or the colleague's address for a session, and the keys that follow it.
-pub(crate) fn read(numbers: Option<Numbers<'_>>, text: &str) -> Result<(String, Option<Pin>), ReadError> {
+/// A text to call, without its label and its remark.
+#[derive(PartialEq)]
+pub(crate) struct TypedNumber {
+    /// The number or the colleague's address, for a session.
+    pub text: String,
+    /// The keys that follow it.
+    pub pin: Option<Pin>,
+    /// See [`WrittenNumber::shorter_text`].
+    shorter_text: Option<String>,
+}
+
+impl TypedNumber {
+    /// A text in which nothing stands beside the number.
+    pub fn plain(text: &str) -> Self {
+        Self { text: text.to_owned(), pin: None, shorter_text: None }
+    }
+
+    pub fn readings(&self, numbers: Numbers<'_>, source: Source) -> Result<Readings, NumberError> {
+        let mut readings = numbers.readings(&self.text, source)?;
+        let dials_as_before = source == Source::Program && numbers.plan.program_numbers() == ProgramNumbers::Unknown;
+        if !dials_as_before
+            && let Some(shorter_text) = &self.shorter_text
+            && let Ok(shorter) = numbers.readings(shorter_text, source)
+        {
+            readings.targets.extend(shorter.targets);
+            readings.needs_choice = true;
+        }
+        Ok(readings)
+    }
+}
+
+pub(crate) fn read(numbers: Option<Numbers<'_>>, text: &str) -> Result<TypedNumber, ReadError> {
     let mut written = match WrittenNumber::read(text) {
-        Err(ReadError::NoNumber) if user_hash(text).is_some() => return Ok((text.to_owned(), None)),
+        Err(ReadError::NoNumber) if user_hash(text).is_some() => return Ok(TypedNumber::plain(text)),
         written => written?,
     };
     if let Some(numbers) = numbers
@@ -75,7 +105,11 @@ pub(crate) fn read(numbers: Option<Numbers<'_>>, text: &str) -> Result<(String, 
     }
     // A failed call shows its number as it was typed. A session reads that text too, unless it has more than a number.
     let is_only_number = written.pin.is_none() && Tel::parse(text).is_ok_and(|tel| tel == written.tel);
-    Ok((if is_only_number { text.to_owned() } else { written.text }, written.pin))
+    if is_only_number {
+        return Ok(TypedNumber::plain(text));
+    }
+    let shorter_text = numbers.and_then(|numbers| written.shorter_text(numbers.plan)).map(str::to_owned);
+    Ok(TypedNumber { text: written.text, pin: written.pin, shorter_text })
 }
 
 /// The only reading of a text. `None`: it is invalid or ambiguous.
@@ -88,15 +122,15 @@ fn only_target(numbers: Numbers<'_>, text: &str, source: Source) -> Option<Targe
 }
 
 /// A text with which the home node and the session reach the party that `source` means.
-fn unambiguous(numbers: Numbers<'_>, text: String, source: Source) -> Result<String, PhoneError> {
-    let mut readings = numbers.readings(&text, source).map_err(|_| PhoneProblem::InvalidNumber.refused())?;
+fn unambiguous(numbers: Numbers<'_>, typed: &TypedNumber, source: Source) -> Result<String, PhoneError> {
+    let mut readings = typed.readings(numbers, source).map_err(|_| PhoneProblem::InvalidNumber.refused())?;
     if readings.needs_choice {
         return Err(PhoneProblem::AmbiguousNumber.refused());
     }
     let target = readings.targets.pop().ok_or_else(|| PhoneProblem::InvalidNumber.refused())?;
     if source == Source::Program
         && numbers.plan.program_numbers() == ProgramNumbers::Unknown
-        && numbers.readings(&text, Source::Person).is_ok_and(|readings| readings.needs_choice)
+        && typed.readings(numbers, Source::Person).is_ok_and(|readings| readings.needs_choice)
     {
         warn!(
             link = numbers.link,
@@ -104,9 +138,9 @@ fn unambiguous(numbers: Numbers<'_>, text: String, source: Source) -> Result<Str
         );
     }
     // The text is kept if possible, because a failed call shows it.
-    let is_read_alike = numbers.dialled(&text).is_ok_and(|digits| digits == target.digits)
-        && only_target(numbers, &text, Source::Program).is_some_and(|other| other.digits == target.digits);
-    Ok(if is_read_alike { text } else { target.number })
+    let is_read_alike = numbers.dialled(&typed.text).is_ok_and(|digits| digits == target.digits)
+        && only_target(numbers, &typed.text, Source::Program).is_some_and(|other| other.digits == target.digits);
+    Ok(if is_read_alike { typed.text.clone() } else { target.number })
 }
 
 /// The number that a command dials.
@@ -172,15 +206,15 @@ impl PhonePage {
         *number = self.names.to_sip(number).await;
         let rules = self.node.rules.load();
         let numbers = self.link_name(user).map(|link| rules.numbers(link));
-        let (text, pin) = read(numbers, checked(number)?).map_err(|_| PhoneProblem::InvalidNumber.refused())?;
-        if pin.is_some() && !may_have_pin {
+        let typed = read(numbers, checked(number)?).map_err(|_| PhoneProblem::InvalidNumber.refused())?;
+        if typed.pin.is_some() && !may_have_pin {
             return Err(PhoneProblem::InvalidNumber.refused());
         }
         *number = match numbers {
-            Some(numbers) => unambiguous(numbers, text, source)?,
-            None => text,
+            Some(numbers) => unambiguous(numbers, &typed, source)?,
+            None => typed.text,
         };
-        Ok((command, pin))
+        Ok((command, typed.pin))
     }
 
     pub(super) fn reading_view(&self, user: &str, text: &str, source: Source) -> ReadingView {
@@ -196,11 +230,11 @@ impl PhonePage {
             has_several: written == Err(ReadError::SeveralNumbers),
             keys: Pin::read(text).map(|keys| keys.as_str().to_owned()),
         };
-        let (Some(numbers), Ok((number, pin))) = (numbers, written) else { return view };
-        let Ok(readings) = numbers.readings(&number, source) else { return view };
+        let (Some(numbers), Ok(typed)) = (numbers, written) else { return view };
+        let Ok(readings) = typed.readings(numbers, source) else { return view };
         let targets: Vec<TargetView> =
-            readings.targets.into_iter().map(|target| self.target_view(numbers, target, pin.as_ref())).collect();
-        if !is_uncertain(&number) {
+            readings.targets.into_iter().map(|target| self.target_view(numbers, target, typed.pin.as_ref())).collect();
+        if !is_uncertain(&typed.text) {
             view.target = targets.first().cloned();
         }
         if readings.needs_choice {

@@ -20,6 +20,8 @@ pub(super) struct CountryView {
     country_code: &'static str,
     /// Of the countries that share a code, one is the main one.
     is_main: bool,
+    /// Each carrier has its own `international_prefix`, so the dial plan must state it.
+    needs_international_prefix: bool,
 }
 
 /// What a number becomes, for each origin. An origin is left out if it cannot have this number.
@@ -75,8 +77,9 @@ struct NumberReadingView {
 pub(super) fn countries() -> Vec<CountryView> {
     let mut all = Vec::new();
     for (country_code, regions) in dial_plan::countries() {
+        let needs_international_prefix = dial_plan::has_prefix_for_each_carrier(country_code);
         for (at, region) in regions.into_iter().enumerate() {
-            all.push(CountryView { region, country_code, is_main: at == 0 });
+            all.push(CountryView { region, country_code, is_main: at == 0, needs_international_prefix });
         }
     }
     all
@@ -103,8 +106,8 @@ pub(super) fn run(config: &Config, in_use: &Rules, number: &str) -> Result<Numbe
         by_program: Some(called(numbers, number, Source::Program)),
         ..NumberTrialView::default()
     };
-    if let Ok((text, _)) = target::read(Some(numbers), number)
-        && let Ok(tel) = Tel::parse(&text)
+    if let Ok(typed) = target::read(Some(numbers), number)
+        && let Ok(tel) = Tel::parse(&typed.text)
     {
         trial.caller = Some(reported(numbers, &tel.number, Origin::Caller));
         if !tel.is_global() {
@@ -116,8 +119,8 @@ pub(super) fn run(config: &Config, in_use: &Rules, number: &str) -> Result<Numbe
 
 fn called(numbers: Numbers<'_>, number: &str, source: Source) -> CalledNumberView {
     let mut view = CalledNumberView { number: number.to_owned(), digits: None, readings: Vec::new() };
-    let Ok((text, _)) = target::read(Some(numbers), number) else { return view };
-    let Ok(readings) = numbers.readings(&text, source) else { return view };
+    let Ok(typed) = target::read(Some(numbers), number) else { return view };
+    let Ok(readings) = typed.readings(numbers, source) else { return view };
     if !readings.needs_choice {
         view.digits = readings.targets.first().map(|target| target.digits.clone());
     }

@@ -6,6 +6,8 @@
 use std::ops::RangeInclusive;
 use std::sync::{LazyLock, OnceLock};
 
+use super::network::after;
+
 /// By country code, in the order of texts. A line is read when its country is first needed.
 static TABLE: LazyLock<Vec<Line>> = LazyLock::new(|| {
     let lines = include_str!("countries.txt").lines().filter_map(|line| line.split_once('|'));
@@ -24,7 +26,9 @@ struct Line {
 pub(super) struct Country {
     pub code: &'static str,
     region: Option<&'static str>,
+    /// 00 if each carrier has its own, because many providers write that in a caller ID.
     pub international_prefix: &'static str,
+    has_prefix_for_each_carrier: bool,
     pub national_prefix: &'static str,
     /// The national number of a fixed line.
     pub example: &'static str,
@@ -68,20 +72,26 @@ pub fn countries() -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {
     TABLE.iter().filter(|line| !line.columns.starts_with('|')).map(move |line| (line.code, regions(line)))
 }
 
+/// Whether a site with this country code must state its international prefix. In Singapore, `0081 3…` is the prefix 008
+/// of one carrier, and a number in North America.
+pub fn has_prefix_for_each_carrier(country_code: &str) -> bool {
+    Country::with_code(country_code).is_some_and(|country| country.has_prefix_for_each_carrier)
+}
+
 /// The main region (ISO 3166) of an E.164 number's country code. A service such as +800 has none.
 pub fn region_of(number: &str) -> Option<&'static str> {
     Country::split(number.strip_prefix('+')?)?.0.region
 }
 
-/// The E.164 form of a global number with a prefix that does not belong in it: `+41 044…`, `+0041 44…`, `+52 1 55…`.
-/// `None`: the number is assigned as it is, or is not assigned without the prefix either.
+/// The E.164 form of a global number with a prefix that does not belong in it: `+41 044…`, `+0041 44…`, `+52 1 55…`,
+/// `+39 39 02…`. `None`: the number is assigned as it is, or is not assigned without the prefix either.
 pub(super) fn without_stray_prefix(number: &str) -> Option<String> {
     let digits = number.strip_prefix('+')?;
     let (country, mut national) = Country::split(digits.strip_prefix("00").unwrap_or(digits))?;
     if country.fit(national) < Fit::Assigned {
         // Mexico's mobile numbers had a 1 until 2019, and many address books still have it.
         let prefix = if country.code == "52" { "1" } else { country.national_prefix };
-        national = national.strip_prefix(prefix)?;
+        national = after(national, &[prefix, country.code])?;
     }
     let global = ["+", country.code, national].concat();
     (global != number && country.fit(national) >= Fit::Assigned).then_some(global)
@@ -117,7 +127,8 @@ impl Country {
         Self {
             code,
             region,
-            international_prefix,
+            international_prefix: if international_prefix.is_empty() { "00" } else { international_prefix },
+            has_prefix_for_each_carrier: international_prefix.is_empty(),
             national_prefix,
             example: examples.split(' ').next().unwrap_or_default(),
             usual_lengths: lengths().min().unwrap_or_default()..=lengths().max().unwrap_or_default(),

@@ -22,8 +22,8 @@ use std::fmt;
 
 use fancy_regex::{Regex, RegexBuilder};
 
-pub use self::country::countries;
 use self::country::{Country, Fit, without_stray_prefix};
+pub use self::country::{countries, has_prefix_for_each_carrier};
 pub(super) use self::country::{needs_leading_zero, region_of};
 pub use self::forms::CallerFit;
 use self::forms::Forms;
@@ -250,6 +250,11 @@ impl DialPlan {
             }
             return Some((tel.number.clone(), By::NationalCall));
         };
+        // No country code begins with 0, so `+011 44…` has the site's international prefix after its plus.
+        let digits = match digits.strip_prefix(self.international_prefix.as_str()) {
+            Some(global) if digits.starts_with('0') => global,
+            _ => digits,
+        };
         let Some(national) = digits.strip_prefix(self.settings.country_code.as_deref()?) else {
             return Some((format!("{}{digits}", self.international_prefix), By::InternationalCall));
         };
@@ -348,6 +353,35 @@ impl DialPlan {
             self.country.map_or(EMERGENCY_ANYWHERE.contains(&digits), |country| country.is_emergency(digits))
         };
         is_listed(digits) || digits.strip_prefix(self.outside_line()).is_some_and(is_listed)
+    }
+
+    /// Whether this is a national or international number of the usual length.
+    pub(super) fn is_usual_number(&self, number: &str) -> bool {
+        self.fit(number) == Fit::Usual
+    }
+
+    /// Whether the first digits of `number` can be called by themselves.
+    pub(super) fn may_end_after(&self, first_digits: &str, number: &str) -> bool {
+        if self.fit(first_digits) >= Fit::Assigned {
+            return true;
+        }
+        let Some(country) = self.country else { return false };
+        // `fit` knows no number of six digits that may lack its prefix, such as Australia's 13 11 14.
+        let national = first_digits.strip_prefix(country.national_prefix).unwrap_or(first_digits);
+        // In North America, the first six digits of every number are also a short code.
+        let is_service =
+            country.is_service(first_digits) && !country.is_emergency(first_digits) && !self.is_usual_number(number);
+        is_service || country.never_has_prefix(national)
+    }
+
+    /// How well a national or international number fits its country, with or without the outside line.
+    fn fit(&self, number: &str) -> Fit {
+        if let Some(digits) = number.strip_prefix('+') {
+            return Country::split(digits).map_or(Fit::Impossible, |(country, national)| country.fit(national));
+        }
+        let Some(site) = self.site() else { return Fit::Impossible };
+        let at_phone = site.after_outside_line(number).and_then(|public| site.whole(public));
+        site.whole(number).iter().chain(&at_phone).map(|reading| reading.fit).max().unwrap_or(Fit::Impossible)
     }
 
     /// Whether a `phone-context` is the beginning of other people's numbers. A country is not, and neither is the site's

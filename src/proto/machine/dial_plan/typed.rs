@@ -11,6 +11,9 @@
 //! | `0041445550123` | chooses | Zurich | +49 4144… | +49 4144… |
 //! | `0041 44 5550123` | chooses | Zurich | +49 4144… | Zurich |
 //! | `765 4321` | Munich | Munich | unchanged | unchanged |
+//! | `89 7654321` | chooses | a person chooses; a program is refused | unchanged | unchanged |
+//!
+//! If a number abroad has neither a plus nor the international prefix, a person must confirm it: see `number.rs`.
 //!
 //! The quoted words are those of `program_numbers`. An E.164 number, an extension, a code, a service number, and digits
 //! that match a rule of the site have one reading for all. `italy.rs` has the only exception.
@@ -18,8 +21,11 @@
 use super::country::Country;
 use super::network::{Reading, SHORT_DIGITS_MAX, Site};
 use super::{By, DialPlan, brazil, italy};
-use crate::config::{Direction, ProgramNumbers};
-use crate::machine::tel::{Tel, unescape};
+use crate::config::{CallerNumbers, Direction, ProgramNumbers};
+use crate::machine::tel::{Tel, is_invisible, unescape};
+
+/// Shorter digits are an everyday local number, whichever digits they begin with.
+const WITH_OWN_CODE_DIGITS_MIN: usize = 9;
 
 /// Who has written a text: the columns of the table above.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,12 +41,11 @@ impl Writer {
 }
 
 /// What the blanks of a text show about the outside line.
-#[derive(Clone, Copy)]
-enum Spelling<'t> {
+enum Spelling {
     /// `0 7654321`, or a dial string of Lync.
     AsAtPhone,
     /// `030 555012`, with its first group.
-    Grouped(&'t str),
+    Grouped(String),
     Plain,
 }
 
@@ -48,7 +53,7 @@ enum Spelling<'t> {
 struct Typed<'t> {
     site: Site<'t>,
     tel: &'t Tel,
-    spelling: Spelling<'t>,
+    spelling: Spelling,
 }
 
 impl DialPlan {
@@ -56,8 +61,15 @@ impl DialPlan {
     /// empty if the digits would reach a party that the writer cannot mean, such as the emergency service.
     pub(in crate::machine) fn typed_readings(&self, tel: &Tel, text: &str, writer: Writer, link: &str) -> Vec<Tel> {
         let mut readings = self.readings_at_site(tel, text, writer, link);
-        if matches!(writer, Writer::Person | Writer::Hyperlink) {
-            readings.extend(italy::mobile_reading(self, tel, &unescape(text)));
+        if writer == Writer::LYNC {
+            return readings;
+        }
+        if let Some(mobile) = italy::mobile_reading(self, tel, &unescape(text)) {
+            match writer {
+                Writer::Person | Writer::Hyperlink => readings.push(mobile),
+                // A program cannot choose.
+                Writer::Program(_) => readings.clear(),
+            }
         }
         readings
     }
@@ -115,10 +127,13 @@ impl Typed<'_> {
             written = self.site.written_readings(digits);
             written.retain(Reading::is_usual);
         }
+        if let [only] = written.as_slice() {
+            written.extend(self.rival_with_own_code(only));
+        }
         let Some(first) = written.first() else { return self.unchanged() };
         let mut numbers = self.numbers(&written);
         let Some(at_phone) = self.site.at_phone(digits).filter(Reading::is_assigned) else { return numbers };
-        let is_only_written = match self.spelling {
+        let is_only_written = match &self.spelling {
             Spelling::AsAtPhone => return self.unchanged(),
             Spelling::Grouped(_) if first.is_abroad => false,
             Spelling::Grouped(group) => first.is_usual() && (at_phone.is_local() || self.is_country_code(group)),
@@ -129,6 +144,23 @@ impl Typed<'_> {
             numbers.push(self.tel.clone());
         }
         numbers
+    }
+
+    /// Digits that begin with the site's own area code or country code may have lost the prefix before it. That counts
+    /// if they are otherwise a local number, as `89 7654321` is in Munich, or an unusually long one.
+    fn rival_with_own_code(&self, reading: &Reading) -> Option<Reading> {
+        let (site, digits) = (self.site, self.tel.number.as_str());
+        if (!reading.is_local() && !reading.is_long) || digits.len() < WITH_OWN_CODE_DIGITS_MIN {
+            return None;
+        }
+        let rival = match &self.spelling {
+            Spelling::Grouped(group) if site.plan.settings.area_code.as_ref() == Some(group) => {
+                site.in_form(digits, CallerNumbers::WithoutNationalPrefix)?
+            }
+            _ => site.e164(digits)?,
+        };
+        let is_another = rival.is_assigned() && !rival.is_abroad && rival.global != reading.global;
+        is_another.then_some(rival)
     }
 
     /// Adds the number that is written with a Brazilian carrier code, and without the outside line.
@@ -169,6 +201,9 @@ impl Typed<'_> {
     fn in_hyperlink(&self) -> Vec<Tel> {
         let mut written = self.site.written_readings(&self.tel.number);
         written.retain(|reading| !self.may_be_internal(reading));
+        if let [only] = written.as_slice() {
+            written.extend(self.rival_with_own_code(only));
+        }
         if written.is_empty() { self.unchanged() } else { self.numbers(&written) }
     }
 
@@ -186,6 +221,8 @@ impl Typed<'_> {
     fn by_program_without_line(&self) -> Vec<Tel> {
         match self.site.public(&self.tel.number) {
             Some(reading) if self.may_be_internal(&reading) => self.unchanged(),
+            // Such digits have probably lost a plus or a zero, and a program cannot choose.
+            Some(reading) if reading.is_long_local() || self.rival_with_own_code(&reading).is_some() => Vec::new(),
             Some(reading) => self.numbers(&[reading]),
             // The PBX would take the first digit for the outside line.
             None if self.site.after_outside_line(&self.tel.number).is_some() => Vec::new(),
@@ -204,7 +241,7 @@ impl Typed<'_> {
             Some(at_phone) if at_phone.is_assigned() && !site.is_marked_as_outside(self.tel) => {
                 let fits_better = written.fit > at_phone.fit;
                 let is_international = written.by == By::InternationalCall;
-                match self.spelling {
+                match &self.spelling {
                     Spelling::AsAtPhone => false,
                     Spelling::Grouped(group) if is_international && self.is_country_code(group) => true,
                     _ if is_international => fits_better && !written.is_abroad,
@@ -259,17 +296,19 @@ impl Typed<'_> {
     }
 }
 
-impl<'t> Spelling<'t> {
-    fn new(tel: &Tel, text: &'t str, outside_line: &str) -> Self {
+impl Spelling {
+    fn new(tel: &Tel, text: &str, outside_line: &str) -> Self {
         if tel.phone_context.is_some() {
             return Self::AsAtPhone;
         }
         let number = text.split([';', '@']).next().unwrap_or_default();
-        let mut groups = number.split(|c: char| !c.is_ascii_digit()).filter(|group| !group.is_empty());
+        // The writer has not seen an invisible character, so it separates no groups.
+        let visible = number.replace(is_invisible, "");
+        let mut groups = visible.split(|c: char| !c.is_ascii_digit()).filter(|group| !group.is_empty());
         match (groups.next(), groups.count()) {
             // `(0)30555012` and `0 30 55 50 12` are national forms.
             (Some(first), 1) if first == outside_line && !number.contains('(') => Self::AsAtPhone,
-            (Some(first), 1..) if first.len() > outside_line.len() => Self::Grouped(first),
+            (Some(first), 1..) if first.len() > outside_line.len() => Self::Grouped(first.to_owned()),
             _ => Self::Plain,
         }
     }

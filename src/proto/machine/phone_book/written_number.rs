@@ -1,6 +1,6 @@
 //! Numbers as people write them in an address book.
 
-use crate::machine::dial_plan::{DialPlan, Origin, italian_mobile_reading};
+use crate::machine::dial_plan::{By, DialPlan, Origin, countries, italian_mobile_reading};
 use crate::machine::party::domain_of_extension;
 use crate::machine::tel::Tel;
 use crate::machine::written_number::WrittenNumber;
@@ -8,7 +8,7 @@ use crate::machine::written_number::WrittenNumber;
 /// The URI of "089 1234-5130" or "+1 (425) 555-0100 x5130", global if the dial plan can make it so. `None`: it is no
 /// number. A PIN is left out, because everybody can read the phone book.
 pub fn uri_of_number(plan: &DialPlan, number: &str) -> Option<String> {
-    let tel = WrittenNumber::read(number).ok().filter(|written| !written.is_doubtful_emergency(plan, ""))?.tel;
+    let tel = WrittenNumber::read(number).ok().filter(|written| !written.is_doubtful(plan, ""))?.tel;
     if tel.is_global() {
         return Some(tel.shown());
     }
@@ -16,8 +16,8 @@ pub fn uri_of_number(plan: &DialPlan, number: &str) -> Option<String> {
     Some(Tel { ext: tel.ext.or(translated.ext), ..translated }.shown())
 }
 
-/// [`uri_of_number`] for a contact. It keeps what lets a click ask: the domain of `5102@example.net`, and the brackets
-/// around an Italian zero that may be wrong, which RFC 3966 allows.
+/// [`uri_of_number`] for a contact. It keeps what lets a click ask: the domain of `5102@example.net`, the brackets around
+/// an Italian zero that may be wrong, which RFC 3966 allows, and the groups of a number that is probably mistyped.
 #[doc(hidden)]
 pub fn contact_uri(plan: &DialPlan, number: &str) -> Option<String> {
     let uri = uri_of_number(plan, number)?;
@@ -27,13 +27,36 @@ pub fn contact_uri(plan: &DialPlan, number: &str) -> Option<String> {
     {
         return Some(format!("tel:{};phone-context={domain}", tel.number));
     }
+    let written = WrittenNumber::read(number).ok()?;
+    if is_abroad_by_mistake(plan, &written) {
+        return Some(format!("tel:{}", written.text.trim_start_matches("tel:")));
+    }
     if let Some(rest) = uri.strip_prefix("tel:+390")
-        && let Ok(written) = WrittenNumber::read(number)
         && italian_mobile_reading(plan, &written.tel, &written.text).is_some()
     {
         return Some(format!("tel:+39(0){rest}"));
     }
     Some(uri)
+}
+
+/// Whether the plan assumes a plus and a foreign country code, although the groups show a national number with too many
+/// digits: `(312) 555-01234`, or `212-661-2345-10`.
+fn is_abroad_by_mistake(plan: &DialPlan, written: &WrittenNumber) -> bool {
+    let digits = written.tel.number.as_str();
+    let Some(own_code) = plan.settings().country_code.as_deref() else { return false };
+    let number = written.text.trim_start_matches("tel:").split(';').next().unwrap_or_default();
+    let (Some((first_group, _)), Some((before_last_group, _))) = (number.split_once('-'), number.rsplit_once('-'))
+    else {
+        return false;
+    };
+    let translated = plan.shown_from(&written.tel, Origin::Written, "");
+    let assumes_plus = translated.by == By::InternationalCall && translated.number.strip_prefix('+') == Some(digits);
+    if !assumes_plus || digits.starts_with(own_code) {
+        return false;
+    }
+    let begins_as_national = Tel::parse(before_last_group)
+        .is_ok_and(|tel| plan.shown_from(&tel, Origin::Written, "").by == By::NationalCall);
+    begins_as_national || countries().all(|(code, _)| code != first_group)
 }
 
 #[cfg(test)]
@@ -54,6 +77,20 @@ mod tests {
             assert_eq!(contact_uri(&plan, text).as_deref(), Some(uri));
             let tel = Tel::parse(uri).expect("a number");
             assert_eq!(plan.typed_readings(&tel, uri, Writer::Person, "").len(), readings, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_mistyped_national_number_does_not_become_one_abroad() {
+        let new_york = crate::machine::dial_plan::tests::plan("country_code = '1'\noutside_line = '9'");
+        for (text, uri) in [
+            ("(312) 555-01234", "tel:312-555-01234"),
+            ("212-661-2345-10", "tel:212-661-2345-10"),
+            ("44 20 7946 0123", "tel:+442079460123"),
+            ("442079460123", "tel:+442079460123"),
+            ("1 312 555 0123", "tel:+13125550123"),
+        ] {
+            assert_eq!(contact_uri(&new_york, text).as_deref(), Some(uri));
         }
     }
 

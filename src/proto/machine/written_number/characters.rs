@@ -1,6 +1,7 @@
 //! The characters in which keyboards, word processors and web sites write a number.
 
 use super::WHOLE_DIGITS_MIN;
+use crate::machine::tel::is_invisible;
 
 /// The zeros of the Arabic, Persian, Devanagari, Bengali and Thai digits.
 const ZEROS: [u32; 5] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50];
@@ -16,8 +17,7 @@ pub(super) fn normalised(text: &str) -> Option<String> {
     for (at, c) in text.char_indices() {
         match c {
             '\u{202e}' => return None,
-            '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202d}' => {}
-            '\u{2060}'..='\u{2069}' | '\u{feff}' => {}
+            c if is_invisible(c) => {}
             '\u{2010}'..='\u{2015}' | '\u{2043}' | '\u{2212}' | '\u{fe58}' | '\u{fe63}' => plain.push('-'),
             // A Japanese keyboard types the mark for a long vowel instead of a dash.
             'ー' | 'ｰ' | '·' | '・' | '•' | '∙' => plain.push('-'),

@@ -14,6 +14,7 @@ mod words;
 
 use self::characters::{digit_count, normalised};
 pub use self::pin::Pin;
+use super::dial_plan::DialPlan;
 use super::tel::{TEXT_BYTES_MAX, Tel, is_separator, trunk_zero, unescape};
 
 /// Digits of the longest number with `+`: the country code, and a German number with its extension.
@@ -37,6 +38,8 @@ pub struct WrittenNumber {
     pub pin: Option<Pin>,
     /// It is written as people write an emergency number.
     is_plain: bool,
+    /// `tel` and `text` without the last group of digits, if that group may belong to the words after it.
+    without_last_group: Option<(Tel, String)>,
 }
 
 /// Why a text is not read. It has no part of the text, which may hold a PIN.
@@ -56,7 +59,8 @@ impl WrittenNumber {
         if text.contains('@') {
             let tel = Tel::parse(text).map_err(|_| ReadError::NoNumber)?;
             // `112@contoso.com` may be a mail address.
-            return Ok(Self { tel, text: text.trim().to_owned(), pin: None, is_plain: text.contains(':') });
+            let is_plain = text.contains(':');
+            return Ok(Self { tel, text: text.trim().to_owned(), pin: None, is_plain, without_last_group: None });
         }
         let (text, mut parameters) = split_parameters(&normalised(&unescape(text)).ok_or(ReadError::NoNumber)?);
         let (label, number, mut rest) = split_number(&text);
@@ -67,10 +71,11 @@ impl WrittenNumber {
         if are_several(number) {
             return Err(ReadError::SeveralNumbers);
         }
-        if has_doubtful_zero(number) {
+        if has_doubtful_zero(number) || ends_inside_remark(number, rest) {
             return Err(ReadError::NoNumber);
         }
         let is_plain = tel.ext.is_none() && emergency::is_plain(label, number, rest);
+        let without_last_group = without_group_of_words(number, rest);
         if let Some((extension, after)) = split_extension(rest, &tel) {
             parameters.extend([";ext=", &extension]);
             tel.ext = Some(extension);
@@ -83,12 +88,32 @@ impl WrittenNumber {
         }
         if is_remark(rest, &tel, pin.is_some()) {
             let scheme = if label == "tel:" || !parameters.is_empty() { "tel:" } else { "" };
-            Ok(Self { tel, text: format!("{scheme}{}{parameters}", grouped(number)), pin, is_plain })
+            Ok(Self {
+                tel,
+                text: format!("{scheme}{}{parameters}", grouped(number)),
+                pin,
+                is_plain,
+                without_last_group,
+            })
         } else if digit_count(&tel.number) >= WHOLE_DIGITS_MIN && digit_count(rest) >= WHOLE_DIGITS_MIN {
             Err(ReadError::SeveralNumbers)
         } else {
             Err(ReadError::NoNumber)
         }
+    }
+
+    /// The other number that the text may mean: `030-555012` for `030 555012 10115 Berlin`. A person chooses between both.
+    pub fn shorter_text(&self, plan: &DialPlan) -> Option<&str> {
+        let (tel, text) = self.without_last_group.as_ref()?;
+        plan.may_end_after(&tel.number, &self.tel.number).then_some(text)
+    }
+
+    /// Whether the number must not be stored, because the text probably means something else. `own_context`: the site's
+    /// `phone-context`.
+    pub fn is_doubtful(&self, plan: &DialPlan, own_context: &str) -> bool {
+        let is_usual_without_last_group =
+            self.without_last_group.as_ref().is_some_and(|(tel, _)| plan.is_usual_number(&tel.number));
+        is_usual_without_last_group || self.is_doubtful_emergency(plan, own_context)
     }
 
     /// The whole number of a link such as `tel:555-0100;phone-context=+1-425`. `None`: the context is no prefix of it.
@@ -192,7 +217,7 @@ fn is_label(label: &str, tel: &Tel) -> bool {
     // "Phone #:" means "number". Any other `#` is a key.
     let label = label.replace(" #", " ");
     let label = label.trim_end_matches(|c| is_frame(c) || c == '/');
-    let is_sign = |c: char| is_separator(c) || is_frame(c) || ":☎☏✆📞📱\u{fe0f}".contains(c);
+    let is_sign = |c: char| is_separator(c) || is_frame(c) || ":☎☏✆📞📱".contains(c);
     if label.chars().all(is_sign) {
         return true;
     }
@@ -218,6 +243,28 @@ fn has_doubtful_zero(number: &str) -> bool {
     }
     let Some((integer, "0" | "00")) = number.split_once('.') else { return false };
     integer.len() >= WHOLE_DIGITS_MIN && digit_count(integer) == integer.len() && !integer.starts_with('0')
+}
+
+/// Whether the last digits begin a remark in brackets, as the zero of `030 555012 (0,14 €/min)` does.
+fn ends_inside_remark(number: &str, rest: &str) -> bool {
+    let Some((before, inside)) = number.rsplit_once('(') else { return false };
+    digit_count(before) > 0 && !inside.contains(')') && !rest.trim_start().starts_with(')')
+}
+
+/// The number before a last group that may begin the following words: `030 555012 10115 Berlin`, `030 555012 2 Stock`,
+/// or `030 555012 0,14 €/min`. `None`: no such words follow.
+fn without_group_of_words(number: &str, rest: &str) -> Option<(Tel, String)> {
+    let after_decimals = rest.strip_prefix(',').unwrap_or(rest).trim_start_matches(|c: char| c.is_ascii_digit());
+    let words = after_decimals.strip_prefix(' ')?;
+    let is_set_apart = words.starts_with([' ', '(']) || rest.starts_with(", ");
+    // A single letter may be a unit, as in `24 h`.
+    let is_label = words.trim().len() > 1 && words::are_labels(words);
+    // Words with digits are an extension or a PIN.
+    if is_set_apart || is_label || !words.contains(char::is_alphabetic) || digit_count(words) > 0 {
+        return None;
+    }
+    let (before, _) = number.rsplit_once(' ')?;
+    Some((Tel::parse(before).ok()?, grouped(before)))
 }
 
 /// Whether digits and separators are a list, such as `069 5550 / 069 5551` or `069 5550 / 51`.

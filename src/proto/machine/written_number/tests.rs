@@ -2,6 +2,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 
 use super::*;
+use crate::machine::dial_plan::tests::{MUNICH, plan};
 
 /// The URI without its scheme, and then the PIN.
 fn read(text: &str) -> Result<String, ReadError> {
@@ -41,6 +42,7 @@ fn a_number_is_found_among_labels_signs_and_remarks() {
             "+49 69 5550 Frankfurt",
             "+٤٩ ٦٩ ٥٥٥٠",
             "+49 69 555-(0)",
+            "+49\u{fe0d}-69-5550",
         ],
     );
     all_give(
@@ -189,6 +191,45 @@ fn several_numbers_are_refused() {
             "069 555-0 Durchwahl 069 555-12",
         ],
     );
+}
+
+#[test]
+fn the_digits_of_following_words_do_not_join_the_number() {
+    all_give(Err(ReadError::NoNumber), &["030 555012 (0,14 €/min)", "3949 (0,15 €/min)", "030 555012 (0 Euro)"]);
+    let munich = plan(MUNICH);
+    for (is_doubtful, texts) in [
+        (true, "030 555012 10115 Berlin|030 55 50 12 2 Stock|0 030 555012 2 Stock|030 555012 0,14 €/min"),
+        (true, "+49 30 555012 10115 Berlin|+1 212 555 0123 2 Floor"),
+        (false, "030 555 012 Müller|0171 555 0123 Hans|+1 212 555 0123 John|7654 3210 Hans|030 555012-12 Müller"),
+        (false, "030 555012 12|030 555012 12 (Müller)|030 555012 12, Müller|030 555012 12 privat|030 555012 0 x12"),
+        (false, "+49 69 566081 20   Germany, Frankfurt|+49 69 566081 20,,820445# Germany"),
+    ] {
+        for text in texts.split('|') {
+            let written = WrittenNumber::read(text).unwrap_or_else(|error| panic!("{text} {error}"));
+            assert_eq!(written.is_doubtful(&munich, ""), is_doubtful, "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_last_group_before_words_gives_a_second_number_if_the_rest_is_one() {
+    for (country, text, shorter) in [
+        ("49", "030 555012 10115 Berlin", Some("030-555012")),
+        ("49", "030 555012 24 h", Some("030-555012")),
+        ("49", "030 5550 24 Stunden", Some("030-5550")),
+        ("49", "+46 8 505 218 29 Sweden", Some("+46-8-505-218")),
+        ("43", "01 58801 1040 Wien", Some("01-58801")),
+        ("39", "02 123456 2 piano", Some("02-123456")),
+        ("61", "13 11 14 24 hours", Some("13-11-14")),
+        ("33", "39 49 0,15 €/min", Some("39-49")),
+        ("49", "030 555012 Müller", None),
+        ("49", "0171 555 0123 Hans", None),
+        ("49", "7654 3210 Hans", None),
+        ("1", "212 555 0123 John", None),
+    ] {
+        let written = WrittenNumber::read(text).unwrap_or_else(|error| panic!("{text} {error}"));
+        assert_eq!(written.shorter_text(&plan(&format!("country_code = '{country}'"))), shorter, "{text}");
+    }
 }
 
 #[test]

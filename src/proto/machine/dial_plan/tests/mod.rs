@@ -268,6 +268,9 @@ fn a_person_chooses_between_two_valid_readings() {
         (&short, "01715550123", "001715550123 01715550123?"),
         (&munich, "+39 (0)346 1234567", "0003903461234567 000393461234567?"),
         (&munich, "+39-0-346-1234567", "0003903461234567 000393461234567?"),
+        (&munich, "89 7654321", "0089897654321 00897654321?"),
+        (&munich, "0\u{200b}30555012", "0030555012 030555012?"),
+        (&munich, "030\u{2060}555012", "0030555012 030555012?"),
         // Only one reading is valid.
         (&munich, "+39 0346 1234567", "0003903461234567"),
         (&munich, "+39 (0)346 12345", "00039034612345"),
@@ -296,6 +299,39 @@ fn a_person_chooses_between_two_valid_readings() {
 }
 
 #[test]
+fn digits_that_begin_with_the_own_country_code_have_a_second_reading() {
+    for (plan, text, offered) in [
+        (site("43", "1", "0"), "43 1 588010", "001431588010 001588010?"),
+        (site("352", "", "0"), "352 27 86 12 34", "035227861234 027861234?"),
+    ] {
+        let mut office = Office::new(plan);
+        office.plan.forms.programs = ProgramNumbers::WithoutOutsideLine;
+        for (source, offered) in [(Source::Person, offered), (Source::Link, offered), (Source::Program, "")] {
+            assert_eq!(office.offered(text, source), offered, "{source:?}: {text}");
+        }
+    }
+}
+
+#[test]
+fn a_number_is_dialled_abroad_without_any_prefix_only_after_a_choice() {
+    let new_york = Office::new(site("1", "212", "9"));
+    for source in [Source::Person, Source::Link] {
+        for (text, offered) in [
+            ("(312) 555-01234", "901131255501234?"),
+            ("212-661-2345-10", "9011212661234510?"),
+            ("44 20 7946 0123", "9011442079460123?"),
+            ("011 44 20 7946 0123", "9011442079460123"),
+            ("+011 44 20 7946 0123", "9011442079460123"),
+            ("1 206 555 0123", "912065550123"),
+        ] {
+            assert_eq!(new_york.offered(text, source), offered, "{source:?}: {text}");
+            let chosen = new_york.numbers().readings(text, source).expect("a number").targets.remove(0);
+            assert_eq!(new_york.offered(&chosen.number, source), chosen.digits, "{source:?}: {text}");
+        }
+    }
+}
+
+#[test]
 fn a_program_is_read_in_its_stated_form_and_a_link_has_no_outside_line() {
     let mut office = Office::new(plan(MUNICH));
     for (text, as_dialled, without_line, in_link) in [
@@ -306,6 +342,12 @@ fn a_program_is_read_in_its_stated_form_and_a_link_has_no_outside_line() {
         ("7654321", "7654321", "00897654321", "00897654321"),
         ("0030555012", "0030555012", "", "0030555012"),
         ("81123", "81123", "81123", "81123"),
+        // Without its plus or its zero, a number is also a local one.
+        ("1716783154", "1716783154", "", "001716783154"),
+        ("89 7654321", "897654321", "", "0089897654321 00897654321?"),
+        ("4930555012", "4930555012", "", "0030555012"),
+        ("41445550123", "41445550123", "", "00041445550123 0041445550123?"),
+        ("+39 (0)346 1234567", "", "", "0003903461234567 000393461234567?"),
         ("tel:030555012;phone-context=uncertain.invalid", "", "", "0030555012 008930555012?"),
     ] {
         for (form, digits) in
@@ -766,6 +808,7 @@ fn a_prefix_in_a_global_number_is_dialled_only_if_it_belongs_there() {
         ("+36 (06) 1 234 5678", "0003612345678"),
         ("+52 1 55 1234 5678", "000525512345678"),
         ("+0049 30 555012", "0030555012"),
+        ("+39 39 02 94759500", "000390294759500"),
         ("+49 089 123 5102", "5102"),
         ("+225 (0)27 11 12 13 14", "0002252711121314"),
         ("+225 (0)7 11 12 13 14", "0002250711121314"),
