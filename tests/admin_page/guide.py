@@ -156,6 +156,8 @@ def choose_country_and_outside_line(site: NewSite, page: CheckedPage) -> None:
     page.enter("#guide-dial_plan-outside_line", "9")
     page.shows(EXAMPLES, "calls +12015550123 on the page\tThe phone system gets 912015550123.")
 
+    page.enter("#guide-dial_plan-country", "SG")
+    page.shows(EXAMPLES, 'Enter the "International prefix" of your carrier')
     page.enter("#guide-dial_plan-country", "DE")
     page.enter("#guide-dial_plan-outside_line", "0")
     page.shows(EXAMPLES, "comes from 030123456\tIt is shown as +4930123456. A click on it dials 0030123456.")

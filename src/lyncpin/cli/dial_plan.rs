@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use lyncpin_proto::config::{CallerNumbers, Config};
 use lyncpin_proto::machine::dial_plan::{CallerEvidence, Origin};
-use lyncpin_proto::machine::number::{Numbers, Source, Target};
+use lyncpin_proto::machine::number::{NumberError, Numbers, Source, Target};
 use lyncpin_proto::machine::party::is_uncertain;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_users::files::dial_plan;
@@ -63,6 +63,9 @@ impl Test {
             return Ok(ExitCode::FAILURE);
         };
         for warning in report.problems.iter().filter(|problem| problem.rule == lyncpin_users::files::UNKNOWN_GROUP) {
+            writeln!(err, "{warning}\n")?;
+        }
+        if let Some(warning) = lyncpin_users::files::unstated_prefix(&config) {
             writeln!(err, "{warning}\n")?;
         }
         let user_list = user_list.current();
@@ -138,6 +141,7 @@ fn write_readings(
 ) -> io::Result<()> {
     let readings = match numbers.readings(text, source) {
         Ok(readings) => readings,
+        Err(NumberError::NotANumber) => return write_row(out, place, "refused", "it could reach a wrong party"),
         Err(error) => return write_row(out, place, "refused", &format!("it {error}")),
     };
     for target in &readings.targets {

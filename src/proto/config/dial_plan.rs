@@ -28,7 +28,8 @@ settings! {
         callers_have_outside_line: bool = false;
         /// Prefix for another area of the country, or "none". By default that of the country: 0, in North America 1.
         national_prefix: Option<String> = None;
-        /// Prefix for another country. By default that of the country: 00, in North America 011.
+        /// Prefix for another country. By default that of the country: 00, in North America 011. State it if each carrier
+        /// has its own, as in Brazil, Korea or Singapore.
         international_prefix: Option<String> = None;
         /// The company's number without extension: "+4989123". The digits after it are dialled as an extension.
         company_number: Option<String> = None;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Problem, SAVE_AS_UTF8, Text, files};
-use lyncpin_proto::machine::dial_plan::{DialPlan, Rule};
+use lyncpin_proto::machine::dial_plan::{DialPlan, Rule, has_prefix_for_each_carrier};
 
 use super::load::PROBLEMS_MAX;
 
@@ -87,6 +87,18 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
 
 fn is_link_or_peer(config: &Config, name: &str) -> bool {
     config.cti.iter().any(|link| link.name == name) || config.trunk.peers.iter().any(|peer| peer.name == name)
+}
+
+/// Warns if the country has no common international prefix, and the site has stated none.
+pub fn unstated_prefix(config: &Config) -> Option<Problem> {
+    let settings = &config.dial_plan;
+    if settings.international_prefix.is_some() || !has_prefix_for_each_carrier(settings.country_code.as_deref()?) {
+        return None;
+    }
+    let problem = Problem::warning("dial_prefix", "dial_plan.international_prefix")
+        .allowed("each carrier of this country has its own prefix, so the default 00 can reach wrong numbers")
+        .remedy("state the prefix that your phones dial before a country code, e.g. \"001\"");
+    Some(problem)
 }
 
 /// Warns of translations that name a group which their pattern does not have. Their result is no number.
@@ -265,6 +277,20 @@ mod tests {
                 ("address_book_rule", "", Some(6)),
             ]
         );
+    }
+
+    #[test]
+    fn a_site_is_warned_if_each_carrier_has_its_own_international_prefix() {
+        for (settings, is_warned) in [
+            ("country_code = '65'", true),
+            ("country_code = '55'", true),
+            ("country_code = '65'\ninternational_prefix = '001'", false),
+            ("country_code = '972'", false),
+            ("country_code = '49'", false),
+        ] {
+            let config = config::examine(&format!("[dial_plan]\n{settings}")).config;
+            assert_eq!(unstated_prefix(&config).is_some(), is_warned, "{settings}");
+        }
     }
 
     #[test]

@@ -46,7 +46,7 @@ pub(crate) use contacts::{
 };
 pub use contacts::{ContactsFile, LoadedContacts, NewContacts, contacts};
 pub use copy::digest;
-pub use dial_plan::{UNKNOWN_GROUP, dial_plan, dial_plan_at_start, unknown_groups};
+pub use dial_plan::{UNKNOWN_GROUP, dial_plan, dial_plan_at_start, unknown_groups, unstated_prefix};
 pub use export::csv_of;
 pub use file_users::FileUsers;
 pub(crate) use import::import_rows;

@@ -10,9 +10,12 @@ import { post, problems_of, with_retries } from "./site_settings.js";
 
 /** @import { Setting } from "./setting_fields.js" */
 /** @import { TestedForm } from "./setting_tests.js" */
+/** @import { Table } from "./setting_values.js" */
 
 /** The pause in typing after which the examples are translated again. */
 const TYPING_PAUSE_MS = 250;
+const PREFIX_NEEDED =
+  'Enter the "International prefix" of your carrier, under Advanced. In this country, the default 00 can reach wrong numbers.';
 
 /** @type {Array<Api.CountryView & { name: string }>} */
 let countries = [];
@@ -84,6 +87,13 @@ function reported_text({ shown, called_back, readings }) {
 /** @param {Api.ReportedNumberView} dialled */
 const dialled_text = ({ shown }) => `It is shown as ${plain_number(shown)}.`;
 
+/** @param {TestedForm} form */
+function lacks_international_prefix(form) {
+  const plan = /** @type {Table | null | undefined} */ (form.change().sections.dial_plan);
+  const country = countries.find(({ country_code }) => country_code === plan?.country_code);
+  return Boolean(country?.needs_international_prefix) && !plan?.international_prefix;
+}
+
 /** @type {(form: TestedForm, number: string) => Promise<HTMLElement>} */
 async function try_number(form, number) {
   try {
@@ -94,7 +104,8 @@ async function try_number(form, number) {
     if (by_program) rows.push([`A program calls ${by_program.number}`, called_text(by_program)]);
     if (caller) rows.push([`A call comes from ${caller.number}`, reported_text(caller)]);
     if (at_phone) rows.push([`A person dials ${at_phone.number} at the phone`, dialled_text(at_phone)]);
-    return comparison(["Example", "Result"], rows);
+    const table = comparison(["Example", "Result"], rows);
+    return lacks_international_prefix(form) ? el("div.stack", {}, note("warn", PREFIX_NEEDED), table) : table;
   } catch (error) {
     // The fields are not marked, because that would move the focus while the administrator types.
     const faults = problems_of(error).filter(({ severity }) => severity === "fault");

@@ -50,6 +50,7 @@ const numbers = new SectionForm("dial_plan", {
     "program_numbers",
     "area_code",
     "extension_digits",
+    "international_prefix",
   ],
   next: () => leave("numbers"),
 });

@@ -22,7 +22,7 @@ import { test_receiver } from "./webhooks.js";
  * @property {(key: string) => string} id_of
  * @property {(key: string) => boolean} is_in_file
  * @property {() => void} redraw
- * @property {() => object} change
+ * @property {() => { sections: Table }} change
  * @property {() => boolean} is_changed
  * @property {(error: unknown, consequence: string) => HTMLElement} explain
  */

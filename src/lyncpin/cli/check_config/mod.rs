@@ -11,7 +11,7 @@ use lyncpin_presence as presence;
 use lyncpin_proto::config::{Checked, Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::active_directory::{attribute_faults, filter_fault};
-use lyncpin_users::files::{DirectoryWatch, contacts, dial_plan, unknown_groups};
+use lyncpin_users::files::{DirectoryWatch, contacts, dial_plan, unknown_groups, unstated_prefix};
 use serde::Serialize;
 
 use super::installed::usual_config;
@@ -103,6 +103,7 @@ impl Report {
             problems.extend(more);
             match dial_plan(&checked.config) {
                 Ok(plan) => {
+                    problems.extend(unstated_prefix(&checked.config));
                     problems.extend(unknown_groups(&checked.config, &plan));
                     problems.extend(contacts(&checked.config, &plan).map_or_else(|faults| faults, |read| read.warnings))
                 }
