@@ -121,8 +121,8 @@ settings! {
         legacy: bool = false;
         /// OpenSSL's cipher list, with legacy = true only.
         legacy_ciphers: Option<String> = None;
-        /// Accept certificates of front ends that are signed with SHA-1 or have an RSA key of 1024 bits, as in
-        /// old pools. This needs legacy = true, and therefore a build with the feature legacy-tls.
+        /// Accept certificates, of front ends and of the pair, that are signed with SHA-1 or have an RSA key of 1024 bits,
+        /// as in old pools. This needs legacy = true, and therefore a build with the feature legacy-tls.
         weak_certificates: bool = false;
     }
 }

@@ -276,8 +276,8 @@ impl Call {
             "Name its authority with --ca, and give --admin a name from its certificate. On the node itself, \
                  it is simpler to put tcp://127.0.0.1:8480 first in [admin] listen"
         } else {
-            "Check that it is running: systemctl status lyncpin. On a witness, the service is lyncpin-witness. If its \
-                 [admin] listen is another address, use --admin"
+            "Check that it is running: systemctl status lyncpin. On a witness, the service is lyncpin-witness. If it \
+                 has another address or uses TLS, name its configuration with --config, or its address with --admin"
         };
         Failed::Reason(format!("the node at {} cannot be asked: {error}. {advice}", self.base))
     }

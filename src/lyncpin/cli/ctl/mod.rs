@@ -151,7 +151,7 @@ pub enum What {
         #[arg(long, conflicts_with = "filter")]
         reset: bool,
     },
-    /// Write accounts, added or imported users, chosen phones and sessions to a file.
+    /// Write settings, accounts, added or imported users, chosen phones and sessions to a file.
     Backup {
         /// The file to write.
         file: PathBuf,
@@ -171,12 +171,12 @@ pub enum What {
     /// Install or remove the certificate that browsers get from both pages.
     #[command(subcommand)]
     Certificate(Certificate),
-    /// Remove a voter permanently; `status` shows its id.
+    /// Remove a node or the witness from the cluster permanently; `status` shows its id.
     Remove {
         /// The voter's id.
         id: u64,
     },
-    /// Enable the new version's features after all three voters were upgraded (irreversible).
+    /// Enable the new version's features after all three machines were upgraded (irreversible).
     RaiseFeatureLevel,
     /// Show, compare, change or restore the site's settings.
     #[command(subcommand)]
@@ -189,7 +189,7 @@ pub enum What {
     CrmToken(CrmToken),
     /// Print the Argon2 hash of a token from standard input, for [admin] secret_file.
     Hash,
-    /// Continue alone on a stopped node after all other voters are lost permanently.
+    /// Continue alone on a stopped node after all other machines are lost permanently.
     Recover(Recover),
 }
 

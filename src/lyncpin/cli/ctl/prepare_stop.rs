@@ -32,7 +32,7 @@ const RENEWAL_INTERVAL: Duration = Duration::from_secs(2);
 /// Each request for the turn tests the network between the other machines. Without a turn, the status must show a cut.
 const CUT_SHOWN_WITHIN: Duration = Duration::from_secs(7);
 
-/// Before a reboot or an upgrade: wait until this machine may stop, take the pair's turn, and drain.
+/// Before a reboot or an upgrade: wait until this machine may stop, make the other machines wait, and drain.
 #[derive(Debug, Args)]
 #[command(after_help = "Example, also on all machines at once:\n  lyncpin ctl prepare-stop && reboot")]
 pub(crate) struct PrepareStop {

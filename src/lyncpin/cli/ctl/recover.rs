@@ -19,7 +19,7 @@ use crate::cli::installed::restore_ownership;
 const USERS_NAMED_MAX: usize = 20;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Continue alone after all other voters are lost permanently.
+/// Continue alone after all other machines are lost permanently.
 #[derive(Debug, Args)]
 pub struct Recover {
     /// The configuration of this node, which must be stopped.

@@ -98,7 +98,7 @@ With your own PBX, it signs in a simulated Lync user for each phone. You then ma
 this terminal:
   lyncpin up --cti ami://lyncpin@pbx.contoso.com --phone 5101 --phone 5102
 
-Exit status of --drill and --kills: 0 when every promise held; 1 when one did not, or when they were stopped.";
+Exit status of --drill and --kills: 0 if every check has passed; 1 if one has failed, or if the run was stopped.";
 
 /// The fault that a drill causes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, clap::ValueEnum)]
