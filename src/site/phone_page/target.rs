@@ -76,12 +76,12 @@ impl TypedNumber {
     pub fn readings(&self, numbers: Numbers<'_>, source: Source) -> Result<Readings, NumberError> {
         let mut readings = numbers.readings(&self.text, source)?;
         let dials_as_before = source == Source::Program && numbers.plan.program_numbers() == ProgramNumbers::Unknown;
-        if !dials_as_before
-            && let Some(shorter_text) = &self.shorter_text
-            && let Ok(shorter) = numbers.readings(shorter_text, source)
-        {
-            readings.targets.extend(shorter.targets);
+        if !dials_as_before && let Some(shorter_text) = &self.shorter_text {
+            // The longer number stays in doubt even if the shorter one is refused.
             readings.needs_choice = true;
+            if let Ok(shorter) = numbers.readings(shorter_text, source) {
+                readings.targets.extend(shorter.targets);
+            }
         }
         Ok(readings)
     }
