@@ -150,6 +150,16 @@ impl CallActor {
         self.commit(Step { effects, message }, ctx);
     }
 
+    /// Other inputs wait as during a commit.
+    fn step_after_catch_up(&mut self, input: Input, ctx: &mut Context<Self>) {
+        self.is_committing = true;
+        ctx.wait(self.trunk.clone().catch_up().into_actor(self).map(|(), this, ctx| {
+            this.is_committing = false;
+            this.arm(ctx);
+            this.step(input, ctx);
+        }));
+    }
+
     fn continue_call(&mut self, ctx: &mut Context<Self>) {
         let now = self.trunk.node.clock.now();
         let settings = self.trunk.settings();
@@ -385,6 +395,9 @@ impl Handler<Inbound> for CallActor {
                 return self.trunk.refuse(flow, &message, 403, None);
             }
             self.last_flows[sender as usize] = flow;
+        }
+        if message.method() == Some("REFER") && self.trunk.lacks_replaced_dialog(&message) {
+            return self.step_after_catch_up(Input::Message { flow, message }, ctx);
         }
         self.step(Input::Message { flow, message }, ctx);
     }

@@ -37,6 +37,22 @@ pub(super) struct Beginning {
 
 impl Trunk {
     pub(super) fn begin(self: &Arc<Self>, flow: FlowId, invite: Box<Message>) {
+        if !self.lacks_replaced_dialog(&invite) {
+            return self.begin_now(flow, invite);
+        }
+        let trunk = self.clone();
+        tasks::spawn("dialog to be replaced", async move {
+            trunk.clone().catch_up().await;
+            // In the meantime, a copy of the INVITE may have begun the call, or the node may have stopped serving.
+            if trunk.call_of(&invite).is_some() || !trunk.is_serving() {
+                trunk.receive(flow, invite);
+            } else {
+                trunk.begin_now(flow, invite);
+            }
+        });
+    }
+
+    fn begin_now(self: &Arc<Self>, flow: FlowId, invite: Box<Message>) {
         // None: its connection has closed while it was queued.
         let Some(peer) = self.connections.peer_of(flow).or_else(|| self.peer_of_held(&invite)) else { return };
         let Some(random) = runtime::random() else { return self.refuse(flow, &invite, 500, None) };

@@ -196,6 +196,11 @@ impl Call {
         }
     }
 
+    /// Whether this call has the dialog that an INVITE or REFER replaces, and can pass that request on.
+    pub(crate) fn can_be_replaced_by(&self, message: &Message) -> bool {
+        Replaces::of(message).is_some_and(|replaces| self.beyond(&replaces).is_some())
+    }
+
     /// The dialog on the other side of the one that is to be replaced: where it is, and how its own side names it.
     pub(super) fn beyond(&self, replaces: &Replaces) -> Option<Beyond> {
         let is_replaced = |leg: &&Leg| {
