@@ -22,7 +22,7 @@ from typing import Any
 
 sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
 from rig import NODES, PASSWORD, PROGRAM, VOTERS, WITNESS, accepted, control, until
-from watched_phones import (
+from simulated_site import (
     ADDRESSES,
     ADMIN,
     FIRST,

@@ -15,7 +15,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
 from rig import PROGRAM, VOTERS, WITNESS, Processes, until, voter_tables
-from watched_phones import ADDRESSES, ADMIN, HOST, SIP
+from simulated_site import ADDRESSES, ADMIN, HOST, SIP
 
 FIRST = 100_000
 SAMPLE_S = 0.01
