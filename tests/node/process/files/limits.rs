@@ -44,10 +44,12 @@ fn imports_at_the_same_time_take_the_memory_of_one() {
 #[test]
 fn an_import_that_would_exceed_the_memory_limit_of_the_node_is_refused() {
     let node = start("", &[]);
-    // This kind of limit also counts about 4 MB that each thread only reserves, and the number of threads varies.
-    node.limit_memory(160);
-    assert_reply(import(&node, "users.csv", table(56_000), &[]), false, &["56000 entered users", "limited to 160 MB"]);
-    let long = table(1) + &format!("#{}\n", "x".repeat(150)).repeat(200_000);
+    node.limit_memory(270);
+    let reply = import(&node, "users.csv", table(112_000), &[]);
+    assert_reply(reply, false, &["112000 entered users", "limited to 270 MB"]);
+    // The last byte is Latin-1, so the estimate includes a conversion, and is far above the file's size.
+    let mut long = (table(1) + &format!("#{}\n", "x".repeat(220)).repeat(200_000)).into_bytes();
+    long.extend_from_slice(b"#\xe4");
     assert_reply(import(&node, "users.csv", long, &[]), false, &["reading this file needs about"]);
     assert_reply(import(&node, "users.csv", table(1_000), &[]), true, &["1000 new"]);
 }
