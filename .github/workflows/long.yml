@@ -23,7 +23,7 @@ jobs:
         # A job may take six hours. Each begins with `tests`, which installs the programs that other parts need.
         parts:
           - package oldest-rust firefox fuzz days
-          - sim live properties asterisk
+          - sim live properties asterisk rest
           - address upgrades soak
     runs-on: ubuntu-24.04
     container:

@@ -43,11 +43,12 @@ BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}
 
 def run(name: str) -> None:
     with closing(Site()) as site:
-        BY_NAME[name](site)
+        BY_NAME[name.partition("::")[2]](site)
 
 
 def main() -> None:
-    run_cases(chosen([case.__name__ for case in CASES], BY_NAME), run, share_a_site=False)
+    wanted = chosen([case.__name__ for case in CASES], BY_NAME)
+    run_cases([f"{BY_NAME[name].__module__}::{name}" for name in wanted], run, share_a_site=False)
 
 
 if __name__ == "__main__":

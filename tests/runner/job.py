@@ -37,10 +37,29 @@ class Job:
     # Without this, the job runs only if it is named.
     is_usual: bool = True
     environment: Mapping[str, str] = field(default_factory=dict)
+    # A test runs if its name contains one of `only`, and none of `skipped`. Without `only`, any name will do.
+    only: Sequence[str] = ()
+    skipped: Sequence[str] = ()
+    # The text that an earlier start of this job left in its file `resume`, to continue after a failed case.
+    resume: str = ""
 
     @property
     def name(self) -> str:
-        return f"{self.subject} {self.part}".strip()
+        name = f"{self.subject} {self.part}".strip()
+        return f"{name}, resumed" if self.resume else name
+
+    def command_line(self) -> list[str]:
+        """Rust's test programs get the filters as arguments, and tests/support/suite.py gets them as variables."""
+        if self.command[0] == "cargo":
+            return [*self.command, *self.only, *(f"--skip={name}" for name in self.skipped)]
+        filters = [f"CASES_ONLY={' '.join(self.only)}", f"CASES_SKIPPED={' '.join(self.skipped)}"]
+        return ["env", *filters, f"CASES_RESUME={self.resume}", *self.command]
+
+    def unmatched_filters(self, output: str) -> list[str]:
+        """The names of `only` for which the output has no test, although no name of `skipped` narrows them."""
+        # The output of a test's child process can break the line after the name, so TEST_LINE is too strict.
+        tests = re.findall(r"test (\S+)(?: - should panic)? \.\.\. ", output)
+        return [name for name in self.only if not any(name in test for test in [*tests, *self.skipped])]
 
 
 class Outcome(Enum):

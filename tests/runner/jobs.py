@@ -1,4 +1,4 @@
-"""The table of jobs: everything that a change must pass, in the order in which the jobs start.
+"""The table of jobs, in the order in which they start. sample.py chooses those that each change must pass.
 
 A job with real timers leaves a part of the machine idle. Work without timers starts before it, at idle priority, and uses that part.
 """
@@ -38,8 +38,20 @@ MODULES = {
     "node": ["asterisk", "active_directory", "people", "bad_input"],
     "pair": ["takeover", "admin", "health", "setup"],
 }
-# The pairs of these modules have the default pace, whose lease is 300 ms.
-MODULES_WITH_SHORT_TIMERS = {"pair": ["layouts"]}
+# The parts of these programs that run beside no other job, with their filters.
+PARTS_ALONE = {
+    "pair": {
+        # The tests with `Load::Alone`, which fail in any other job.
+        "whole_machine": [
+            "switchover::a_node_that_is_stopped_waits",
+            "switchover::a_question_that_is_open",
+            "up::a_contact_centre",
+            "up::a_drill",
+        ],
+        # These pairs have the default pace, whose lease is 300 ms.
+        "layouts": ["layouts::"],
+    }
+}
 # These programs use no real clock, so they can fill the time in which the cases of the trunk wait.
 PROGRAMS_WITHOUT_TIMERS = ["protocol", "simulation"]
 # The usual load saturates a program that is not optimised, so its rate would measure the machine. This one is lighter and longer.
@@ -51,24 +63,22 @@ def readme_test_command() -> list[str]:
     return next(line for line in Path("README.md").read_text().splitlines() if line.startswith("cargo test ")).split()
 
 
-def rust_tests(
-    subject: str, targets: Sequence[str], filters: Sequence[str] = (), part: str = "", load: float = 1
-) -> Job:
-    command = [*readme_test_command(), *CARGO_OPTIONS, *TEST_OPTIONS, *targets, "--", *HARNESS_OPTIONS, *filters]
-    return Job(
-        subject, command, part, CARGO_READY, needs="rust", load=load, is_isolated=True, environment=TEST_ENVIRONMENT
-    )
+def rust_tests(subject: str, targets: Sequence[str], part: str = "", load: float = 1) -> Job:
+    command = [*readme_test_command(), *CARGO_OPTIONS, *TEST_OPTIONS, *targets, "--", *HARNESS_OPTIONS]
+    environment = TEST_ENVIRONMENT if load == ALONE else TEST_ENVIRONMENT | {"LYNCPIN_SHARES_MACHINE": "1"}
+    return Job(subject, command, part, CARGO_READY, needs="rust", load=load, is_isolated=True, environment=environment)
 
 
 def module_tests(program: str) -> Iterator[Job]:
     """A filter matches anywhere in a name. Each job skips the earlier filters, so every test runs exactly once."""
-    with_short_timers = MODULES_WITH_SHORT_TIMERS.get(program, [])
+    alone = PARTS_ALONE.get(program, {})
+    parts = alone | {module: [f"{module}::"] for module in MODULES[program]}
+    parts["others"] = []
     skipped: list[str] = []
-    for module in [*with_short_timers, *MODULES[program]]:
-        load = ALONE if module in with_short_timers else 1
-        yield rust_tests(program, ["--test", program], [f"{module}::", *skipped], module, load)
-        skipped = [*skipped, "--skip", f"{module}::"]
-    yield rust_tests(program, ["--test", program], skipped, "others")
+    for part, filters in parts.items():
+        job = rust_tests(program, ["--test", program], part, ALONE if part in alone else 1)
+        yield replace(job, only=filters, skipped=skipped)
+        skipped = [*skipped, *filters]
 
 
 def small_test_programs() -> Iterator[Job]:
@@ -81,7 +91,7 @@ def small_test_programs() -> Iterator[Job]:
                 job = rust_tests(target["name"], ["--test", target["name"]], load=load)
                 if job.subject == "protocol":
                     # The README's command tries only a sample of the inputs.
-                    job = replace(job, environment=TEST_ENVIRONMENT | {"LYNCPIN_LONG": "1"})
+                    job = replace(job, environment={**job.environment, "LYNCPIN_LONG": "1"})
                 yield job
     if any(target["doctest"] for package in workspace["packages"] for target in package["targets"]):
         yield rust_tests("examples", ["--doc"])

@@ -58,6 +58,16 @@ def print_ended(result: Result) -> None:
     print(*lines, sep="\n", flush=True)
 
 
+def write_times(results: Sequence[Result], file: Path) -> None:
+    """Each job's row and the seconds of all its tests, from which the sample is chosen."""
+    lines = []
+    for result in results:
+        lines.append(row(result))
+        lines += [f"{seconds:16.1f} s  {test}" for seconds, test in sorted(result.test_times(), reverse=True)]
+    file.parent.mkdir(exist_ok=True)
+    file.write_text("\n".join(lines) + "\n")
+
+
 def print_summary(results: Sequence[Result], processor_s: float) -> None:
     """The failures come last, where a reader of a long log begins."""
     times = [(seconds, f"{result.job.subject} {test}") for result in results for seconds, test in result.test_times()]

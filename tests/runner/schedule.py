@@ -8,7 +8,7 @@ import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from job import IDLE, RESULT_LINE, Job, Outcome, Result
@@ -45,7 +45,7 @@ class Running:
         with self.log.open("w") as log:
             output = None if settings.is_output_live else log
             self.process = subprocess.Popen(
-                [*priority, *isolation, *job.command],
+                [*priority, *isolation, *job.command_line()],
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
@@ -62,6 +62,17 @@ class Running:
         with suppress(ProcessLookupError):
             os.killpg(self.process.pid, signal.SIGKILL)
 
+    def filter_faults(self, output: str) -> list[str]:
+        """A misspelt or outdated filter selects no test, which a test program takes for a success."""
+        if self.settings.is_output_live or self.job.resume:
+            return []
+        faults = [
+            f"No test matches `{name}`: correct it in tests/runner." for name in self.job.unmatched_filters(output)
+        ]
+        if {passed for passed, *_ in RESULT_LINE.findall(output)} == {"0"}:
+            faults.append("The job has run no test.")
+        return faults
+
     def result(self, run_began: float) -> Result | None:
         """Returns `None` while the job runs."""
         now = time.monotonic()
@@ -74,11 +85,9 @@ class Running:
         self.process.returncode = os.waitstatus_to_exitcode(status)
         self.kill()
         output = self.log.read_text(errors="replace")
-        # A misspelt filter selects no test.
-        has_run_none = {passed for passed, *_ in RESULT_LINE.findall(output)} == {"0"}
-        outcome = (
-            Outcome.PASSED if status == 0 and not has_run_none else Outcome.TIMED_OUT if is_late else Outcome.FAILED
-        )
+        faults = self.filter_faults(output) if status == 0 else []
+        output += "".join(f"{fault}\n" for fault in faults)
+        outcome = Outcome.PASSED if status == 0 and not faults else Outcome.TIMED_OUT if is_late else Outcome.FAILED
         is_kept = status != 0 or self.settings.keeps_folders
         if not is_kept:
             shutil.rmtree(self.folder, ignore_errors=True)
@@ -96,6 +105,13 @@ def next_to_start(waiting: Sequence[Job], running: Sequence[Running], capacity: 
     return ready if ready is not None and (load == 0 or load + ready.load <= capacity) else None
 
 
+def continuation(failed: Result) -> Job | None:
+    """The job for the cases after a failed one, if the suite asks for it. New namespaces give them a clean site."""
+    if failed.folder is None or not (failed.folder / "resume").exists():
+        return None
+    return replace(failed.job, resume=(failed.folder / "resume").read_text())
+
+
 def run(jobs: Sequence[Job], settings: Settings) -> Iterator[Result]:
     """Yields each job's result when the job has ended. A job's process group ends with it, and in namespaces every process."""
     began, waiting = time.monotonic(), list(jobs)
@@ -111,6 +127,8 @@ def run(jobs: Sequence[Job], settings: Settings) -> Iterator[Result]:
                 waiting = [job for job in waiting if job is not result.job]
                 if not result.has_passed:
                     failed_subjects.add(result.job.subject)
+                    if later_cases := continuation(result):
+                        waiting.insert(0, later_cases)
                 yield result
             if results:
                 continue
