@@ -1,4 +1,4 @@
-//! Shared by the test programs and the benchmarks: a gateway in the test's process, a pair as processes, a real Asterisk.
+//! Shared by the test programs: a gateway in the test's process, a pair as processes, a real Asterisk.
 
 #![allow(dead_code, unused_imports, reason = "each program uses its own part")]
 
