@@ -29,7 +29,7 @@ const CTI_WITH_HEARTBEATS: &str =
     "heartbeat_s = 1\nheartbeat_misses_max = 4\nbackoff_min_ms = 20\nbackoff_max_ms = 200\nleave_after_s = 0";
 const CTI_WITH_DEADLINE: &str = "request_timeout_ms = 3000\nleave_after_s = 0";
 /// Sessions leave a link that stays down.
-const CTI_LEFT: &str = "backoff_min_ms = 20\nbackoff_max_ms = 200\nleave_after_s = 1";
+const CTI_LEFT: &str = "backoff_min_ms = 20\nbackoff_max_ms = 200";
 const WITHIN: Duration = Duration::from_secs(30);
 
 /// The state of a pair's call when the fault starts.

@@ -98,7 +98,10 @@ impl<'a> Site<'a> {
         Verdict {
             level: problems.first().map_or(Level::Ok, |gravest| gravest.level),
             headline: problems.first().map_or_else(|| "All is well".to_owned(), Finding::to_string),
-            says: self.summary(sessions) + &way_in::holder_sentence(self) + &self.budget_sentence(),
+            says: self.summary(sessions)
+                + &way_in::holder_sentence(self)
+                + &phones::restart_sentence(self)
+                + &self.budget_sentence(),
             problems,
             sessions,
             calls: self.services().map(|(_, service)| service.calls).sum(),

@@ -25,6 +25,21 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     found
 }
 
+/// Whether users would notice the restart of one server of their phone system. Empty unless standby monitors are at
+/// several servers. It is no problem, because the monitors spread by themselves.
+pub(super) fn restart_sentence(site: Site<'_>) -> String {
+    let mut counts = Vec::new();
+    for (_, service) in site.services().filter(|(_, service)| service.is_ready) {
+        let phones = &service.refused_phones;
+        counts.extend(phones.without_standby.map(|count| count + phones.unmonitored));
+    }
+    match counts.iter().sum() {
+        _ if counts.len() < 2 => String::new(),
+        0 => " Any one server of the phone system may be restarted.".to_owned(),
+        left => format!(" Restart no server of the phone system yet: {} to go.", counted(left, "standby monitor")),
+    }
+}
+
 /// Whether a phone system works at one node and not at another.
 pub(super) fn depends_on_one_node(site: Site<'_>) -> bool {
     for link in all_links(&site.0.nodes) {

@@ -89,6 +89,10 @@ pub struct RefusedPhonesView {
     /// Further phones, which are not refused but wait for their monitor. Their calls are not shown meanwhile.
     #[serde(default)]
     pub unmonitored: usize,
+    /// The other node's phones that wait for their standby monitor at another server of the phone system. Null without
+    /// standby monitors at several servers, and while a server is lost or has only just returned.
+    #[serde(default)]
+    pub without_standby: Option<usize>,
 }
 
 /// One of these users.

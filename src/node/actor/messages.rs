@@ -54,12 +54,27 @@ pub(crate) struct Follow {
     pub pending: Option<mpsc::Sender<Infallible>>,
 }
 
-/// Switchover → link: whether this phone has a monitor and a snapshot.
+/// Node → link: the state of each of these devices. `None`: the link has no monitor for it, and needs none.
 #[derive(Message)]
-#[rtype(result = "bool")]
-pub(crate) struct IsFollowed {
-    pub device: String,
+#[rtype(result = "Vec<Option<PhoneState>>")]
+pub(crate) struct AskPhones(pub Vec<Arc<str>>);
+
+/// A phone in the table of a link.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct PhoneState {
+    /// It has a monitor and a snapshot.
+    pub is_followed: bool,
+    /// The phone system has refused its monitor, and was not merely busy.
+    pub is_refused: bool,
+    /// A session of this node uses it.
+    pub is_served: bool,
+    pub has_calls: bool,
 }
+
+/// Node → link: the bound sessions. Those with calls come first.
+#[derive(Message)]
+#[rtype(result = "Vec<SessionId>")]
+pub(crate) struct AskSessions;
 
 /// Switchover → link: the other node needs this phone's monitor, so stop it as soon as its last session has left.
 /// Returns those sessions.
@@ -75,6 +90,8 @@ pub(crate) struct Phone {
     pub session: SessionId,
     /// The position of its link.
     pub link: usize,
+    /// See `Appearance::phone_hash`.
+    pub hash: u64,
     pub device: Arc<str>,
     /// The phone system's id of the call in the session's record, if that is its only one and all parties talk.
     pub call: Option<Arc<str>>,
@@ -181,7 +198,7 @@ pub enum SessionNotice {
     End(Retire),
     /// This link has a new actor.
     BindAgain { link: Arc<str> },
-    /// This link has been down for too long: its sessions move to another one of their phone system.
+    /// This link is lost: its sessions move to another one of their phone system.
     LeaveLink { link: Arc<str> },
     /// The record of a phone page's user has changed, by its key; `None`: any of them. Perhaps another phone was chosen.
     PhoneChosen { key: Option<Arc<str>> },

@@ -102,9 +102,9 @@ settings! {
         backoff_min_ms: u64 = 250, 10 to 60000;
         /// Longest delay before the link connects again.
         backoff_max_ms: u64 = 15_000, 10 to 600000;
-        /// How long the link may be down before its sessions move to another link of the same phone system; 0: they
-        /// stay.
-        leave_after_s: u32 = 30, 0 to 86400;
+        /// How long the link may be down or silent before its sessions move to another link of the same phone system;
+        /// 0: they stay.
+        leave_after_s: u32 = 1, 0 to 86400;
         /// Most unanswered services at a time. The next one is refused.
         outstanding_max: usize = 1_000, 1 to 5000;
         /// The link adapts the number of its open monitor and snapshot requests to the phone system's delay. A value

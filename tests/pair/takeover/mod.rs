@@ -10,6 +10,7 @@ mod handover;
 mod icws;
 mod late_commit;
 mod lost_commit;
+mod lost_server;
 mod lync_access;
 mod prepare_stop;
 mod presence;

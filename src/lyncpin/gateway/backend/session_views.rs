@@ -29,7 +29,12 @@ impl NodeBackend {
             let user = if is_generated(user) { book.name_of(user).unwrap_or(user) } else { user };
             named.push(RefusedPhoneView { user: user.to_owned(), link: phone.link.clone(), problem: phone.problem() });
         }
-        RefusedPhonesView { count: all.len(), named, unmonitored: self.node.links.unmonitored_phones() }
+        RefusedPhonesView {
+            count: all.len(),
+            named,
+            unmonitored: self.node.links.unmonitored_phones(),
+            without_standby: self.node.links.phones_without_standby(),
+        }
     }
 
     pub(super) fn listed_sessions(

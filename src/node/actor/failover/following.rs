@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::summaries::Outline;
-use crate::actor::messages::{IsFollowed, Prepare, Release};
+use crate::actor::messages::{PhoneState, Prepare, Release};
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkEntry;
 use crate::actor::record;
@@ -30,8 +30,9 @@ const ANSWER_DELAY_MAX: Duration = Duration::from_millis(500);
 #[derive(Serialize, Deserialize)]
 pub(super) struct Question {
     pub follow: Vec<SessionId>,
-    /// The sessions belong to the successor already, and request their monitors themselves.
-    pub have_moved: bool,
+    /// The successor must start no monitor, for example because the sessions have moved and do that themselves.
+    #[serde(rename = "have_moved")]
+    pub only_reports: bool,
 }
 
 /// The successor's answer.
@@ -41,6 +42,9 @@ pub(super) struct Answer {
     pub phones: Option<Vec<Following>>,
     /// The phones of its own users that it must follow first.
     pub unmonitored: usize,
+    /// In a report: the sessions whose phones have calls.
+    #[serde(default)]
+    pub with_calls: Vec<SessionId>,
 }
 
 /// The state of one session's phone at one node.
@@ -93,9 +97,9 @@ impl<'a> SessionPhone<'a> {
         Some(settled)
     }
 
-    pub async fn is_followed(&self) -> bool {
-        let Some(table) = self.link.table() else { return false };
-        table.is_followed.send(IsFollowed { device: self.device.clone() }).await.unwrap_or(false)
+    async fn state(&self) -> PhoneState {
+        let mut states = self.link.phone_states(vec![self.device.as_str().into()]).await;
+        states.pop().flatten().unwrap_or_default()
     }
 
     /// See [`Release`].
@@ -112,29 +116,36 @@ pub(super) async fn ask(node: &Arc<Node>, successor: &str, question: &Question) 
 }
 
 pub(crate) async fn answer(node: &Node, question: &[u8]) -> serde_json::Result<Vec<u8>> {
-    let Question { follow, have_moved } = serde_json::from_slice(question)?;
-    let phones = if have_moved {
-        Some(join_all(follow.iter().map(|session| of_own(node, session))).await)
+    let Question { follow, only_reports } = serde_json::from_slice(question)?;
+    let mut with_calls = Vec::new();
+    let phones = if only_reports {
+        let found = join_all(follow.iter().map(|session| look_up(node, session))).await;
+        let mut states = Vec::new();
+        for (session, (state, has_calls)) in follow.into_iter().zip(found) {
+            states.push(state);
+            if has_calls {
+                with_calls.push(session);
+            }
+        }
+        Some(states)
     } else if node.takes_no_more_users() {
         None
     } else {
         Some(prepare(node, &follow).await)
     };
-    serde_json::to_vec(&Answer { phones, unmonitored: node.links.unmonitored_phones() })
+    serde_json::to_vec(&Answer { phones, unmonitored: node.links.unmonitored_phones(), with_calls })
 }
 
-/// The state for a session of this node.
-pub(super) async fn of_own(node: &Node, session: &SessionId) -> Following {
+/// The present state of a session's phone at this node, and whether it has calls.
+pub(super) async fn look_up(node: &Node, session: &SessionId) -> (Following, bool) {
     let phone = match SessionPhone::find(node, session) {
         Ok(phone) => phone,
-        Err(state) => return state,
+        Err(state) => return (state, false),
     };
-    if phone.is_followed().await {
-        Following::Followed
-    } else if phone.is_refused {
-        Following::Refused
-    } else {
-        Following::Pending
+    match phone.state().await {
+        PhoneState { is_followed: true, has_calls, .. } => (Following::Followed, has_calls),
+        _ if phone.is_refused => (Following::Refused, false),
+        _ => (Following::Pending, false),
     }
 }
 
@@ -155,7 +166,7 @@ impl<'a> Preparation<'a> {
 
     async fn state(self) -> Following {
         let is_settled = self.settled.is_closed();
-        if self.phone.is_followed().await {
+        if self.phone.state().await.is_followed {
             return Following::Followed;
         }
         // A lost link closes the channel, too.
@@ -192,7 +203,7 @@ mod tests {
 
     #[test]
     fn an_older_version_reports_that_it_does_not_know_the_question() {
-        let question = Question { follow: vec![SessionId::new("1")], have_moved: false };
+        let question = Question { follow: vec![SessionId::new("1")], only_reports: false };
         let message = serde_json::to_string(&question).unwrap() + "\n";
         assert!(message.as_bytes().starts_with(BEGIN));
         assert!(is_unknown_request(&PeerMessage::read(message.as_bytes()).unwrap_err()));

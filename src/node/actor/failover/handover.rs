@@ -19,9 +19,9 @@ use crate::actor::tasks;
 use crate::runtime::polls;
 
 /// Interval between two checks of the links, and between two requests for reports.
-const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+pub(super) const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// Pause after the successor has refused sessions.
-const RETRY_DELAY: Duration = Duration::from_secs(1);
+pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Runs until it is dropped, and can be restarted at any time. From this call on, the node is not ready without its
 /// links.
@@ -81,7 +81,6 @@ fn current_successor(node: &Node, system: &System) -> Option<String> {
 async fn hand_over(node: &Arc<Node>, system: &System) {
     let sessions = || node.routes.ids_of(system.as_deref());
     let Some(successor) = current_successor(node, system) else { return };
-    let Some(peers) = &node.peers else { return };
     if sessions().is_empty() {
         return;
     }
@@ -96,19 +95,22 @@ async fn hand_over(node: &Arc<Node>, system: &System) {
     let is_wanted = || current_successor(node, system).as_ref() == Some(&successor);
     let mut switchover = Switchover::new(node, &successor);
     let are_all_accepted = switchover.move_at_once(sessions, &is_wanted).await;
-
-    let node = node.clone();
-    let from = peers.own_name();
-    // The result waits for the monitors. The sessions of another phone system must not.
-    tasks::spawn("result of a handover", async move {
-        let all = switchover.finish().await;
-        if all.moved > 0 {
-            all.record(&node, from, &successor);
-        }
-    });
+    record_later(node, switchover, &successor);
     if !are_all_accepted {
         sleep(RETRY_DELAY).await;
     }
+}
+
+/// Records the result in the history when the moved phones are followed. Other sessions must not wait for that.
+pub(super) fn record_later(node: &Arc<Node>, switchover: Switchover, successor: &str) {
+    let Some(peers) = &node.peers else { return };
+    let (node, from, to) = (node.clone(), peers.own_name(), successor.to_owned());
+    tasks::spawn("result of a handover", async move {
+        let all = switchover.finish().await;
+        if all.moved > 0 {
+            all.record(&node, from, &to);
+        }
+    });
 }
 
 /// Why this node must take users: another node would hand the sessions of a phone system over to it.

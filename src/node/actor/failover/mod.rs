@@ -3,6 +3,7 @@
 pub(crate) mod following;
 pub mod handover;
 pub(super) mod kept_flows;
+pub(crate) mod lost_link;
 mod offers;
 pub(crate) mod reports;
 mod standby;

@@ -15,7 +15,7 @@ use crate::actor::node::links::Links;
 /// Begins every request. A node of an older version answers it with an error.
 pub(crate) const BEGIN: &[u8] = b"{\"reach\":";
 /// A node that does not answer within this time takes no sessions.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Serialize, Deserialize)]
 struct Request {

@@ -1,6 +1,11 @@
 //! Asks the links to follow phones whose sessions do not run here: during a takeover, and all the time if a link has
 //! standby monitors. What a link does then is in `src/node/actor/link/phones`.
+//!
+//! If a phone system has several servers, a standby monitor is at another one than its session. So one monitor survives
+//! the loss of a node or of a server. To change its server, a standby monitor is no longer renewed, and starts again
+//! when it has stopped. So no phone needs a third monitor.
 
+use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,12 +13,14 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 
 use super::summaries::SharedSummaries;
-use crate::actor::messages::{Follow, Phone, Purpose};
+use crate::actor::messages::{Follow, Phone, PhoneState, Purpose};
 use crate::actor::node::Node;
 use crate::runtime;
 
 /// Interval at which the subscriptions are repeated. A link keeps them three times as long.
 pub(super) const RENEWAL: Duration = Duration::from_secs(3);
+/// The phones are counted this long after a renewal, so that a few new sign-ins do not show in the status.
+const COUNT_DELAY: Duration = Duration::from_millis(500);
 
 /// Subscribes to these phones. `pending` is dropped when the phone systems have answered.
 pub(super) fn follow<'a>(
@@ -40,18 +47,112 @@ pub(super) async fn follow_other_node(node: &Arc<Node>, summaries: &SharedSummar
     loop {
         tokio::time::sleep(RENEWAL).await;
         let is_allowed = node.links.iter().any(|link| link.has_standby_monitors());
-        if !is_allowed || node.is_draining() {
-            continue;
-        }
-        let (node, summaries) = (node.clone(), summaries.clone());
-        runtime::run_blocking(move || {
-            let mut summaries = summaries.lock();
-            summaries.read_other_node(&node);
-            let mut phones = Vec::from_iter(summaries.phones());
-            // So that the simulator can repeat a run.
-            phones.sort_unstable_by_key(|phone| &phone.session);
-            follow(&node, Purpose::Standby, phones.into_iter(), None);
-        })
-        .await;
+        let without_standby = if is_allowed && !node.is_draining() { renew(node, summaries).await } else { None };
+        *node.links.without_standby.lock() = without_standby;
     }
+}
+
+/// Returns the number of phones that are not followed at another server. `None`: no phone system has several.
+async fn renew(node: &Arc<Node>, summaries: &SharedSummaries) -> Option<usize> {
+    let (reading, summaries) = (node.clone(), summaries.clone());
+    let mut round = runtime::run_blocking(move || {
+        let mut summaries = summaries.lock();
+        summaries.read_other_node(&reading);
+        Round::begin(&reading, summaries.phones().cloned().collect())
+    })
+    .await;
+    round.move_stopped(node).await;
+    follow(node, Purpose::Standby, round.followed.iter(), None);
+
+    node.links.spreading().next()?;
+    tokio::time::sleep(COUNT_DELAY).await;
+    let states = states_of(node, &round.spread).await;
+    // A refusal has an alert of its own, and waiting does not help.
+    let settled = states.values().filter(|state| state.is_followed || state.is_refused).count();
+    Some(round.unspread + round.spread.len() - settled)
+}
+
+/// One renewal of the standby monitors.
+#[derive(Default)]
+struct Round {
+    /// One for each session, at the link of its standby monitor.
+    followed: Vec<Phone>,
+    /// One for each phone whose standby monitor is at another server than its session.
+    spread: Vec<Phone>,
+    /// The phones for which that is still to come.
+    unspread: usize,
+    moving: Vec<Move>,
+}
+
+/// A phone whose standby monitor must change its link.
+struct Move {
+    /// Not empty.
+    sessions: Vec<Phone>,
+    from: usize,
+    to: usize,
+}
+
+impl Round {
+    /// `phones`: at the links of their sessions.
+    fn begin(node: &Node, mut phones: Vec<Phone>) -> Self {
+        // This groups the sessions of a phone, and lets the simulator repeat a run.
+        phones.sort_unstable_by(|one, other| (one.hash, &one.session).cmp(&(other.hash, &other.session)));
+        let mut round = Self::default();
+        for sessions in phones.chunk_by(|one, other| one.hash == other.hash) {
+            let Phone { link, hash, .. } = sessions[0];
+            match (node.links.phones.last(hash), node.links.for_standby(link, hash)) {
+                (_, None) => round.followed.extend_from_slice(sessions),
+                (Some(from), Some(to)) if from != to => {
+                    round.moving.push(Move { sessions: sessions.to_vec(), from, to })
+                }
+                (_, Some(to)) => round.place(node, sessions, to),
+            }
+        }
+        round
+    }
+
+    /// Moves the phones whose monitors at their former links have stopped.
+    async fn move_stopped(&mut self, node: &Node) {
+        let former = self.moving.iter().map(|moving| Phone { link: moving.from, ..moving.sessions[0].clone() });
+        let former = Vec::from_iter(former);
+        let states = states_of(node, &former).await;
+        for Move { sessions, from, to } in std::mem::take(&mut self.moving) {
+            match states.get(&sessions[0].hash) {
+                None => self.place(node, &sessions, to),
+                // A session of this node keeps that monitor, so waiting does not help.
+                Some(state) if state.is_served => self.follow_at(node, &sessions, from),
+                Some(_) => self.unspread += 1,
+            }
+        }
+    }
+
+    fn place(&mut self, node: &Node, sessions: &[Phone], link: usize) {
+        self.follow_at(node, sessions, link);
+        if link == sessions[0].link {
+            self.unspread += 1;
+        } else {
+            self.spread.push(Phone { link, ..sessions[0].clone() });
+        }
+    }
+
+    fn follow_at(&mut self, node: &Node, sessions: &[Phone], link: usize) {
+        node.links.phones.add_standby(sessions[0].hash, link);
+        self.followed.extend(sessions.iter().map(|phone| Phone { link, ..phone.clone() }));
+    }
+}
+
+/// The states of those phones that are in the tables of their links, by their hashes.
+async fn states_of(node: &Node, phones: &[Phone]) -> HashMap<u64, PhoneState> {
+    let mut found = HashMap::new();
+    for (position, link) in node.links.iter().enumerate() {
+        let of_link = Vec::from_iter(phones.iter().filter(|phone| phone.link == position));
+        let devices = Vec::from_iter(of_link.iter().map(|phone| phone.device.clone()));
+        let states = link.phone_states(devices).await;
+        for (phone, state) in of_link.into_iter().zip(states) {
+            if let Some(state) = state {
+                found.insert(phone.hash, state);
+            }
+        }
+    }
+    found
 }

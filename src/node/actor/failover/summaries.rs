@@ -63,12 +63,13 @@ impl Outline {
         if !self.needs_monitor() {
             return None;
         }
-        let link = node.links.iter().position(|link| link.name == self.link)?;
+        let link = node.links.position(&self.link)?;
         Some(self.phone_at(link, session, node.rules.load().device_id(&self.appearance).into()))
     }
 
     pub(super) fn phone_at(&self, link: usize, session: &SessionId, device: Arc<str>) -> Phone {
-        Phone { session: session.clone(), link, device, call: self.plain_call().map(Arc::from) }
+        let hash = self.appearance.phone_hash();
+        Phone { session: session.clone(), link, hash, device, call: self.plain_call().map(Arc::from) }
     }
 }
 

@@ -40,7 +40,7 @@ const PREPARING_MAX: usize = 64;
 /// After this time, a phone no longer holds the next ones back. Some phone systems never answer for an unknown phone.
 const OVERDUE_AFTER: Duration = Duration::from_secs(2);
 /// The most phones in one question, including the overdue ones.
-const ASKED_MAX: usize = 1_024;
+pub(super) const ASKED_MAX: usize = 1_024;
 /// Phones that are without a monitor at a time, if only one node can have it.
 const UNMONITORED_MAX: usize = 16;
 /// If the PBX refuses the successor this many working phones and grants none, its CTI account lacks the rights.
@@ -251,9 +251,9 @@ impl Switchover {
     ) -> Result<(), Obstacle> {
         while remaining.count() > 0 && is_wanted() {
             let count_before = remaining.count();
-            let question = Question { follow: remaining.next_question(), have_moved: false };
+            let question = Question { follow: remaining.next_question(), only_reports: false };
             let states = match following::ask(&self.node, &self.successor, &question).await {
-                Ok(Answer { phones, unmonitored }) => {
+                Ok(Answer { phones, unmonitored, .. }) => {
                     self.note_backlog(unmonitored);
                     phones.ok_or(Obstacle::NoRoom)?
                 }
@@ -365,9 +365,9 @@ impl Switchover {
         let started_at = Instant::now();
         while !moved.is_empty() && started_at.elapsed() < time_max && self.node.is_member(&self.successor) {
             let follow = moved.iter().take(PREPARING_MAX).map(|paused| paused.session.clone()).collect();
-            let question = Question { follow, have_moved: true };
+            let question = Question { follow, only_reports: true };
             let states = match following::ask(&self.node, &self.successor, &question).await {
-                Ok(Answer { phones, unmonitored }) => {
+                Ok(Answer { phones, unmonitored, .. }) => {
                     self.note_backlog(unmonitored);
                     phones.unwrap_or_default()
                 }
@@ -414,7 +414,8 @@ impl Switchover {
     }
 
     async fn is_followed_here(&self, session: &SessionId) -> bool {
-        following::of_own(&self.node, session).await == Following::Followed
+        let (state, _) = following::look_up(&self.node, session).await;
+        state == Following::Followed
     }
 
     /// The successor serves its own users first, so a shrinking backlog there is progress, too.

@@ -152,7 +152,12 @@ async fn start_in_turn(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<Sess
 fn find_unserved(node: &Node, summaries: &SharedSummaries) -> Unserved {
     let calls = node.trunk().map(|trunk| trunk.record_reader());
     let is_served = |id: &SessionId| node.routes_of(id).is_served(id);
-    unserved(&node.records, &mut summaries.lock(), calls, is_served, |id, outline| outline.phone(node, id))
+    let mut found =
+        unserved(&node.records, &mut summaries.lock(), calls, is_served, |id, outline| outline.phone(node, id));
+    for phone in &mut found.phones {
+        phone.link = node.links.for_session(phone.link, phone.hash);
+    }
+    found
 }
 
 /// Works on all links side by side, because a slow phone system must not delay the sessions of another one.

@@ -13,8 +13,8 @@ use super::LinkActor;
 use super::connection::{Arrived, Ended, Opened};
 use super::phones::Occasion;
 use crate::actor::messages::{
-    AskCentre, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, IsFollowed, Lease, PHONE_TEST, Phone, Prepare, Purpose,
-    Recovered, Release, Synchronise, Unbind,
+    AskCentre, AskPhones, AskSessions, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, Lease, PHONE_TEST, Phone,
+    Prepare, Purpose, Recovered, Release, Synchronise, Unbind,
 };
 use crate::actor::node::link_status::{AskStatus, DrainLink, LinkStatus, StartLink};
 use crate::actor::node::links::LinkMail;
@@ -184,11 +184,20 @@ impl Handler<Synchronise> for LinkActor {
     }
 }
 
-impl Handler<IsFollowed> for LinkActor {
-    type Result = bool;
+impl Handler<AskPhones> for LinkActor {
+    type Result = MessageResult<AskPhones>;
 
-    fn handle(&mut self, IsFollowed { device }: IsFollowed, _: &mut Self::Context) -> bool {
-        self.phones.is_followed(&device)
+    fn handle(&mut self, AskPhones(devices): AskPhones, _: &mut Self::Context) -> Self::Result {
+        let now = self.clock.now();
+        MessageResult(devices.iter().map(|device| self.phones.state(device, now)).collect())
+    }
+}
+
+impl Handler<AskSessions> for LinkActor {
+    type Result = MessageResult<AskSessions>;
+
+    fn handle(&mut self, _: AskSessions, _: &mut Self::Context) -> Self::Result {
+        MessageResult(self.sessions.in_order(|_, _| true))
     }
 }
 
@@ -204,7 +213,7 @@ impl Handler<Prepare> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, Prepare { session, device, pending }: Prepare, ctx: &mut Self::Context) {
-        let phones = vec![Phone { session, link: 0, device: device.into(), call: None }];
+        let phones = vec![Phone { session, link: 0, hash: 0, device: device.into(), call: None }];
         Handler::handle(self, Follow { purpose: Purpose::Switchover, phones, pending: Some(pending) }, ctx);
     }
 }
@@ -223,7 +232,7 @@ impl Handler<Follow> for LinkActor {
             pending = None;
         }
 
-        let features = self.in_pair.as_ref().and_then(|entry| entry.features());
+        let features = self.entry.as_ref().and_then(|entry| entry.features());
         self.phones.set_features(features.as_deref());
         let now = self.clock.now();
         for phone in phones {

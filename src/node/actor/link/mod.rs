@@ -8,10 +8,10 @@
 
 mod connection;
 pub mod connector;
+mod contact;
 mod faults;
 pub mod features;
 mod handlers;
-mod in_pair;
 mod inbox;
 mod legs;
 mod long_calls;
@@ -124,8 +124,8 @@ pub struct LinkActor {
     wake_session: Box<dyn Fn(&SessionId) + Send>,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,
-    /// The link's entry in the registry, if its node has peers.
-    in_pair: Option<Arc<LinkEntry>>,
+    /// The link's entry in the registry, if its sessions could move to another node or link.
+    entry: Option<Arc<LinkEntry>>,
 }
 
 impl LinkActor {
@@ -173,7 +173,7 @@ impl LinkActor {
             on_status_ids: Box::new(drop),
             wake_session: Box::new(|_| {}),
             advice: None,
-            in_pair: None,
+            entry: None,
         }
     }
 

@@ -6,13 +6,15 @@ use std::time::Duration;
 use actix::{Actor, Addr};
 use lyncpin_cti::centre::CentreAsk;
 use lyncpin_cti::external_driver::with_origins;
+use lyncpin_proto::config::Cti;
 use lyncpin_proto::machine::link::LinkState;
 use lyncpin_proto::machine::party::Party;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::timeout;
 
 use super::LinkActor;
 use super::features::FeatureProbe;
+use crate::actor::failover::lost_link;
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::AskStatus;
@@ -36,17 +38,20 @@ impl LinkActor {
         self.driver = with_origins(self.driver, is_ambiguous);
         entry.set_features_by_phone(self.config.has_features_by_phone());
 
-        let has_standby_monitors = self.config.has_standby_monitors();
-        let leave_after = match self.config.leave_after_s {
-            0 => None,
-            seconds => Some(Duration::from_secs(seconds.into())),
-        };
+        let config = self.config.clone();
         let state = self.watch_state();
-        register(node, &entry, start(self), has_standby_monitors);
+        register(node, &entry, start(self), &config);
 
         let node = node.clone();
         spawn_local(async move {
-            has_panicked("state of a link", follow(&node, &entry, state, leave_after)).await;
+            let following = async {
+                tokio::select! {
+                    biased;
+                    () = publish_state(&node, &entry, state) => {}
+                    never = lost_link::run(&node, &entry) => match never {},
+                }
+            };
+            has_panicked("state of a link", following).await;
             entry.set_up(false);
         });
     }
@@ -94,7 +99,9 @@ impl LinkActor {
         self.tap = node.tap.clone();
         self.times_up = entry.times_up();
         self.unmonitored_phones = entry.unmonitored_phones.clone();
-        self.in_pair = if node.peers.is_some() { Some(entry.clone()) } else { None };
+        if node.peers.is_some() || node.links.siblings(entry).next().is_some() {
+            self.entry = Some(entry.clone());
+        }
         self.may_act = {
             let node = node.clone();
             Arc::new(move || node.may_act())
@@ -111,16 +118,20 @@ impl LinkActor {
 }
 
 /// Enters a started actor in the registry, and makes the link's sessions bind to it.
-fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, has_standby_monitors: bool) {
+fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, config: &Cti) {
     let link_handle = Arc::new(LinkActor::mail(&addr));
     // The table is registered before the link, because a session that finds the new link must find its table.
     entry.register_table(TableMail {
         follow: addr.clone().recipient(),
         synchronise: addr.clone().recipient(),
         hurry: addr.clone().recipient(),
-        is_followed: addr.clone().recipient(),
+        phones: addr.clone().recipient(),
+        sessions: addr.clone().recipient(),
         release: addr.clone().recipient(),
-        has_standby_monitors,
+        has_standby_monitors: config.has_standby_monitors(),
+        // Each Asterisk reports only its own calls.
+        spreads_standby: config.standby_monitors && !config.has_whole_calls() && config.leave_after_s > 0,
+        leave_after_ms: (config.leave_after_s > 0).then_some(u64::from(config.leave_after_s) * 1_000),
     });
     entry.register(link_handle.clone());
     entry.register_checks(addr.recipient());
@@ -133,36 +144,20 @@ fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, has_stan
     node.routes.bind_again(&entry.name);
 }
 
-/// Publishes whether the link is up. Each time that it has been down for `leave_after`, its sessions move to
-/// another link of their phone system, if one is up.
-async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkState>, leave_after: Option<Duration>) {
-    let leave_at = || leave_after.map(|after| Instant::now() + after);
-    let mut given_up_at = leave_at();
+/// Publishes whether the link is up, until its actor exits.
+async fn publish_state(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkState>) {
     loop {
         let is_up = *state.borrow_and_update() == LinkState::Up;
         if entry.is_up() != is_up {
             entry.set_up(is_up);
+            entry.observe(node.clock.now());
             node.refusals.attempts.clear(&Attempt::Call { link: entry.name.clone() });
             node.counters.count("link", if is_up { "up" } else { "down" });
-            given_up_at = leave_at();
             let cause = if is_up { None } else { reason(entry).await };
             node.record_link(&entry.name, is_up, cause);
         }
-
-        let is_down_too_long = async {
-            match given_up_at {
-                Some(at) if !is_up => sleep_until(at).await,
-                _ => std::future::pending().await,
-            }
-        };
-        tokio::select! {
-            biased;
-            changed = state.changed() => if changed.is_err() { return },
-            () = is_down_too_long => {
-                entry.give_up();
-                node.routes.leave_link(&entry.name);
-                given_up_at = leave_at();
-            }
+        if state.changed().await.is_err() {
+            return;
         }
     }
 }

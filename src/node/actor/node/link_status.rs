@@ -22,7 +22,7 @@ pub struct StartLink;
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
 pub enum LinkCheck {
-    /// Send a heartbeat: another node has lost this phone system.
+    /// Send a heartbeat: a move of sessions depends on its answer.
     Probe,
     /// Send a heartbeat if the link is idle, so that the status shows a silent phone system early.
     PingIfIdle,

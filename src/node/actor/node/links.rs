@@ -1,26 +1,27 @@
 //! The CTI links of this node as sessions see them: by name, in configured order, with their last known state.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Weak};
 
 use actix::Recipient;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::handover::Handover;
+use lyncpin_proto::machine::handover::{Handover, Reach, Track};
 use lyncpin_proto::machine::link::Contact;
 use lyncpin_proto::machine::selection::{LinkCountRefused, Selection};
 use lyncpin_proto::machine::whole_call::FrontDesk;
 use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
+use super::phone_links::{LinkUse, PhoneLinks};
 use super::recent_callers::RecentCallers;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
-    AskCentre, Bind, Follow, HasCalls, Hurry, Invoke, IsFollowed, Lease, Prepare, Recovered, Release, Synchronise,
-    Unbind,
+    AskCentre, AskPhones, AskSessions, Bind, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState, Prepare, Recovered,
+    Release, Synchronise, Unbind,
 };
 
 /// The addresses of a link actor. New after each restart of the actor.
@@ -36,14 +37,19 @@ pub struct LinkMail {
     pub centre: Recipient<AskCentre>,
 }
 
-/// Where a link actor receives the requests to its table of phones.
+/// Where a link actor receives the requests to its table of phones, and its settings for a failover.
 pub(crate) struct TableMail {
     pub follow: Recipient<Follow>,
     pub synchronise: Recipient<Synchronise>,
     pub hurry: Recipient<Hurry>,
-    pub is_followed: Recipient<IsFollowed>,
+    pub phones: Recipient<AskPhones>,
+    pub sessions: Recipient<AskSessions>,
     pub release: Recipient<Release>,
     pub has_standby_monitors: bool,
+    /// A phone's standby monitor may be at another server than its session.
+    pub spreads_standby: bool,
+    /// `None`: the sessions stay at the link while it is lost.
+    pub leave_after_ms: Option<u64>,
 }
 
 /// One link's entry in the registry.
@@ -56,7 +62,11 @@ pub struct LinkEntry {
     table: ArcSwapOption<TableMail>,
     is_up: AtomicBool,
     contact: Mutex<Option<Contact>>,
-    /// It has been down for so long that its sessions move to another link.
+    /// `None`: the link has not been observed yet.
+    track: Mutex<Option<Track>>,
+    /// It is silent, or was lost a moment ago. So other links are preferred.
+    is_held_down: AtomicBool,
+    /// It is lost, and its sessions move to another link.
     is_given_up: AtomicBool,
     features: ArcSwapOption<Features>,
     has_features_by_phone: AtomicBool,
@@ -100,6 +110,23 @@ impl LinkEntry {
         self.table().is_some_and(|table| table.has_standby_monitors)
     }
 
+    pub(crate) fn spreads_standby(&self) -> bool {
+        self.table.load().as_ref().is_some_and(|table| table.spreads_standby)
+    }
+
+    pub(crate) fn leave_after_ms(&self) -> Option<u64> {
+        self.table.load().as_ref()?.leave_after_ms
+    }
+
+    /// See [`AskPhones`]. A link without an actor has no phones.
+    pub(crate) async fn phone_states(&self, devices: Vec<Arc<str>>) -> Vec<Option<PhoneState>> {
+        let absent = vec![None; devices.len()];
+        match self.table() {
+            Some(table) if !devices.is_empty() => table.phones.send(AskPhones(devices)).await.unwrap_or(absent),
+            _ => absent,
+        }
+    }
+
     /// Returns when the link has handled the check, or has no actor.
     pub(crate) async fn check(&self, check: LinkCheck) {
         if let Some(checks) = self.checks.load_full() {
@@ -122,7 +149,7 @@ impl LinkEntry {
         if self.is_up() { *contact } else { None }
     }
 
-    /// Whether a phone system that answers heartbeats has left one unanswered. Known only in a pair.
+    /// Whether a phone system that answers heartbeats has left one unanswered. Known only if sessions could move.
     pub(crate) fn misses_heartbeat(&self, now: Moment) -> bool {
         self.contact().is_some_and(|contact| contact.misses_heartbeat(now))
     }
@@ -131,13 +158,32 @@ impl LinkEntry {
         *self.contact.lock() = contact;
     }
 
+    /// Adds the link's present state to its history.
+    pub(crate) fn observe(&self, now: Moment) -> Reach {
+        let mut track = self.track.lock();
+        let track = track.get_or_insert_with(|| Track::new(now));
+        track.observe(self.contact(), now);
+        self.is_held_down.store(track.is_held_down(now), Ordering::Relaxed);
+        track.reach(now)
+    }
+
+    fn is_steady(&self) -> bool {
+        self.is_up() && !self.is_held_down.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn is_given_up(&self) -> bool {
+        self.is_given_up.load(Ordering::Relaxed)
+    }
+
     pub fn is_up(&self) -> bool {
         self.is_up.load(Ordering::Relaxed)
     }
 
     pub fn set_up(&self, is_up: bool) {
         self.is_up.store(is_up, Ordering::Relaxed);
-        self.is_given_up.store(false, Ordering::Relaxed);
+        if is_up {
+            self.is_given_up.store(false, Ordering::Relaxed);
+        }
     }
 
     pub fn give_up(&self) {
@@ -177,8 +223,9 @@ impl LinkEntry {
 pub struct Links {
     entries: Vec<Arc<LinkEntry>>,
     systems: Vec<System>,
-    /// The name of the link that a phone's sessions use, by the hash of the phone. They keep it alive.
-    in_use: Mutex<HashMap<u64, Weak<str>>>,
+    pub(crate) phones: PhoneLinks,
+    /// See [`Links::phones_without_standby`].
+    pub(crate) without_standby: Mutex<Option<usize>>,
     /// `None`: the node has no peers.
     handover: Mutex<Option<Handover>>,
 }
@@ -205,6 +252,8 @@ impl Links {
                 table: ArcSwapOption::empty(),
                 is_up: AtomicBool::new(false),
                 contact: Mutex::default(),
+                track: Mutex::default(),
+                is_held_down: AtomicBool::new(false),
                 is_given_up: AtomicBool::new(false),
                 features: ArcSwapOption::empty(),
                 has_features_by_phone: AtomicBool::new(false),
@@ -227,7 +276,13 @@ impl Links {
             let selection = Mutex::new(Selection::new(entries.len())?);
             systems.push(System { name, entries, selection });
         }
-        Ok(Self { entries, systems, in_use: Mutex::default(), handover: Mutex::default() })
+        Ok(Self {
+            entries,
+            systems,
+            phones: PhoneLinks::default(),
+            without_standby: Mutex::default(),
+            handover: Mutex::default(),
+        })
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Arc<LinkEntry>> {
@@ -242,6 +297,25 @@ impl Links {
     #[doc(hidden)]
     pub fn of_system<'a>(&'a self, system: &'a Option<String>) -> impl Iterator<Item = &'a Arc<LinkEntry>> {
         self.iter().filter(move |entry| entry.system == *system)
+    }
+
+    /// The other links to the phone system of this one.
+    pub(crate) fn siblings<'a>(&'a self, link: &'a LinkEntry) -> impl Iterator<Item = &'a Arc<LinkEntry>> {
+        self.of_system(&link.system).filter(move |other| other.name != link.name)
+    }
+
+    /// Whether the link's sessions would move to a sibling within this time after a loss.
+    pub(crate) fn has_alternative(&self, link: &LinkEntry, within_ms: u64) -> bool {
+        self.siblings(link).any(|sibling| sibling.is_up()) && link.leave_after_ms().is_some_and(|ms| ms < within_ms)
+    }
+
+    /// The same, or the link is down and another node reaches its phone system.
+    pub(crate) fn expects_move(&self, name: &str, within_ms: u64, now: Moment) -> bool {
+        let Some(link) = self.by_name(name) else { return false };
+        if self.of_system(&link.system).any(|any| any.is_up()) {
+            return self.has_alternative(link, within_ms);
+        }
+        self.handover(now, |handover| handover.node_for_sign_in(&link.system, now).is_some()).unwrap_or(false)
     }
 
     /// Begins to track which phone systems this node reaches. A second call has no effect.
@@ -269,11 +343,20 @@ impl Links {
         self.entries.iter().find(|entry| entry.name == name)
     }
 
-    /// The link for a new session of a user of this phone system: round robin over the links that are up, or
-    /// the first one if none is. `None`: no link leads to this phone system.
+    pub(crate) fn position(&self, name: &str) -> Option<usize> {
+        self.entries.iter().position(|entry| entry.name == name)
+    }
+
+    /// Whether the link gets new sessions: it is steady, or it is up and no sibling is steady.
+    fn takes_sessions(&self, link: &LinkEntry) -> bool {
+        link.is_steady() || (link.is_up() && !self.siblings(link).any(|sibling| sibling.is_steady()))
+    }
+
+    /// The link for a new session of a user of this phone system: round robin over the links that take sessions, or
+    /// the first one if none does. `None`: no link leads to this phone system.
     pub fn pick(&self, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
         let system = self.systems.iter().find(|candidate| candidate.name.as_deref() == system)?;
-        let up: Vec<bool> = system.entries.iter().map(|entry| entry.is_up()).collect();
+        let up: Vec<bool> = system.entries.iter().map(|entry| self.takes_sessions(entry)).collect();
         let picked = system.selection.lock().pick(&up);
         system.entries.get(picked.unwrap_or(0))
     }
@@ -281,22 +364,16 @@ impl Links {
     /// The link at which this phone has a monitor already. A further session uses it too, and shares that monitor.
     #[doc(hidden)]
     pub fn of_phone(&self, phone: &Appearance) -> Option<&Arc<LinkEntry>> {
-        let name = self.in_use.lock().get(&phone.phone_hash())?.upgrade()?;
-        self.by_name(&name).filter(|link| link.is_up() && link.system == phone.system)
+        let link = &self.entries[self.phones.in_use(phone.phone_hash())?];
+        (link.is_up() && link.system == phone.system).then_some(link)
     }
 
     /// A session uses this link while it keeps the result. `None`: its phone system has no other link.
-    pub(crate) fn note_use(&self, phone: &Appearance, link: &str) -> Option<Arc<str>> {
+    pub(crate) fn note_use(&self, phone: &Appearance, link: &str) -> Option<LinkUse> {
         if self.of_system(&phone.system).count() < 2 {
             return None;
         }
-        let mut in_use = self.in_use.lock();
-        let name: Arc<str> = match in_use.get(&phone.phone_hash()).and_then(Weak::upgrade) {
-            Some(shared) if *shared == *link => shared,
-            _ => link.into(),
-        };
-        in_use.insert(phone.phone_hash(), Arc::downgrade(&name));
-        Some(name)
+        Some(self.phones.add_session(phone.phone_hash(), self.position(link)?))
     }
 
     /// The link that a session moves to, because its own is not configured here, or is given up while another one
@@ -304,22 +381,70 @@ impl Links {
     pub fn instead_of(&self, name: &str, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
         match self.by_name(name) {
             None => self.pick(system),
-            Some(preferred) if preferred.is_given_up.load(Ordering::Relaxed) => {
-                self.pick(system).filter(|other| other.is_up())
-            }
+            Some(preferred) if preferred.is_given_up() => self.pick(system).filter(|other| other.is_up()),
             Some(_) => None,
         }
     }
 
-    /// Chooses like [`Links::instead_of`], but always the same link for one phone. So a session finds the monitor that
-    /// was prepared for it.
+    /// The link that a session must use instead of the one in its record. `None`: it stays.
     pub(crate) fn replacement(&self, name: &str, phone: &Appearance) -> Option<&Arc<LinkEntry>> {
-        let any = self.instead_of(name, phone.system.as_deref())?;
-        let up = Vec::from_iter(self.iter().filter(|link| link.system == phone.system && link.is_up()));
-        if up.is_empty() {
-            return Some(any);
+        let hash = phone.phone_hash();
+        let position = match self.position(name) {
+            Some(recorded) => self.for_session(recorded, hash),
+            None => self.for_phone(&phone.system, hash).or(self.iter().position(|link| link.system == phone.system))?,
+        };
+        Some(&self.entries[position]).filter(|link| link.name != name)
+    }
+
+    /// The link at which a session continues: that of its standby monitor, or else the recorded one unless it is lost.
+    pub(crate) fn for_session(&self, recorded: usize, phone: u64) -> usize {
+        let link = &self.entries[recorded];
+        match self.phones.of_standby(phone) {
+            Some(standby) if self.entries[standby].is_up() && !self.entries[standby].is_given_up() => standby,
+            _ if link.is_given_up() => self.for_phone(&link.system, phone).unwrap_or(recorded),
+            _ => recorded,
         }
-        Some(up[phone.phone_hash() as usize % up.len()])
+    }
+
+    /// The link for the standby monitor of a phone whose session uses `recorded` at the other node. It leads to another
+    /// server if one is steady. `None`: standby monitors use the session's link here.
+    pub(crate) fn for_standby(&self, recorded: usize, phone: u64) -> Option<usize> {
+        let link = &self.entries[recorded];
+        let is_other =
+            |other: &LinkEntry| other.system == link.system && other.name != link.name && other.spreads_standby();
+        if !link.spreads_standby() || !self.iter().any(|other| is_other(other)) {
+            return None;
+        }
+        // A monitor stays at a server that is merely slow, because its move would add to the load.
+        if let Some(last) = self.phones.last(phone)
+            && is_other(&self.entries[last])
+            && !self.entries[last].is_given_up()
+        {
+            return Some(last);
+        }
+        Some(self.choose(phone, |other| is_other(other) && other.is_steady()).unwrap_or(recorded))
+    }
+
+    fn for_phone(&self, system: &Option<String>, phone: u64) -> Option<usize> {
+        self.choose(phone, |link| link.system == *system && self.takes_sessions(link))
+    }
+
+    /// Always chooses the same link for one phone, so that a session finds the monitor that was prepared for it.
+    fn choose(&self, phone: u64, is_candidate: impl Fn(&LinkEntry) -> bool) -> Option<usize> {
+        let candidates = Vec::from_iter((0..self.entries.len()).filter(|link| is_candidate(&self.entries[*link])));
+        Some(candidates[(phone as usize).checked_rem(candidates.len())?])
+    }
+
+    /// The links whose standby monitors are spread over several servers.
+    pub(crate) fn spreading(&self) -> impl Iterator<Item = &Arc<LinkEntry>> {
+        self.iter().filter(|link| link.spreads_standby() && self.siblings(link).any(|other| other.spreads_standby()))
+    }
+
+    /// The other node's phones that this node does not follow at another server yet. `None`: they are not counted,
+    /// because standby monitors are not spread, or a server is not steady.
+    #[doc(hidden)]
+    pub fn phones_without_standby(&self) -> Option<usize> {
+        if self.spreading().all(|link| link.is_steady()) { *self.without_standby.lock() } else { None }
     }
 
     /// The phones whose users rely on this node, and whose calls it could not show now.

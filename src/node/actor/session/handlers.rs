@@ -3,7 +3,7 @@
 use actix::{ActorContext, Context, Handler, ResponseFuture};
 use lyncpin_proto::machine::input::{FlowId, Input};
 use tokio::sync::oneshot;
-use tracing::info;
+use tracing::debug;
 
 use super::SessionActor;
 use super::mail::Mail;
@@ -35,7 +35,7 @@ impl SessionActor {
 
     fn leave_link(&mut self, ctx: &mut Context<Self>) {
         let Some(other) = self.node.links.replacement(&self.session.link, &self.session.appearance) else { return };
-        info!(session = %self.session.id, was = %self.session.link, link = %other.name, "the session moves to another link of its phone system");
+        debug!(session = %self.session.id, was = %self.session.link, link = %other.name, "the session moves to another link of its phone system");
         self.unbind();
         // The record gets the new name when that link starts the monitor.
         self.session.move_to(other.name.clone());

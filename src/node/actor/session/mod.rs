@@ -48,6 +48,7 @@ use crate::actor::node::Node;
 use crate::actor::node::barred_phones::BarredPhones;
 use crate::actor::node::links::{LinkMail, TableMail};
 use crate::actor::node::live_calls::CallsOfOne;
+use crate::actor::node::phone_links::LinkUse;
 use crate::actor::node::refused_phones::RefusedPhone;
 #[doc(hidden)]
 pub use crate::actor::node::session_handle::MAILBOX_MAX;
@@ -114,7 +115,7 @@ pub struct SessionActor {
     /// A failover test waits for the answer to this session's next request.
     is_tester: bool,
     /// See `Links::note_use`.
-    link_in_use: Option<Arc<str>>,
+    link_in_use: Option<LinkUse>,
 }
 
 impl Drop for SessionActor {
@@ -200,6 +201,8 @@ impl SessionActor {
         let is_silent = is_timeout && self.is_link_silent();
         self.session.set_link_silent(is_silent);
         let rules = self.node.rules.load();
+        let is_move_expected = self.node.links.expects_move(&self.session.link, rules.info_timeout_ms, self.now());
+        self.session.set_move_expected(is_move_expected);
         let cx = lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() };
         self.batch.step(&mut self.session, cx, input, self.commit_ms);
         if self.batch.is_closed() {

@@ -7,7 +7,7 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::routing::SignInResult;
 use lyncpin_proto::machine::session::{Context, Session};
-use tracing::{error, info};
+use tracing::{debug, error};
 
 use super::{SessionActor, Supervised};
 use crate::actor::messages::{SessionNotice, Unbind};
@@ -49,7 +49,9 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
     let node = node.clone();
     session.begin_as_recorded();
     if let Some(other) = node.links.replacement(&session.link, &session.appearance) {
-        info!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
+        debug!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
+        // An earlier actor of this session may still be bound.
+        unbind(&node, &session);
         session.move_to(other.name.clone());
     }
     let link = node.links.by_name(&session.link);
@@ -93,9 +95,13 @@ pub fn give_up(node: &Arc<Node>, id: &SessionId) {
     node.routes.remove(id);
     if let Ok(Some(loaded)) = node.records.load::<Session>(&record::key(id)) {
         node.routes.leave(&loaded.value);
-        if let Some(link) = node.links.by_name(&loaded.value.link).and_then(|entry| entry.mail()) {
-            link.unbind.do_send(Unbind { session: id.clone() });
-        }
+        unbind(node, &loaded.value);
         record::forget(node, &loaded.value, loaded.version);
+    }
+}
+
+fn unbind(node: &Node, session: &Session) {
+    if let Some(link) = node.links.by_name(&session.link).and_then(|entry| entry.mail()) {
+        link.unbind.do_send(Unbind { session: session.id.clone() });
     }
 }

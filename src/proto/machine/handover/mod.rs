@@ -1,7 +1,8 @@
-//! Handover: which node of a pair serves the users of a phone system that one node cannot reach.
+//! Handover: when sessions leave a link, or a node, that cannot reach their phone system.
 //!
-//! Each node tracks its own [`Reach`] of each phone system. While one is lost or unsteady, the node exchanges
-//! [`Report`]s with the other nodes. Sessions move only away from a lost phone system, never back by themselves.
+//! One rule serves both: sessions leave what is lost, for what is steady and has answered since. They never move back by
+//! themselves. Each node tracks the [`Reach`] of each link, and of each whole phone system. While a phone system is lost
+//! or unsteady, the node exchanges [`Report`]s with the other nodes.
 
 use std::collections::BTreeMap;
 
@@ -16,6 +17,9 @@ use crate::id::Moment;
 const GRACE_MS: u64 = 1_000;
 /// A link counts as silent if a heartbeat has had no answer for this time.
 const SILENT_MS: u64 = 1_500;
+/// A link whose sessions could move to another one sends a heartbeat after this time without a message. Together with
+/// [`SILENT_MS`] it is shorter than the first hold-down, so an idle link whose answers are all late never takes sessions.
+const IDLE_MS: u64 = 1_000;
 /// Hold-down: after a loss, a node takes sessions only when the phone system has been back for this time. It doubles
 /// with each further loss.
 const HOLD: Backoff = Backoff { first_ms: 3_000, ceiling_ms: 60_000 };
@@ -29,7 +33,7 @@ const ALL_LINKS_MS: u64 = 30_000;
 /// The name of a phone system; `None`: the default one.
 pub type System = Option<String>;
 
-/// How a node reaches one phone system. All times are durations, so the nodes' clocks may differ.
+/// How a node or a link reaches one phone system. All times are durations, so the nodes' clocks may differ.
 ///
 /// ```text
 ///          a link is up and answers
@@ -52,7 +56,7 @@ pub enum Reach {
 }
 
 impl Reach {
-    fn is_served(self) -> bool {
+    pub fn is_served(self) -> bool {
         matches!(self, Self::Served { .. })
     }
 
@@ -60,7 +64,22 @@ impl Reach {
         matches!(self, Self::Served { for_ms, hold_ms, .. } if for_ms >= hold_ms)
     }
 
-    /// Whether sessions move from a node with this reach to a node with the reach `to`.
+    /// Whether sessions leave a link with this reach for one of its `siblings`, the other links to its phone system.
+    /// `leave_after_ms`: `None` if the site wants them to stay.
+    pub fn yields_to_any(self, siblings: &[Self], leave_after_ms: Option<u64>) -> bool {
+        let (Self::Lost { for_ms }, Some(leave_after_ms)) = (self, leave_after_ms) else { return false };
+        let has_successor = siblings.iter().any(|sibling| self.yields_to(*sibling));
+        for_ms >= leave_after_ms && has_successor && !mutant(Mutant::LinkLossIgnored)
+    }
+
+    /// Whether a link must show that it answers: to keep its own sessions, or to get those of a lost sibling.
+    pub fn needs_heartbeat(self, siblings: &[Self], leave_after_ms: Option<u64>) -> bool {
+        let Self::Served { idle_ms, .. } = self else { return false };
+        let is_awaited = siblings.iter().any(|sibling| matches!(sibling, Self::Lost { for_ms } if idle_ms >= *for_ms));
+        is_awaited || (leave_after_ms.is_some() && idle_ms >= IDLE_MS)
+    }
+
+    /// Whether sessions move from a node or link with this reach to one with the reach `to`.
     fn yields_to(self, to: Self) -> bool {
         let (Self::Lost { for_ms: lost_ms }, Self::Served { for_ms, hold_ms, idle_ms }) = (self, to) else {
             return false;
@@ -86,7 +105,7 @@ impl Report {
         self.systems.iter().find(|(candidate, _)| candidate == system).map(|(_, reach)| *reach)
     }
 
-    fn serves(&self, system: &System) -> bool {
+    pub fn serves(&self, system: &System) -> bool {
         self.takes_users && self.reach(system).is_some_and(Reach::is_served)
     }
 
@@ -111,9 +130,9 @@ pub fn is_silent(contact: Contact, now: Moment) -> bool {
     contact.unanswered_since.is_some_and(|since| now.ms_from(since) >= SILENT_MS)
 }
 
-/// The history of one phone system at this node.
+/// The history of one link, or of all links to one phone system.
 #[derive(Debug)]
-struct Track {
+pub struct Track {
     /// The last message over a link that answers. `None`: the phone system is lost.
     received: Option<Moment>,
     /// When it was last lost or found.
@@ -124,7 +143,31 @@ struct Track {
 }
 
 impl Track {
-    fn reach(&self, now: Moment) -> Reach {
+    /// No link is up yet.
+    pub fn new(now: Moment) -> Self {
+        Self { received: None, since: now, losses: 0, was_served: false }
+    }
+
+    /// `up`: the links that are up.
+    pub fn observe(&mut self, up: impl IntoIterator<Item = Contact>, now: Moment) {
+        let answering = up.into_iter().filter(|contact| !is_silent(*contact, now));
+        let received = answering.map(|contact| contact.received.unwrap_or(now)).max();
+        match (std::mem::replace(&mut self.received, received), received) {
+            (Some(_), None) => {
+                let previous = if now.ms_from(self.since) >= FORGOTTEN_MS { 0 } else { self.losses };
+                (self.since, self.losses) = (now, previous.saturating_add(1));
+            }
+            (None, Some(_)) => (self.since, self.was_served) = (now, true),
+            (Some(_), Some(_)) | (None, None) => {}
+        }
+    }
+
+    /// Whether it has been lost, and its hold-down is not over.
+    pub fn is_held_down(&self, now: Moment) -> bool {
+        self.was_served && !self.reach(now).is_steady()
+    }
+
+    pub fn reach(&self, now: Moment) -> Reach {
         let for_ms = now.ms_from(self.since);
         let Some(received) = self.received else { return Reach::Lost { for_ms } };
         let hold_ms = if self.losses == 0 { 0 } else { HOLD.delay_ms(self.losses) };
@@ -144,23 +187,14 @@ pub struct Handover {
 impl Handover {
     /// For a node that has just started: no link is up.
     pub fn new(systems: impl IntoIterator<Item = System>, now: Moment) -> Self {
-        let lost = |system| (system, Track { received: None, since: now, losses: 0, was_served: false });
+        let lost = |system| (system, Track::new(now));
         Self { started_at: now, local_tracks: systems.into_iter().map(lost).collect(), others: None }
     }
 
     /// `up`: the links to this phone system that are up.
     pub fn observe(&mut self, system: &System, up: impl IntoIterator<Item = Contact>, now: Moment) {
         let Some(track) = self.local_tracks.get_mut(system) else { return };
-        let answering = up.into_iter().filter(|contact| !is_silent(*contact, now));
-        let received = answering.map(|contact| contact.received.unwrap_or(now)).max();
-        match (std::mem::replace(&mut track.received, received), received) {
-            (Some(_), None) => {
-                let previous = if now.ms_from(track.since) >= FORGOTTEN_MS { 0 } else { track.losses };
-                (track.since, track.losses) = (now, previous.saturating_add(1));
-            }
-            (None, Some(_)) => (track.since, track.was_served) = (now, true),
-            (Some(_), Some(_)) | (None, None) => {}
-        }
+        track.observe(up, now);
     }
 
     pub fn report(&self, takes_users: bool, now: Moment) -> Report {

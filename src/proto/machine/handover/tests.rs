@@ -210,3 +210,30 @@ fn a_heartbeat_is_sent_until_the_phone_system_has_answered_after_the_loss() {
         assert_eq!(own.missed_by(&other).collect::<Vec<_>>(), expected);
     }
 }
+
+#[test]
+fn sessions_leave_a_link_only_for_one_that_has_answered_since() {
+    for (case, own, siblings, leave_after_ms, moves) in [
+        ("one of two others serves", lost(1_000), [LOST, STEADY], Some(1_000), true),
+        ("the others flap or are lost", lost(1_000), [LOST, UNSTEADY], Some(1_000), false),
+        ("the whole system may be slow", lost(1_000), [served(60_000, 0, 1_000); 2], Some(1_000), false),
+        ("the site's time is not over", lost(29_999), [STEADY; 2], Some(30_000), false),
+        ("the site's time is over", lost(30_000), [STEADY; 2], Some(30_000), true),
+        ("the site wants them to stay", LOST, [STEADY; 2], None, false),
+    ] {
+        assert_eq!(own.yields_to_any(&siblings, leave_after_ms), moves, "{case}");
+    }
+}
+
+#[test]
+fn a_link_sends_a_heartbeat_if_it_is_idle_or_a_sibling_was_lost_after_its_last_message() {
+    for (idle_ms, sibling, leave_after_ms, is_needed) in [
+        (999, STEADY, Some(1_000), false),
+        (1_000, STEADY, Some(1_000), true),
+        (9_000, STEADY, None, false),
+        (300, lost(200), None, true),
+        (100, lost(200), Some(1_000), false),
+    ] {
+        assert_eq!(served(60_000, 0, idle_ms).needs_heartbeat(&[sibling], leave_after_ms), is_needed, "{idle_ms}");
+    }
+}

@@ -32,7 +32,7 @@ use self::picture::{Part, Picture, Validity};
 pub use self::queue::Priority;
 use self::queue::{Job, Queue};
 use self::subscriber::{Expectation, Stage, Subscriber};
-use crate::actor::messages::{self, FromLink, Purpose, Synchronise};
+use crate::actor::messages::{self, FromLink, PhoneState, Purpose, Synchronise};
 
 /// The subscription of a session that does not run here ends after this time, unless it is repeated.
 pub const RETENTION_MS: u64 = 10_000;
@@ -352,8 +352,14 @@ impl Phones {
         self.sessions_of(device)
     }
 
-    pub fn is_followed(&self, device: &str) -> bool {
-        self.all.get(device).is_some_and(|phone| phone.is_followed())
+    pub fn state(&self, device: &str, now: Moment) -> Option<PhoneState> {
+        let phone = self.all.get(device)?;
+        Some(PhoneState {
+            is_followed: phone.is_followed(),
+            is_refused: phone.retry_at > Some(now.after_ms(RETRY_MS)),
+            is_served: phone.subscribers.iter().any(|subscriber| subscriber.purpose().is_none()),
+            has_calls: !phone.picture.calls.is_empty(),
+        })
     }
 
     pub fn device_of_monitor(&self, xref: &str) -> Option<Arc<str>> {

@@ -84,7 +84,7 @@ impl Site {
     }
 
     fn expect(&mut self, n: usize, purpose: Purpose) {
-        let phone = messages::Phone { session: session(n), link: 0, device: device(n).into(), call: None };
+        let phone = messages::Phone { session: session(n), link: 0, hash: 0, device: device(n).into(), call: None };
         self.table.expect(phone, purpose, None, self.now);
     }
 

@@ -31,6 +31,7 @@ async fn follow(rig: &Rig, purpose: Purpose, sessions: &[&str]) {
     let phone = |name: &str| Phone {
         session: SessionId::new(name),
         link: 0,
+        hash: 0,
         device: name.into(),
         call: (name == "carol").then(|| "1".into()),
     };

@@ -65,6 +65,8 @@ pub struct Pbx {
     view: View,
     /// The link is up again, although `view` is still `Down`.
     is_link_back: bool,
+    /// If the link is down, the session is about to move to one that works.
+    is_move_expected: bool,
     /// The PBX's cross-reference id, of this generation.
     xref: Option<String>,
     features: Option<Arc<Features>>,
@@ -162,9 +164,9 @@ impl Pbx {
         matches!(self.view, View::Down { .. })
     }
 
-    /// Whether a service is refused at once. If the link is back, the service waits for `LinkUp` instead.
+    /// Whether a service is refused at once. If this link or another one is about to serve, it waits for `LinkUp`.
     pub(super) fn is_unreachable(&self) -> bool {
-        self.is_down() && !self.is_link_back
+        self.is_down() && !self.is_link_back && !self.is_move_expected
     }
 
     pub(super) fn is_down_longer_than(&self, ms: u64, now: Moment) -> bool {
@@ -231,6 +233,12 @@ impl Pbx {
 }
 
 impl Session {
+    /// While this is set, commands wait for a link until their deadline.
+    #[doc(hidden)]
+    pub fn set_move_expected(&mut self, is_expected: bool) {
+        self.pbx.is_move_expected = is_expected;
+    }
+
     /// The features that the PBX has reported earlier. The client may request them before this session receives
     /// `LinkUp`.
     pub fn is_offered(&mut self, features: Option<Arc<Features>>) {
@@ -539,6 +547,9 @@ impl Session {
         }
         self.pbx.retry_at = None;
         match self.pbx.view {
+            View::Down { since } if self.pbx.is_move_expected && cx.now < since.after_ms(TURN_TIMEOUT_MS) => {
+                self.pbx.retry_at = Some(cx.now.after_ms(cx.rules.out_of_service_after_ms));
+            }
             View::Down { .. } => self.out_of_service(cx, effects),
             View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),
             View::Up if !self.monitors.is_empty() => self.start_sync(cx, effects),

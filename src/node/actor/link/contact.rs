@@ -1,4 +1,4 @@
-//! A link's part in the [handover](lyncpin_proto::machine::handover) in a pair: it publishes whether it answers, and handles
+//! A link's part in the [handover](lyncpin_proto::machine::handover): it publishes whether it answers, and handles
 //! [`LinkCheck`]s.
 
 use actix::prelude::*;
@@ -11,10 +11,10 @@ use crate::actor::node::link_status::LinkCheck;
 
 impl LinkActor {
     pub(super) fn publish_contact(&mut self, ctx: &mut Context<Self>) {
-        if self.in_pair.is_some() && self.machine.is_unresponsive() {
+        if self.entry.is_some() && self.machine.is_unresponsive() {
             self.probe(Link::probe, ctx);
         }
-        if let Some(entry) = &self.in_pair {
+        if let Some(entry) = &self.entry {
             entry.set_contact(self.machine.contact());
         }
     }

@@ -1,0 +1,127 @@
+//! Moves the sessions of a link that is lost or silent, if its phone system has another server.
+//! [`machine::handover`](lyncpin_proto::machine::handover) decides when.
+//!
+//! | the phone | its session |
+//! |---|---|
+//! | is followed by the other node's [`standby`](super::standby) monitor | moves to that node, and needs no request if it is idle |
+//! | is not | moves to another link of this node, and starts a monitor there |
+
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin_proto::id::SessionId;
+use tokio::time::{sleep, timeout};
+use tracing::warn;
+
+use super::following::{self, Following, Question};
+use super::handover::{CHECK_INTERVAL, RETRY_DELAY, record_later};
+use super::reports::{self, RESPONSE_TIMEOUT};
+use super::switchover::{ASKED_MAX, Switchover};
+use crate::actor::messages::{AskSessions, SessionNotice};
+use crate::actor::node::Node;
+use crate::actor::node::link_status::LinkCheck;
+use crate::actor::node::links::LinkEntry;
+use crate::runtime::polls;
+
+/// Sessions that change their link together. The requests of many more would overflow the new link's mailbox.
+const AT_ONCE: usize = 256;
+/// The pause between two such groups, and between two checks while the sessions wait for their move.
+const SHORT_PAUSE: Duration = Duration::from_millis(40);
+
+/// Watches one link until it is dropped.
+pub(crate) async fn run(node: &Arc<Node>, link: &LinkEntry) -> Infallible {
+    if node.links.siblings(link).next().is_none() {
+        return std::future::pending().await;
+    }
+    loop {
+        let now = node.clock.now();
+        let reach = link.observe(now);
+        let siblings = Vec::from_iter(node.links.siblings(link).map(|sibling| sibling.observe(now)));
+        let leave_after_ms = link.leave_after_ms();
+        if reach.needs_heartbeat(&siblings, leave_after_ms) {
+            link.check_soon(LinkCheck::Probe);
+        }
+        if reach.yields_to_any(&siblings, leave_after_ms) && node.may_act() {
+            leave(node, link).await;
+        }
+
+        if !reach.is_served() && !link.is_given_up() && node.links.has_alternative(link, u64::MAX) {
+            sleep(SHORT_PAUSE).await;
+        } else {
+            polls::pause(CHECK_INTERVAL).await;
+        }
+    }
+}
+
+async fn leave(node: &Arc<Node>, link: &LinkEntry) {
+    // No command may reach the server after its session has moved.
+    link.check(LinkCheck::CloseIfSilent).await;
+    if link.observe(node.clock.now()).is_served() {
+        return;
+    }
+    link.give_up();
+
+    let sessions = sessions_of(node, link).await;
+    if sessions.is_empty() {
+        return;
+    }
+    warn!(link = %link.name, sessions = sessions.len(), "the link is lost: its sessions move to another server");
+    if let Some(successor) = standby_node(node, link).await {
+        move_to_standby(node, &successor, &sessions).await;
+    }
+
+    // Sessions that have moved to the other node have no route here any more.
+    for group in sessions.chunks(AT_ONCE) {
+        for session in group.iter().filter_map(|id| node.routes.session(id)) {
+            session.notify(SessionNotice::LeaveLink { link: link.name.as_str().into() });
+        }
+        sleep(SHORT_PAUSE).await;
+    }
+    sleep(RETRY_DELAY).await;
+}
+
+/// Those with calls come first.
+async fn sessions_of(node: &Node, link: &LinkEntry) -> Vec<SessionId> {
+    let Some(table) = link.table() else { return Vec::new() };
+    let mut sessions = table.sessions.send(AskSessions).await.unwrap_or_default();
+    // The link's probes bind as sessions do.
+    sessions.retain(|id| node.routes.session(id).is_some());
+    sessions
+}
+
+/// The node that may have standby monitors for the phones of this link, if it takes their sessions.
+async fn standby_node(node: &Node, link: &LinkEntry) -> Option<String> {
+    // A drain can last for minutes, and these sessions cannot wait for its end.
+    if !link.spreads_standby() || node.routes.switchover.try_lock().is_err() {
+        return None;
+    }
+    let (name, _) = reports::of_others(node).await.into_iter().find(|(_, report)| report.serves(&link.system))?;
+    Some(name)
+}
+
+/// Moves the sessions whose phones the successor follows.
+async fn move_to_standby(node: &Arc<Node>, successor: &str, sessions: &[SessionId]) {
+    let mut followed = Vec::new();
+    let mut with_calls = BTreeSet::new();
+    for group in sessions.chunks(ASKED_MAX) {
+        let question = Question { follow: group.to_vec(), only_reports: true };
+        let Ok(Ok(answer)) = timeout(RESPONSE_TIMEOUT, following::ask(node, successor, &question)).await else { break };
+        for (session, state) in question.follow.into_iter().zip(answer.phones.unwrap_or_default()) {
+            if state == Following::Followed {
+                followed.push(session);
+            }
+        }
+        with_calls.extend(answer.with_calls);
+    }
+
+    // Only the successor knows which phones have begun to ring since the loss.
+    let (urgent, idle) = followed.into_iter().partition(|session| with_calls.contains(session));
+    let is_wanted = || node.may_act() && node.is_member(successor);
+    let mut switchover = Switchover::new(node, successor);
+    if switchover.move_at_once(|| urgent, &is_wanted).await {
+        switchover.move_at_once(|| idle, &is_wanted).await;
+    }
+    record_later(node, switchover, successor);
+}

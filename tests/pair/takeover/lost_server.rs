@@ -1,0 +1,135 @@
+//! One of two servers of a phone system is lost at both nodes.
+
+use futures_util::future::join_all;
+use lyncpin::client::{Phase, RccUser};
+use lyncpin::csta::Service;
+use lyncpin::lab::pbx::{Occurrence, Request};
+
+use super::{all_sign_in, identities};
+use crate::support::pair::{PATIENCE, Pair, device, run};
+use crate::support::voters::Phones;
+
+const USERS: usize = 8;
+
+struct Site {
+    pair: Pair,
+    phones: Phones,
+    users: Vec<RccUser>,
+}
+
+impl Site {
+    async fn start(has_standby: bool) -> Self {
+        let phones = Phones::start(USERS).await;
+        let mut links = String::new();
+        for (n, address) in (1..).zip(phones.pbx.addresses()) {
+            // Missed heartbeats alone would end a silent connection only after the test's patience.
+            links += &format!(
+                "[[cti]]\nname = \"pbx{n}\"\naddress = \"csta://{address}\"\nstandby_monitors = {has_standby}\n\
+                 heartbeat_s = 600\nbackoff_max_ms = 250\n"
+            );
+        }
+        let mut pair = Pair::start_with("wan", USERS, false, Some((&|_| links.clone(), &|n| n.to_string()))).await;
+        for id in [1, 2] {
+            pair.until_ctl(id, &["links"], |links| links[0]["state"] == "up" && links[1]["state"] == "up").await;
+        }
+        let users = pair.users(USERS, 1).await;
+        all_sign_in(&users).await;
+        Self { pair, phones, users }
+    }
+
+    async fn control(&self, request: Request) {
+        let reply = self.phones.ask(request).await;
+        assert!(reply.is_ok(), "{reply:?}");
+    }
+
+    /// Waits until each node has one monitor for each phone, and the status allows a restart.
+    async fn until_spread(&self) {
+        let count = |links: &serde_json::Value, n: usize| links[n]["monitors"].as_u64().unwrap_or(0) as usize;
+        for id in [1, 2] {
+            self.pair.until_ctl(id, &["links"], |links| count(links, 0) + count(links, 1) == USERS).await;
+        }
+        self.pair.until_ctl(1, &["status"], |status| status.to_string().contains("may be restarted")).await;
+        let at_first =
+            count(&self.pair.ctl(1, &["links"]).await.1, 0) + count(&self.pair.ctl(2, &["links"]).await.1, 0);
+        assert_eq!(at_first, USERS, "each server has one monitor for each phone");
+    }
+
+    /// Each user sends a command as soon as the nodes have noticed that the first server has closed.
+    async fn commands_wait_for_the_move(&self) {
+        self.control(Request::Refuse { link: "pbx1".into(), on: true }).await;
+        self.control(Request::Drop { link: "pbx1".into() }).await;
+        for id in [1, 2] {
+            self.pair.until_ctl(id, &["links"], |links| links[0]["state"] != "up").await;
+        }
+        for reply in join_all(self.users.iter().map(|user| user.make_call("tel:+15035550100"))).await {
+            assert!(reply.as_ref().unwrap().is_done(), "{reply:?}");
+        }
+        assert_eq!(self.count(|service| matches!(service, Service::MakeCall { .. })).await, USERS);
+        for n in 0..USERS {
+            self.control(Request::Hangup { device: device(n), call: None }).await;
+        }
+    }
+
+    async fn calls_are_shown(&self) {
+        for (n, user) in self.users.iter().enumerate() {
+            self.control(Request::Ring { device: device(n), from: Some("+14165550199".into()) }).await;
+            assert!(user.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.is_some(), "{}", user.name());
+        }
+    }
+
+    async fn count(&self, is_meant: fn(&Service) -> bool) -> usize {
+        let history = self.phones.history(0).await;
+        let is_counted = |what: &Occurrence| matches!(what, Occurrence::Service { service, .. } if is_meant(service));
+        history.iter().filter(|entry| is_counted(&entry.what)).count()
+    }
+}
+
+#[test]
+fn both_servers_can_be_lost_in_turn_when_the_status_allows_it() {
+    run(async {
+        let site = Site::start(true).await;
+        let were = identities(&site.users);
+        site.until_spread().await;
+        site.commands_wait_for_the_move().await;
+        // Both monitors of each phone are at the second server now, and must spread again.
+        for id in [1, 2] {
+            site.pair.until_ctl(id, &["links"], |links| links[1]["monitors"] == USERS).await;
+        }
+        site.control(Request::Heal { link: None }).await;
+        site.until_spread().await;
+
+        // Each session goes to its standby monitor, which is at the other node.
+        let sessions_at = async |id| site.pair.ctl(id, &["links"]).await.1;
+        let before = sessions_at(1).await[1]["sessions"].clone();
+        site.control(Request::Freeze { link: "pbx2".into(), on: true }).await;
+        site.calls_are_shown().await;
+        assert_eq!(sessions_at(2).await[0]["sessions"], before);
+        assert_eq!(identities(&site.users), were);
+    });
+}
+
+#[test]
+fn a_takeover_uses_the_standby_monitors_at_the_other_server() {
+    run(async {
+        let site = Site::start(true).await;
+        site.until_spread().await;
+        let is_start = |service: &Service| matches!(service, Service::MonitorStart { .. });
+        let before = site.count(is_start).await;
+        site.pair.kill(1);
+        // This front end accepts no connections, so node 2 needs a request of each user.
+        for user in &site.users {
+            assert!(user.do_not_disturb().await.unwrap().is_done());
+        }
+        site.calls_are_shown().await;
+        assert_eq!(site.count(is_start).await, before);
+    });
+}
+
+#[test]
+fn without_standby_monitors_the_sessions_change_their_link() {
+    run(async {
+        let site = Site::start(false).await;
+        site.commands_wait_for_the_move().await;
+        site.calls_are_shown().await;
+    });
+}
