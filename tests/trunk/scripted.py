@@ -7,7 +7,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 from customer import Site
-from guide import NODES, PHONE_SYSTEM, whole
+from guide import NODES, PHONE_SYSTEM, blocks, whole
 from mediation import Call, response_to
 from pair import SIMULATED_LINK, Settings
 from phones import Headers, Message, token
@@ -19,6 +19,8 @@ GATEWAY, LYNC, PHONES = "127.0.0.1", "127.0.0.12", "127.0.0.21"
 SECOND_SERVER, STRANGERS = "127.0.0.45", ["127.0.0.44", "127.0.0.46"]
 # By then the voters have closed their connections with a frozen node, so it learns late that it was replaced.
 FROZEN = 27.0
+# Longer than Lync's fast failover timer, and than the node's `answer_timeout_ms`.
+WITHOUT_PROGRESS = 12.0
 CONFIGURATION = f"""
 [node]
 data_dir = "data"
@@ -328,9 +330,25 @@ async def set_up_without_quorum(site: Site) -> None:
     require(not invites(second, 5004), "a call that another node may have is not placed again")
 
 
+async def slow_call(site: Site) -> None:
+    """The only phone system sends just 100 Trying for a long time, as it may for a call abroad."""
+    commands = blocks("powershell", "3. Lync")[0]
+    require("-EnableFastFailoverTimer $false" in commands, "the guide's commands let Lync wait")
+    scripted, number = Scripted(site), "+41445550123"
+    await scripted.start(CONFIGURATION.partition('[[trunk.peers]]\nname = "pbx2"')[0] + SIMULATED_LINK)
+    (await scripted.lync.connect()).write(scripted.lync.request("INVITE", number).bytes())
+    invite, flow = await scripted.phones.next("INVITE", number)
+    flow.write(response_to(invite, "100 Trying").bytes())
+    await asyncio.sleep(WITHOUT_PROGRESS)
+    flow.write(response_to(invite, "200 OK").bytes())
+    await scripted.lync.next("SIP/2.0 200", number)
+    require(not scripted.phones.find("CANCEL"), "the node waits too")
+
+
 CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {
     "addresses": addresses,
     "pool": pool,
+    "slow_call": slow_call,
     "woken": woken,
     "set_up_without_quorum": set_up_without_quorum,
 }
