@@ -118,28 +118,25 @@ def optional_outside_line(office: Office) -> None:
     )
 
 
-def caller_with_a_rival_reading(office: Office) -> None:
-    """These digits are New York, and also New Zealand without a plus."""
-    uncertain = "6467891234;phone-context=uncertain.invalid"
-    office.begin_with({"country_code": "1"})
-    office.misses_call("6467891234")
+def caller_with_two_readings(office: Office) -> None:
+    """These digits are Zurich without a plus, or a German number without the national prefix."""
+    uncertain = "41445550124;phone-context=uncertain.invalid"
+    office.begin_with(MUNICH)
+    office.misses_call("41445550124")
     until("the call-back is open", lambda: [row["is_pending"] for row in office.recent(uncertain)] == [True])
-    office.lab.ask("outside:0116467891234 mode auto")
-    office.anna.page("POST", "/command", {"do": "call", "number": "+6467891234"})
+    office.lab.ask("outside:0041445550124 mode auto")
+    office.anna.page("POST", "/command", {"do": "call", "number": "+41445550124"})
     until("the call-back is done", lambda: [row["is_pending"] for row in office.recent(uncertain)] == [False])
     office.hang_up(PHONE)
-    office.misses_call("2065550124")
-    office.misses_call("6467891235")
-    until("a national caller has made the next one certain", lambda: office.recent("+16467891235"))
 
 
-def local_caller_with_the_outside_line(office: Office) -> None:
+def callers_in_a_form_that_is_not_stated(office: Office) -> None:
     office.begin_with(MUNICH | {"outside_line": "0"})
-    office.misses_call("030555013")
-    until("the caller is from Berlin", lambda: office.recent("+4930555013"))
-    office.misses_call("001715550124")
+    for last in range(6):
+        office.misses_call(f"00171555020{last}")
+    until("the status suggests the form", lambda: "seem to be reported with the outside line." in office.status())
     office.misses_call("030555014")
-    until("the caller may be a local one", lambda: office.recent("030555014;phone-context=uncertain.invalid"))
+    until("the national form still wins", lambda: office.recent("+4930555014"))
 
 
 def all_readings_in_the_form(office: Office) -> None:
@@ -162,8 +159,8 @@ def forms_of_callers(site: Site) -> None:
             assert status == 409 and "E.164 number" in str(body), (number, body)
         callers_without_a_plus(office)
         optional_outside_line(office)
-        caller_with_a_rival_reading(office)
-        local_caller_with_the_outside_line(office)
+        caller_with_two_readings(office)
+        callers_in_a_form_that_is_not_stated(office)
         all_readings_in_the_form(office)
 
 

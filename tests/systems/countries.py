@@ -151,7 +151,7 @@ class Desk:
         state, role, result = (
             ("incoming", "callingDevice", "missed") if is_missed else ("talking", "calledDevice", "answered")
         )
-        earlier = {event["id"] for event in crm.events("ringing")}
+        earlier = {event["id"] for kind in ("ringing", "ended") for event in crm.events(kind)}
         self.lync.documents.clear()
         begin()
         becomes("the call on the page", self.calls_on_page, [(party.number, party.name, state)])
@@ -297,8 +297,7 @@ def main() -> None:
     desk = Desk(Office(Path(tempfile.gettempdir()), RealAsterisk, is_pair=False))
 
     def run(name: str) -> None:
-        # In these countries, the caller from Zurich may also be a national one after the outside line 0.
-        desk.move_to(COUNTRIES[name], caller_numbers="national" if name in ("germany", "italy") else "")
+        desk.move_to(COUNTRIES[name])
         for step in steps(desk, COUNTRIES[name]):
             step()
         if name == "germany":

@@ -25,7 +25,7 @@ AMBIGUOUS = "030555012"
 # Each reading as the page shows it, and as the provider gets it.
 READINGS = {"+49 30 555012": "030555012", "+49 89 30555012": "30555012"}
 # The provider would otherwise reject these, because of their last digits.
-ANSWERING = ["0897654321", "0041445550123", "015125550123", "12065550123"]
+ANSWERING = ["0897654321", "0041445550123", "12065550123"]
 HOLD_PREVIEWS = """
     const [original, { promise, resolve }] = [fetch, Promise.withResolvers()];
     window.fetch = async (url, options) => {
@@ -220,16 +220,16 @@ def links(person: Person) -> None:
 
 
 def uncertain_caller(person: Person) -> None:
-    """It is a German mobile after the outside line, or a number in Texas."""
-    caller = "outside:0015125550123"
+    """It is Zurich without a plus, or a German number without the national prefix."""
+    caller = "outside:41445550123"
     person.lab.ask(f"{caller} dial {A}")
     shows(person.desk.page, "incoming")
     person.lab.ask(f"{caller} hangup")
     person.desk.office.until_idle()
-    person.clicks_newest_call("5125550123", is_pending=True)
-    person.is_asked("Germany", "USA")
-    person.chooses("Germany")
-    person.has_called("015125550123")
+    person.clicks_newest_call("41445550123", is_pending=True)
+    person.is_asked("Germany", "Switzerland")
+    person.chooses("Switzerland")
+    person.has_called("0041445550123")
 
 
 def programs(person: Person) -> None:

@@ -5,11 +5,12 @@ Each number here is another valid one if its origin is mistaken: the mobile woul
 
 import socket
 import tempfile
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
 from cases import answers
-from countries import BERLIN, COUNTRIES, Desk, Party, bare, becomes
+from countries import BERLIN, COUNTRIES, CUSTOMER, Desk, Party, bare, becomes
 from office import DIAL_PLAN, Office, shows
 from phone_systems import A, B, RealAsterisk
 from rig import until
@@ -122,8 +123,42 @@ def gives_up_in_queue(desk: Desk) -> None:
         becomes("the length of the queue", count_waiting, 0)
 
 
+def move_with_contact(desk: Desk, country: str, number: str, digits: str) -> Party:
+    """The new dial plan states no form of callers."""
+    contact = Party(number, digits, CUSTOMER)
+    desk.move_to(replace(COUNTRIES[country], customer=contact, written=number))
+    return contact
+
+
+def lync_calls_back(desk: Desk, party: Party, reported: str) -> None:
+    missed = desk.misses(party, reported)
+    desk.reaches(party, party.digits, partial(desk.lync.do, "call", number=missed["number"]))
+
+
+def caller_from_abroad(desk: Desk) -> None:
+    """These digits are also the outside line and a German number."""
+    contact = move_with_contact(desk, "germany", "+41446681800", "0041446681800")
+    lync_calls_back(desk, contact, "0041446681800")
+
+
+def caller_without_a_plus(desk: Desk) -> None:
+    """These digits are also a German number without the national prefix."""
+    contact = move_with_contact(desk, "germany", "+491715550123", "01715550123")
+    lync_calls_back(desk, contact, "491715550123")
+
+
+def caller_with_ten_digits(desk: Desk) -> None:
+    """In the United States, these digits stay New York, although they are New Zealand in the form of another caller."""
+    contact = move_with_contact(desk, "united_states", "+16467891234", "16467891234")
+    lync_calls_back(desk, contact, "6467891234")
+    desk.misses(Party("+442079460123", "011442079460123"), "442079460123")
+    lync_calls_back(desk, contact, "6467891234")
+
+
+IN_MUNICH = [blind_transfer, operator_panel, second_endpoint, parked_party, gives_up_in_queue]
+# The last ones replace the contact and the dial plan.
 CASES = {
-    case.__name__: case for case in [blind_transfer, operator_panel, second_endpoint, parked_party, gives_up_in_queue]
+    case.__name__: case for case in [*IN_MUNICH, caller_from_abroad, caller_with_ten_digits, caller_without_a_plus]
 }
 
 

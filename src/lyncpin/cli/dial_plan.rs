@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use lyncpin_proto::config::{CallerNumbers, Config};
-use lyncpin_proto::machine::dial_plan::{CallerEvidence, Origin};
+use lyncpin_proto::config::Config;
+use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::number::{NumberError, Numbers, Source, Target};
 use lyncpin_proto::machine::party::is_uncertain;
 use lyncpin_proto::machine::tel::Tel;
@@ -120,7 +120,6 @@ fn explain(out: &mut impl Write, numbers: Numbers<'_>, typed: &str, tel: &Tel) -
         write_readings(out, numbers, place, typed, source, &from_lync)?;
     }
     write_shown(out, numbers, "reported by the phone system, Lync shows", tel, Origin::Caller)?;
-    write_rivals(out, numbers, tel)?;
     let outside_line = numbers.plan.outside_line();
     let has_outside_line = !outside_line.is_empty() && tel.number.starts_with(outside_line);
     let as_caller = numbers.shown_from(&tel.number, Origin::Caller);
@@ -164,30 +163,6 @@ fn write_shown(out: &mut impl Write, numbers: Numbers<'_>, label: &str, tel: &Te
         return write_row(out, label, &shown, COLLEAGUE);
     }
     write_row(out, label, &shown, &numbers.plan.shown_from(tel, origin, numbers.link).by.to_string())
-}
-
-/// Writes the other parties that a running link may offer for a caller, depending on its recent callers.
-fn write_rivals(out: &mut impl Write, numbers: Numbers<'_>, caller: &Tel) -> io::Result<()> {
-    let usual = numbers.shown_from(&caller.number, Origin::Caller);
-    for (evidence, condition) in [
-        (CallerEvidence::new(), "caller_numbers is not set: until other callers rule it out"),
-        (
-            CallerEvidence::from([vec![CallerNumbers::WithOutsideLine]]),
-            "caller_numbers is not set: if other callers have the outside line",
-        ),
-    ] {
-        let Some(plan) = numbers.plan.with_evidence(numbers.link, &evidence) else { continue };
-        let at_link = Numbers { plan: &plan, ..numbers }.shown_from(&caller.number, Origin::Caller);
-        if at_link != usual
-            && let Ok(readings) = numbers.readings(&at_link, Source::Person)
-        {
-            for rival in readings.targets.iter().filter(|target| target.shown != usual) {
-                write_row(out, "as a caller, a click also offers", &rival.shown, condition)?;
-            }
-            break;
-        }
-    }
-    Ok(())
 }
 
 fn deciding_setting(target: &Target) -> String {
@@ -253,10 +228,5 @@ mod tests {
         );
         assert_eq!(err, "");
         assert!(test(&["+49ABC"]).1.contains("holds the letter `A`"));
-
-        std::fs::write(&file, text.replace("caller_numbers = \"national\"", "area_code = \"89\"")).expect("written");
-        let (out, _) = test(&["030555012", "01715550123", "442079460123"]);
-        let rivals = out.lines().filter_map(|line| line.split_once("a click also offers")?.1.split_whitespace().next());
-        assert_eq!(Vec::from_iter(rivals), ["tel:+498930555012", "tel:+49442079460123"]);
     }
 }

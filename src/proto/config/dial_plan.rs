@@ -50,7 +50,7 @@ settings! {
         called_numbers: CalledNumbers = CalledNumbers::Unknown;
         /// How the phone system reports a caller that has no plus. For +4930555012, national is 030555012,
         /// with_outside_line 0030555012, without_plus 4930555012, and without_national_prefix 30555012. While that is
-        /// unknown, a caller with two valid readings is shown unchanged, and a click offers both.
+        /// unknown, the national form applies if the digits are valid in it, and otherwise the other forms are tried.
         caller_numbers: CallerNumbers = CallerNumbers::Unknown;
         /// How a CRM or a script writes a number that has no plus: as it is dialled at a phone, or without the outside
         /// line. While that is unknown, the number's length and blanks decide.

@@ -76,7 +76,10 @@ impl PhoneCheck {
         let problem = match stated {
             // No answer would help this site.
             CallerNumbers::Unknown if suggested.is_empty() => return None,
-            CallerNumbers::Unknown => "are uncertain, because the dial plan does not state their form".to_owned(),
+            CallerNumbers::Unknown => {
+                "are not in national format, so a call-back may reach a stranger until the dial plan states their form"
+                    .to_owned()
+            }
             _ => format!("are not {}, as the dial plan states, so a call-back may reach a stranger", describe(stated)),
         };
         let suggestion = if suggested.is_empty() {

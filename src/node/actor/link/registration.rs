@@ -65,7 +65,6 @@ impl LinkActor {
                 self.legs = Some(super::Legs::new(node.clone(), entry.clone(), &self.config));
             }
         }
-        entry.recent_callers.publish(node, &entry.name);
         self.on_caller = {
             let (node, entry) = (node.clone(), entry.clone());
             Box::new(move |caller: Party<'_>| entry.recent_callers.note(&node, &entry.name, caller))

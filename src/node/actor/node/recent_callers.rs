@@ -2,18 +2,14 @@
 //!
 //! One misfit proves nothing, because a caller ID can be cut off or forged. So each number counts once, and only several
 //! misfits are reported. No number is kept, so the privacy settings of the call lists need not apply.
-//!
-//! If the site states no form, the same callers decide between the two readings of a later one: see `dial_plan/rivals.rs`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher, RandomState};
-use std::sync::Arc;
 
 use lyncpin_proto::config::CallerNumbers;
 use lyncpin_proto::csta::{EventBody, LocalState};
-use lyncpin_proto::machine::dial_plan::{CallerEvidence, CallerFit, Origin};
+use lyncpin_proto::machine::dial_plan::{CallerFit, Origin};
 use lyncpin_proto::machine::party::Party;
-use lyncpin_proto::machine::rules::Rules;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::whole_call::Part;
 use parking_lot::Mutex;
@@ -21,8 +17,6 @@ use parking_lot::Mutex;
 use super::Node;
 
 const CALLERS_MAX: usize = 20;
-/// The forms of a caller count for this many callers, because a second trunk may be used rarely.
-const EVIDENCE_CALLERS_MAX: usize = 1_000;
 /// A form is suggested if it fits this many misfits. In a wrong form, about half of the callers can be valid by chance.
 const SUGGESTION_MISFITS_MIN: usize = 5;
 /// Without a suggestion, this many misfits are reported.
@@ -34,8 +28,6 @@ pub struct RecentCallers {
     hasher: RandomState,
     /// The newest first.
     callers: Mutex<VecDeque<Caller>>,
-    /// The entries of [`CallerEvidence`], each with the number of further callers after which it is forgotten.
-    evidence: Mutex<BTreeMap<Vec<CallerNumbers>, usize>>,
 }
 
 /// One caller, as judged when the phone rang.
@@ -43,7 +35,6 @@ struct Caller {
     /// Recognises a repeated caller, and is too short to identify a number.
     hash: u16,
     fit: CallerFit,
-    valid_forms: Vec<CallerNumbers>,
 }
 
 /// Callers keep failing to fit the dial plan.
@@ -89,22 +80,8 @@ impl RecentCallers {
         if let Ok(tel) = Tel::of_device(device) {
             // An E.164 number fits every form. It counts, so that the report ends if the provider changes to E.164.
             let fit = if tel.is_global() { CallerFit::Fits } else { numbers.plan.caller_fit(&tel, numbers.link) };
-            self.add(Caller {
-                hash: self.hasher.hash_one(&tel.number) as u16,
-                fit,
-                valid_forms: numbers.plan.valid_forms(&tel),
-            });
-            self.publish(node, link);
+            self.add(Caller { hash: self.hasher.hash_one(&tel.number) as u16, fit });
         }
-    }
-
-    /// Gives the node's dial plan the forms of these callers. A link also calls it before its first caller.
-    pub(crate) fn publish(&self, node: &Node, link: &str) {
-        let evidence: CallerEvidence = self.evidence.lock().keys().cloned().collect();
-        node.rules.rcu(|rules| match rules.dial_plan.with_evidence(link, &evidence) {
-            Some(plan) => Arc::new(Rules { dial_plan: Arc::new(plan), ..(**rules).clone() }),
-            None => rules.clone(),
-        });
     }
 
     fn add(&self, caller: Caller) {
@@ -112,17 +89,6 @@ impl RecentCallers {
             return;
         }
         let mut callers = self.callers.lock();
-        let mut evidence = self.evidence.lock();
-        if callers.iter().all(|earlier| earlier.hash != caller.hash) {
-            for remaining in evidence.values_mut() {
-                *remaining -= 1;
-            }
-            evidence.retain(|_, remaining| *remaining > 0);
-        }
-        // Evidence of the outside line makes most national callers uncertain, so a forged caller ID must not count long.
-        let has_outside_line = caller.valid_forms.contains(&CallerNumbers::WithOutsideLine);
-        evidence.insert(caller.valid_forms.clone(), if has_outside_line { CALLERS_MAX } else { EVIDENCE_CALLERS_MAX });
-
         callers.retain(|earlier| earlier.hash != caller.hash);
         callers.push_front(caller);
         callers.truncate(CALLERS_MAX);
@@ -154,7 +120,7 @@ mod tests {
     use super::*;
 
     fn misfit(hash: u16, forms: &[CallerNumbers]) -> Caller {
-        Caller { hash, fit: CallerFit::Misfits(forms.to_vec()), valid_forms: forms.to_vec() }
+        Caller { hash, fit: CallerFit::Misfits(forms.to_vec()) }
     }
 
     #[test]
@@ -166,27 +132,13 @@ mod tests {
         assert_eq!(callers.misfits(), None);
         callers.add(misfit(5, &[CallerNumbers::WithoutPlus]));
         for hash in 6..=20 {
-            callers.add(Caller { hash, fit: CallerFit::Fits, valid_forms: Vec::new() });
+            callers.add(Caller { hash, fit: CallerFit::Fits });
         }
-        callers.add(Caller { hash: 21, fit: CallerFit::NoEvidence, valid_forms: Vec::new() });
+        callers.add(Caller { hash: 21, fit: CallerFit::NoEvidence });
         let suggested = vec![CallerNumbers::WithoutPlus];
         assert_eq!(callers.misfits(), Some(Misfits { count: 5, total: 20, suggested }));
-        callers.add(Caller { hash: 22, fit: CallerFit::Fits, valid_forms: Vec::new() });
+        callers.add(Caller { hash: 22, fit: CallerFit::Fits });
         assert_eq!(callers.misfits(), None);
-    }
-
-    #[test]
-    fn the_form_of_a_rare_trunk_outlasts_the_recent_callers() {
-        for (form, lifetime) in [(CallerNumbers::WithoutPlus, 1_000), (CallerNumbers::WithOutsideLine, 20)] {
-            let callers = RecentCallers::default();
-            callers.add(misfit(0, &[form]));
-            for hash in 1..=lifetime {
-                // A caller who rings two phones counts once.
-                callers.add(misfit(hash, &[CallerNumbers::National]));
-                callers.add(misfit(hash, &[CallerNumbers::National]));
-                assert_eq!(callers.evidence.lock().contains_key([form].as_slice()), hash < lifetime, "{form:?} {hash}");
-            }
-        }
     }
 
     #[test]

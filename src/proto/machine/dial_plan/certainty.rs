@@ -6,8 +6,8 @@
 //! | any | it has a plus, but is a number only without it |
 //! | dialled | in no other case |
 //! | written | it has two readings, or its digits would reach another party |
-//! | renamed | it is uncertain as written, has a rival reading, or is another party in the provider's stated form |
-//! | caller | it has two readings or a rival one, or does not fit the stated form, or its digits would reach another party |
+//! | renamed | it is uncertain as written, or is another party in the provider's stated form |
+//! | caller | it has two readings, or does not fit the stated form, or its digits would reach another party |
 //! | called | it is valid with and without the outside line, and `called_numbers` does not decide |
 //! | unknown | it is one party if it was dialled, and another one as a caller; otherwise as for the origin that fits |
 
@@ -30,16 +30,14 @@ impl DialPlan {
             Origin::Dialled => Some((tel.clone(), origin)),
             Origin::Written if site.is_certain_as_written(tel) => Some((tel.clone(), origin)),
             Origin::Written => None,
-            Origin::Renamed if site.is_contested(&tel.number, link) || site.differs_in_provider_form(tel) => None,
+            Origin::Renamed if site.differs_in_provider_form(tel) => None,
             Origin::Renamed => self.if_certain(tel, Origin::Written, link),
             Origin::Called => Some((site.as_dialled(tel, form)?, Origin::Dialled)),
             Origin::Unknown if self.depends_on_origin(tel, link) => None,
             Origin::Unknown if site.caller_readings(&tel.number).is_empty() && site.as_called(tel, form).is_some() => {
                 self.if_certain(tel, Origin::Called, link)
             }
-            Origin::Caller | Origin::Unknown if site.is_certain_at_link(tel, link) => {
-                Some((tel.clone(), Origin::Caller))
-            }
+            Origin::Caller | Origin::Unknown if site.is_certain_caller(tel) => Some((tel.clone(), Origin::Caller)),
             Origin::Caller | Origin::Unknown => None,
         }
     }
@@ -197,12 +195,6 @@ impl Site<'_> {
         }
         let Some(stated) = self.in_form(&tel.number, form).filter(Reading::is_assigned) else { return false };
         self.written_readings(&tel.number).iter().any(|written| written.global != stated.global)
-    }
-
-    /// Whether a caller is certain also in view of the link's recent callers.
-    pub fn is_certain_at_link(self, caller: &Tel, link: &str) -> bool {
-        let digits = caller.number.as_str();
-        self.is_certain_caller(caller) && !self.is_contested(digits, link) && !self.has_local_rival(digits, link)
     }
 
     pub fn is_certain_caller(self, caller: &Tel) -> bool {

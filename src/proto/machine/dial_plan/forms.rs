@@ -35,7 +35,8 @@ pub enum CallerFit {
     /// The setting does not apply: the number is short, has a plus or a type of number, or matches a rule.
     NoEvidence,
     Fits,
-    /// The caller is uncertain. It is a valid number in these forms, of which there may be none.
+    /// The caller is not in the stated form, or not in the national one if none is stated. It is a valid number in these
+    /// forms, of which there may be none.
     Misfits(Vec<CallerNumbers>),
 }
 
@@ -106,17 +107,20 @@ impl DialPlan {
         if has_type || digits.len() <= SHORT_DIGITS_MAX || self.is_internal(digits) || self.has_rule(reported, link) {
             return CallerFit::NoEvidence;
         }
-        // The status must not suggest only the national form for a caller that may be a local one.
-        if site.has_local_rival(digits, link) {
-            return CallerFit::Misfits(vec![CallerNumbers::National, CallerNumbers::WithOutsideLine]);
-        }
-        if site.is_certain_at_link(reported, link) {
-            return if site.caller_readings(digits).is_empty() { CallerFit::NoEvidence } else { CallerFit::Fits };
-        }
-        let valid = self.valid_forms(reported);
         let mut forms = self.distinct_forms();
-        forms.retain(|form| valid.contains(form));
-        CallerFit::Misfits(forms)
+        forms.retain(|form| site.valid_in_form(digits, *form).is_some());
+        if !site.is_certain_caller(reported) {
+            return CallerFit::Misfits(forms);
+        }
+        if site.caller_readings(digits).is_empty() {
+            return CallerFit::NoEvidence;
+        }
+        // This caller is read correctly, but the next one in its form may be a national number by chance.
+        let needs_other_form = !forms.is_empty() && !forms.contains(&CallerNumbers::National);
+        if needs_other_form && self.caller_numbers() == CallerNumbers::Unknown {
+            return CallerFit::Misfits(forms);
+        }
+        CallerFit::Fits
     }
 
     /// The forms of callers, without those that are the national form at this site.

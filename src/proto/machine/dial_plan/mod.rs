@@ -11,13 +11,11 @@ mod forms;
 mod italy;
 mod network;
 mod reading;
-mod rivals;
 #[cfg(test)]
 pub(crate) mod tests;
 mod translation;
 mod typed;
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use fancy_regex::{Regex, RegexBuilder};
@@ -29,7 +27,6 @@ pub use self::forms::CallerFit;
 use self::forms::Forms;
 pub(super) use self::italy::{is_only_italian_mobile, mobile_reading as italian_mobile_reading};
 use self::network::Site;
-pub use self::rivals::CallerEvidence;
 use self::translation::Translation;
 pub(super) use self::typed::Writer;
 pub use super::party::is_uncertain;
@@ -85,8 +82,6 @@ pub struct DialPlan {
     rules: Vec<Rule>,
     address_book: Vec<Rule>,
     forms: Forms,
-    /// For each running link.
-    evidence: BTreeMap<String, CallerEvidence>,
 }
 
 /// A regular expression for the whole number, and what the number becomes.
@@ -192,7 +187,6 @@ impl DialPlan {
             rules,
             address_book,
             forms: Forms::default(),
-            evidence: BTreeMap::new(),
         }
     }
 

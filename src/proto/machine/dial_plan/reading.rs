@@ -11,15 +11,15 @@
 //! | caller | `"with_outside_line"` | `0030555012`, `00041445550123` |
 //! | caller | `"without_plus"` | `4930555012`, `41445550123` |
 //! | caller | `"without_national_prefix"` | `30555012`, `0041445550123` |
-//! | caller | `"unknown"` | each of these four forms in which the digits are valid |
+//! | caller | `"unknown"` | as written |
 //! | unknown | | as a caller |
-//! | written, renamed | | the national form if the digits are valid in it, and otherwise as for `"unknown"` |
+//! | written, renamed | | the national form if the digits are valid in it, and otherwise each form in which they are |
 //!
 //! A *reading* is a number that the digits may mean. It is *valid* if numbers with its first digits have its length
 //! ([`Reading::is_assigned`]).
 //!
-//! A caller with several readings is uncertain, and `certainty.rs` decides about one without any. Under `"unknown"`, these
-//! coincidences do not count. For a live caller, `rivals.rs` decides whether they are rivals:
+//! The same digits always have the same readings: earlier calls have no influence. A caller with several readings is
+//! uncertain, and `certainty.rs` decides about one without any. If every form is tried, these coincidences do not count:
 //!
 //! | digits | are not |
 //! |---|---|
@@ -95,12 +95,12 @@ impl Site<'_> {
     /// The numbers that a caller may have at this site.
     pub fn caller_readings(self, digits: &str) -> Vec<Reading> {
         match self.plan.caller_numbers() {
-            CallerNumbers::Unknown => self.readings_in_any_form(digits),
+            CallerNumbers::Unknown => self.written_readings(digits),
             stated => Vec::from_iter(self.in_form(digits, stated)),
         }
     }
 
-    /// The numbers that a contact or a hyperlink may mean.
+    /// The numbers that a contact or a hyperlink may mean. The national form wins, as in libphonenumber.
     pub fn written_readings(self, digits: &str) -> Vec<Reading> {
         match self.in_national_form(digits) {
             Some(national) if national.is_assigned() => vec![national],
@@ -154,9 +154,8 @@ impl Site<'_> {
     pub fn readings_in_any_form(self, digits: &str) -> Vec<Reading> {
         let mut readings: Vec<Reading> = Vec::new();
         for form in CALLER_FORMS {
-            let Some(reading) = self.in_form(digits, form) else { continue };
-            let is_new = readings.iter().all(|earlier| earlier.global != reading.global);
-            if is_new && reading.is_assigned() && !self.is_coincidence(digits, form, &reading) {
+            let Some(reading) = self.valid_in_form(digits, form) else { continue };
+            if readings.iter().all(|earlier| earlier.global != reading.global) {
                 readings.push(reading);
             }
         }
@@ -165,6 +164,12 @@ impl Site<'_> {
             readings.extend(self.in_national_form(digits));
         }
         readings
+    }
+
+    /// `None`: the digits are not valid in this form, or only by coincidence.
+    pub fn valid_in_form(self, digits: &str, form: CallerNumbers) -> Option<Reading> {
+        self.in_form(digits, form)
+            .filter(|reading| reading.is_assigned() && !self.is_coincidence(digits, form, reading))
     }
 
     /// The second table of this module.

@@ -98,6 +98,10 @@ fn calling_a_recent_call_again_reaches_the_same_number_and_finds_the_same_contac
             }
         }
         for (global, public) in numbers {
+            let unstated = office.shown(&public, Origin::Caller);
+            if stated.shown(&public, Origin::Caller) == global && unstated != global {
+                failures.push(format!("{global}: without a stated form, the caller {public} is shown as {unstated}"));
+            }
             // A caller without a reading fits no stated form.
             let office = if global == WITHOUT_AREA { office } else { &stated };
             let at_phone = format!("{outside}{public}");

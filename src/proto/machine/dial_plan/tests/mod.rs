@@ -52,13 +52,6 @@ impl Office {
         Self::new(plan)
     }
 
-    /// The same site, whose running link has reported these callers.
-    fn after_callers(&self, callers: &[impl AsRef<str>]) -> Self {
-        let evidence: CallerEvidence =
-            callers.iter().map(|caller| self.plan.valid_forms(&tel(caller.as_ref()))).collect();
-        Self::new(self.plan.with_evidence("", &evidence).expect("no form is stated"))
-    }
-
     /// The digits of each reading, and a question mark if a person must choose. Empty: the text is refused.
     fn offered(&self, text: &str, source: Source) -> String {
         let Ok(readings) = self.numbers().readings(text, source) else { return String::new() };
@@ -365,11 +358,11 @@ fn a_caller_is_read_only_in_the_stated_form() {
     use CallerFit::{Fits, Misfits, NoEvidence};
     use CallerNumbers::{National, Unknown, WithOutsideLine, WithoutNationalPrefix, WithoutPlus};
     let [munich, direct, milan] = [site("49", "89", "0"), site("49", "89", ""), site("39", "02", "0")].map(Office::new);
-    let (with_zeros, bare) =
-        (vec![National, WithOutsideLine, WithoutNationalPrefix], vec![WithoutPlus, WithoutNationalPrefix]);
+    let bare = vec![WithoutPlus, WithoutNationalPrefix];
     for (office, form, reported, offered, fit) in [
-        (&munich, Unknown, "001715550123", "001715550123", Fits),
-        (&munich, Unknown, "0015125550123", "00015125550123 0015125550123?", Misfits(with_zeros)),
+        (&munich, Unknown, "001715550123", "001715550123", Misfits(vec![WithOutsideLine])),
+        (&munich, Unknown, "491715550123", "001715550123", Misfits(vec![WithoutPlus])),
+        (&munich, Unknown, "0015125550123", "00015125550123", Fits),
         (&munich, National, "0015125550123", "00015125550123", Fits),
         (&munich, WithOutsideLine, "0015125550123", "0015125550123", Fits),
         (&munich, National, "001715550123", "001715550123?", Misfits(vec![WithOutsideLine])),
@@ -381,7 +374,7 @@ fn a_caller_is_read_only_in_the_stated_form() {
         (&direct, WithoutPlus, "41445550123", "0041445550123", Fits),
         (&direct, Unknown, "1123456789", "", Misfits(Vec::new())),
         (&milan, National, "03471234567", "003471234567", Fits),
-        (&milan, Unknown, "03471234567", "003471234567 03471234567?", Misfits(vec![National, WithOutsideLine])),
+        (&milan, Unknown, "03471234567", "003471234567", Fits),
     ] {
         let office = office.with_callers(form);
         let shown = office.uri(reported, Origin::Caller);
@@ -423,48 +416,26 @@ fn an_extension_that_begins_like_an_emergency_number_is_dialled_only_if_it_is_li
 }
 
 #[test]
-fn a_caller_with_a_rival_reading_is_certain_only_after_other_callers_have_ruled_it_out() {
-    let (new_york, munich) = (Office::new(site("1", "212", "9")), Office::new(plan(MUNICH)));
-    for (office, caller, usual, rival, in_usual_form, in_rival_form) in [
-        (&new_york, "6467891234", "+16467891234", "+6467891234", "2065550123", "442079460123"),
-        (&munich, "4921123456", "+4921123456", "+494921123456", "4930555012", "30555012"),
-        (&munich, "442079460123", "+442079460123", "+49442079460123", "4930555012", "30555012"),
-        (&munich, "4312345", "+49894312345", "+494312345", "030555012", "1715550123"),
+fn without_a_stated_form_a_caller_is_the_same_party_as_in_a_contact_and_at_the_trunk() {
+    let [munich, vienna, new_york] = [plan(MUNICH), site("43", "1", "0"), site("1", "212", "9")].map(Office::new);
+    for (office, caller, party) in [
+        // These are also valid after the outside line.
+        (&munich, "0041445550123", "+41445550123"),
+        (&munich, "030555012", "+4930555012"),
+        (&munich, "0049030555012", "+4930555012"),
+        (&vienna, "0033123456789", "+33123456789"),
+        // This is also New Zealand without a plus.
+        (&new_york, "6467891234", "+16467891234"),
+        // These are also German numbers without the national prefix.
+        (&munich, "491715550123", "+491715550123"),
+        (&munich, "4921123456", "+4921123456"),
+        (&munich, "442079460123", "+442079460123"),
+        (&munich, "4312345", "+49894312345"),
     ] {
-        assert_eq!(office.shown(caller, Origin::Caller), usual, "without a running link");
-        assert_eq!(office.after_callers(&[in_usual_form]).shown(caller, Origin::Caller), usual);
-        for earlier in [vec![], vec![caller, "+4930555012"], vec![in_rival_form], vec![in_usual_form, in_rival_form]] {
-            let office = office.after_callers(&earlier);
-            let shown = office.uri(caller, Origin::Caller);
-            for party in [usual, rival] {
-                assert!(office.plan.uncertain_spellings(party).contains(&shown), "{shown} after {earlier:?}");
-            }
-            assert!(matches!(office.plan.caller_fit(&tel(caller), ""), CallerFit::Misfits(_)));
-            assert_eq!(office.shown(caller, Origin::Written), usual, "a contact");
-            assert_eq!(office.plan.shown(&tel(caller), "").number, usual, "the trunk");
+        for origin in [Origin::Caller, Origin::Written, Origin::Renamed] {
+            assert_eq!(office.uri(caller, origin), format!("tel:{party}"), "{origin:?}");
         }
-    }
-    assert!(is_uncertain(&new_york.after_callers(&["12065550123"]).uri("6467891234", Origin::Caller)));
-}
-
-#[test]
-fn a_caller_may_be_a_local_one_only_after_another_has_shown_the_outside_line() {
-    for (plan, caller, without_line, with_line, offered) in [
-        (plan(MUNICH), "030555012", "01715550123", "001715550123", "0030555012 008930555012?"),
-        (site("49", "", "0"), "030555012", "0041445550123", "0030555012", "0030555012 030555012?"),
-        (site("43", "1", "0"), "03165550", "06641234567", "0004930555012", "003165550 0013165550?"),
-    ] {
-        let office = Office::new(plan);
-        for earlier in [vec![], vec![caller, without_line, "+4930555012", "0100555012"]] {
-            assert!(!is_uncertain(&office.after_callers(&earlier).uri(caller, Origin::Caller)), "{caller} {earlier:?}");
-        }
-        let office = office.after_callers(&[with_line, without_line, caller]);
-        assert_eq!(office.offered(&office.uri(caller, Origin::Caller), Source::Person), offered);
-        let both = vec![CallerNumbers::National, CallerNumbers::WithOutsideLine];
-        assert_eq!(office.plan.caller_fit(&tel(caller), ""), CallerFit::Misfits(both));
-        for (digits, origin) in [(with_line, Origin::Caller), (caller, Origin::Written), (caller, Origin::Renamed)] {
-            assert!(!is_uncertain(&office.uri(digits, origin)), "{origin:?} {digits}");
-        }
+        assert_eq!(office.plan.shown(&tel(caller), "").number, party, "the trunk");
     }
 }
 
@@ -517,7 +488,6 @@ fn keys_carrier_codes_and_italian_zeros_do_not_hide_a_written_number() {
 fn a_renamed_party_is_uncertain_if_the_provider_may_mean_another_one() {
     let (new_york, munich) = (Office::new(site("1", "212", "9")), Office::new(plan(MUNICH)));
     for (office, digits) in [
-        (new_york.after_callers(&["442079460123"]), "6467891234"),
         (new_york.with_callers(CallerNumbers::WithoutPlus), "6467891234"),
         (munich.with_callers(CallerNumbers::WithoutNationalPrefix), "4312345"),
     ] {
@@ -525,7 +495,6 @@ fn a_renamed_party_is_uncertain_if_the_provider_may_mean_another_one() {
         assert!(!is_uncertain(&office.uri(digits, Origin::Written)), "the contact {digits}");
     }
     for (office, digits, party) in [
-        (new_york.after_callers(&["2065550123"]), "6467891234", "+16467891234"),
         (new_york.with_callers(CallerNumbers::National), "6467891234", "+16467891234"),
         (new_york.with_callers(CallerNumbers::WithoutPlus), "16467891234", "+16467891234"),
         (munich.with_callers(CallerNumbers::WithOutsideLine), "030555012", "+4930555012"),
@@ -587,7 +556,6 @@ fn a_caller_with_a_misplaced_prefix_is_offered_as_its_true_number() {
         (&milan, "+3471234567", "+393471234567"),
         (&milan, "655501234", "+390655501234"),
         (&munich, "+030555012", "+4930555012"),
-        (&munich, "0049030555012", "+4930555012"),
         (&munich, "49030555012", "+4930555012"),
     ] {
         let shown = office.uri(reported, Origin::Caller);

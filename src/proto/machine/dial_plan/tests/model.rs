@@ -164,32 +164,47 @@ fn with_the_right_setting_each_caller_is_certain_and_is_called_back() {
     });
 }
 
-/// Checks a caller in each form, at a fresh site and after other callers in that form.
-fn assert_click_reaches_caller_or_asks(pbx: &Pbx, caller: &str, draw: &mut Draw) {
-    let home = pbx.network;
-    let others = [home.number(home.mobiles, draw), home.number(home.fixed_lines, draw), caller.to_owned()];
-    for form in FORMS {
-        let reported = pbx.report(caller, form);
-        let earlier = Vec::from_iter(others.iter().map(|other| pbx.report(other, form)));
-        for earlier in [&earlier[..0], &earlier[..]] {
-            let office = pbx.office(Unknown).after_callers(earlier);
-            let shown = office.uri(&reported, Origin::Caller);
-            let (parties, asks) = pbx.click(&office, &shown, Source::Person);
-            let is_right = parties.iter().any(|party| party == caller) && (asks || parties.len() == 1);
-            assert!(is_right, "{pbx:?}: {caller} as {reported} calls {parties:?} after {earlier:?}");
-            assert_eq!(office.plan.uncertain_spellings(caller).contains(&shown), asks, "{pbx:?}: {shown}");
+#[test]
+fn without_a_setting_each_caller_in_the_national_or_international_form_is_certain() {
+    with_random_numbers(|pbx, caller| {
+        let (office, network) = (pbx.office(Unknown), pbx.network);
+        let mut spellings = vec![pbx.report(caller, National), format!("{}{}", network.international, &caller[1..])];
+        if network.is_prefix_optional() {
+            spellings.push(network.write(caller, ""));
         }
-    }
+        for reported in spellings {
+            assert_eq!(office.uri(&reported, Origin::Caller), format!("tel:{caller}"), "{pbx:?}: {reported}");
+            assert_eq!(office.plan.caller_fit(&tel(&reported), ""), CallerFit::Fits, "{pbx:?}: {reported}");
+        }
+    });
+}
+
+/// Without a setting, a click reaches the party that the public network connects for the reported digits. Otherwise it
+/// reaches the caller or asks, and the status check counts the caller.
+fn assert_is_national_or_reaches_caller(pbx: &Pbx, caller: &str, form: CallerNumbers) {
+    let (office, reported) = (pbx.office(Unknown), pbx.report(caller, form));
+    let shown = office.uri(&reported, Origin::Caller);
+    let (parties, asks) = pbx.click(&office, &shown, Source::Person);
+    let is_right = match office.plan.caller_fit(&tel(&reported), "") {
+        CallerFit::Fits => !asks && (parties == [caller] || parties == [pbx.network.connect(&reported)]),
+        CallerFit::Misfits(_) => parties.iter().any(|party| party == caller) && (asks || parties.len() == 1),
+        CallerFit::NoEvidence => false,
+    };
+    assert!(is_right, "{pbx:?}: {caller} as {reported} calls {parties:?}");
+    assert_eq!(office.plan.uncertain_spellings(caller).contains(&shown), asks, "{pbx:?}: {shown}");
 }
 
 #[test]
-fn without_a_setting_a_click_reaches_the_caller_or_asks() {
-    let mut draw = Draw::new();
-    with_random_numbers(|pbx, caller| assert_click_reaches_caller_or_asks(pbx, caller, &mut draw));
+fn without_a_setting_only_the_national_form_hides_a_caller() {
+    with_random_numbers(|pbx, caller| {
+        for form in FORMS {
+            assert_is_national_or_reaches_caller(pbx, caller, form);
+        }
+    });
 }
 
 #[test]
-fn without_a_setting_a_caller_of_any_length_is_reached_or_a_click_asks() {
+fn without_a_setting_only_the_national_form_hides_a_caller_of_any_length() {
     let mut draw = Draw::new();
     // New Zealand, Singapore, Belgium and Andorra are as long as national numbers elsewhere.
     let mut callers = ["+6467891234", "+6562345678", "+3225551234", "+376712345"].map(str::to_owned).to_vec();
@@ -199,7 +214,10 @@ fn without_a_setting_a_caller_of_any_length_is_reached_or_a_click_asks() {
     for network in Network::all() {
         for caller in &callers {
             let outside_line = ["", "0", "9"][draw.below(3)];
-            assert_click_reaches_caller_or_asks(&Pbx { network, outside_line }, caller, &mut draw);
+            // Without its national prefix, `442079460123` is London, unless the site states that form.
+            for form in [National, WithOutsideLine, WithoutPlus] {
+                assert_is_national_or_reaches_caller(&Pbx { network, outside_line }, caller, form);
+            }
         }
     }
 }

@@ -180,8 +180,7 @@ impl<'s> Names<'s> {
         if present.is_empty() || present.contains(&name) {
             return name;
         }
-        // A caller keeps its name if other callers rule out its rival reading during the call.
-        let is_marked = party.device != text && !self.numbers.plan.has_rival(&tel);
+        let is_marked = party.device != text;
         let readings = self.readings(party.device);
         for other in present {
             // The own outside number is another party than this phone, and a mark ends an uncertainty.
@@ -275,25 +274,6 @@ mod tests {
         for later in ["0030555012", "030555012", "+4930555012", "30555012;phone-context=national"] {
             let events = [established(later, "5101", "0030555012"), established(later, "5101", later), held(later)];
             assert_eq!(parties(&[], events), ["tel:+4930555012"], "{later}");
-        }
-    }
-
-    #[test]
-    fn a_caller_keeps_its_name_if_other_callers_change_its_certainty() {
-        let (directory, certain) = (Directory::default(), plan("country_code = '1'"));
-        let fresh = certain.with_evidence("", &Default::default()).expect("no form is stated");
-        let caller = Party { device: "6467891234", origin: Origin::Caller }.to_string();
-        for (plans, expected) in [
-            ([&fresh, &certain], "tel:6467891234;phone-context=uncertain.invalid"),
-            ([&certain, &fresh], "tel:+16467891234"),
-        ] {
-            let mut view = Calls::default();
-            for (plan, mut event) in plans.into_iter().zip([established("5101", &caller, "5101"), held(&caller)]) {
-                let numbers = Numbers { directory: &directory, plan, phone_context: "x", link: "", system: None };
-                Names::new(numbers, LINE, "5101", view.0.values().collect(), Vec::new()).event(&mut event);
-                view.apply(LINE, &event);
-            }
-            assert_eq!(Vec::from_iter(view.0["1"].parties.keys().cloned()), [expected]);
         }
     }
 
