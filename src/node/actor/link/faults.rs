@@ -38,6 +38,10 @@ impl LinkActor {
         if self.config.has_whole_calls() {
             return;
         }
+        // An unplugged phone has no calls that could be shown late.
+        if *result == Ok(Outcome::Failed(Failure::device_out_of_service())) {
+            return;
+        }
         // By then the monitor has been requested again.
         let until = self.clock.now().after_ms(REFUSED_MS + RETENTION_MS + self.config.request_timeout_ms);
         let what = match result {
@@ -68,10 +72,12 @@ impl LinkActor {
     }
 
     /// A phone system that lacks the service is no fault, because the session then asks for each known call.
+    /// Neither is a phone that is unplugged.
     pub(super) fn judge_snapshot(&mut self, session: &SessionId, outcome: &Outcome, now: Moment) {
         let name = AlertName::SnapshotsRefused.as_str();
+        let harmless = [Failure::service_not_supported(), Failure::device_out_of_service()];
         match outcome {
-            Outcome::Failed(failure) if *failure != Failure::service_not_supported() => {
+            Outcome::Failed(failure) if !harmless.contains(failure) && !self.phones.is_out_of_service(session) => {
                 let text = format!("the phone system refuses snapshots ({failure}), so clients may show wrong calls");
                 self.faults.refused_snapshot = Some(session.clone());
                 let fault = CentreFault { name, text, remedy: SNAPSHOT_REMEDY };

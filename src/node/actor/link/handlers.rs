@@ -173,7 +173,7 @@ impl Handler<Synchronise> for LinkActor {
 
     fn handle(&mut self, request: Synchronise, ctx: &mut Self::Context) {
         if let Service::MonitorStart { object, .. } = &request.service {
-            let occasion = if request.is_sign_in { Occasion::PhonePage } else { Occasion::Recovery };
+            let occasion = if request.is_sign_in { Occasion::SignIn } else { Occasion::Recovery };
             self.subscribe(&request.session, request.ask, object, occasion, &request.known_calls);
         } else if self.is_up_for(&request.session) {
             self.phones.ask(request);

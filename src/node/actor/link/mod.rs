@@ -132,7 +132,7 @@ impl LinkActor {
     pub fn new(config: Cti, driver: Box<dyn Driver>, connector: Arc<dyn Connector>) -> Self {
         Self {
             machine: Link::new(LinkTiming::of(&config)),
-            phones: Phones::new(config.has_whole_calls() || config.address.system.facts().is_contact_centre),
+            phones: Phones::new(&config),
             has_served: false,
             pace: Pace::new(&config),
             unmonitored_phones: Arc::default(),

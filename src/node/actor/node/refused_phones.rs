@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 
+use lyncpin_proto::csta::Failure;
 use lyncpin_proto::machine::session::Session;
 use parking_lot::Mutex;
 
@@ -19,6 +20,10 @@ pub struct RefusedPhone {
 impl RefusedPhone {
     pub fn of(session: &Session) -> Option<Self> {
         let (failure, link) = (session.monitor_refusal.as_ref()?, session.link.clone());
+        // An unplugged phone is normal, and its client shows it.
+        if **failure == Failure::device_out_of_service() {
+            return None;
+        }
         let cause = match failure.means_no_such_device() {
             true => format!("does not exist at {link}"),
             false => format!("is refused by {link} ({})", failure.value().unwrap_or(failure.group())),

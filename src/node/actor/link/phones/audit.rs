@@ -11,11 +11,12 @@ use std::sync::Arc;
 
 use lyncpin_proto::id::Moment;
 
-use super::TRUST_MS;
 use super::phone::Phone;
 
 /// A monitor is probed after this time without an event.
 pub const SILENCE_MS: u64 = 300_000;
+/// The same in a fast round.
+pub const FAST_SILENCE_MS: u64 = 60_000;
 /// The interval between two searches for silent monitors while there are none.
 pub const SEARCH_MS: u64 = 30_000;
 /// The interval between two probes, in a usual round and in a fast one.
@@ -74,7 +75,7 @@ impl Audit {
 
     fn begin_round<'a>(&mut self, phones: impl Iterator<Item = &'a Phone>, now: Moment) {
         self.is_fast = std::mem::take(&mut self.has_found_loss);
-        let silence_ms = if self.is_fast { TRUST_MS } else { SILENCE_MS };
+        let silence_ms = if self.is_fast { FAST_SILENCE_MS } else { SILENCE_MS };
         for phone in phones {
             if phone.xref.is_some() && now.ms_from(phone.silent_since) >= silence_ms {
                 self.round.push((phone.silent_since, phone.device.clone()));

@@ -3,7 +3,7 @@
 //! * A phone has one monitor, however many sessions subscribe to it. The monitor stops after the last one has left.
 //! * A phone is *followed* when it has a monitor and a snapshot. Events then keep its [`picture`] current.
 //! * No monitor outlasts an interruption of the link. The subscriptions do, so the table follows their phones again.
-//! * No monitor is trusted permanently: the [`audit`] probes the silent ones.
+//! * A running monitor is trusted, unless a snapshot contradicts it. Only the [`audit`] checks a silent one.
 //! * Every request that no user has sent waits in one [`queue`].
 //!
 //! After each call, the link carries out [`Phones::take_notices`]. It sends [`Phones::next_request`] at its own pace.
@@ -22,6 +22,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Event, EventBody, Failure, Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
 use tokio::sync::mpsc;
@@ -42,8 +43,6 @@ pub const SWITCHOVER_RETENTION_MS: u64 = 60_000;
 pub const REFUSED_MS: u64 = 300_000;
 /// The same if the phone system was only busy, or has ended the monitor.
 const RETRY_MS: u64 = 2_000;
-/// A monitor's start or event proves for this long that it runs.
-const TRUST_MS: u64 = 60_000;
 /// Events may be this much later than a snapshot that shows their result.
 const EVENT_DELAY_MAX_MS: u64 = 2_000;
 /// Shortest interval between two searches for expired subscriptions.
@@ -59,15 +58,13 @@ fn is_unknown_monitor(result: &Result<Outcome, LinkFailed>) -> bool {
     !failure.means_busy() && *failure != Failure::service_not_supported()
 }
 
-/// Why a session asks for a monitor. That decides whether a running one is good enough.
+/// Why a session asks for a monitor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Occasion {
-    /// The session has had a monitor before, or is a watch. It shares a running one.
+    /// The session has had a monitor before, or is a watch.
     Recovery,
-    /// Users sign in again if they see no calls. So the monitor is renewed if it has long been silent.
+    /// A user waits for the session's first monitor.
     SignIn,
-    /// All phone pages of a node sign in together after it has stopped. So a silent monitor is only checked later.
-    PhonePage,
     /// The monitor is renewed, unless it is reporting a call.
     Test,
 }
@@ -132,8 +129,17 @@ pub enum Receipt {
 pub struct Abilities {
     /// The driver derives all events from a picture of its own, so its monitors cost nothing and cannot get lost.
     has_monitors_in_driver: bool,
+    /// Cisco's connector grants a further monitor of an open line by itself.
+    has_monitors_in_connector: bool,
     /// The settings that can be read.
     settings: Vec<Part>,
+}
+
+impl Abilities {
+    /// Whether a probe of the audit would reach the phone system.
+    fn can_probe(&self) -> bool {
+        !self.has_monitors_in_driver && !self.has_monitors_in_connector
+    }
 }
 
 /// The phones of one link, with their indexes, their timers and the queue of their requests.
@@ -158,8 +164,13 @@ pub struct Phones {
 
 /// The subscribers' side.
 impl Phones {
-    pub fn new(has_monitors_in_driver: bool) -> Self {
-        Self { abilities: Abilities { has_monitors_in_driver, settings: Vec::new() }, ..Self::default() }
+    pub fn new(link: &Cti) -> Self {
+        let abilities = Abilities {
+            has_monitors_in_driver: link.has_whole_calls() || link.address.system.facts().is_contact_centre,
+            has_monitors_in_connector: link.address.socket.is_some(),
+            settings: Vec::new(),
+        };
+        Self { abilities, ..Self::default() }
     }
 
     /// `None`: the phone system does not list its features.
@@ -213,8 +224,6 @@ impl Phones {
             subscriber.undelivered = Vec::new();
         } else {
             phone.retry_at = None;
-            // The phone pages of the other node are about to sign in here, and not because they miss calls.
-            phone.trusted_until = now.after_ms(TRUST_MS);
         }
         self.update(&wanted.device, now);
     }
@@ -236,28 +245,20 @@ impl Phones {
         has_calls: bool,
         now: Moment,
     ) {
-        let is_free = self.abilities.has_monitors_in_driver;
+        let is_new = occasion != Occasion::Recovery;
+        // Such a driver must learn of each sign-in, because it then checks the phone, or logs its user on again.
+        let is_for_driver = is_new && self.abilities.has_monitors_in_driver;
         let phone = self.entry(&device.into());
-        let is_idle = phone.picture.calls.is_empty();
-        let is_silent = phone.trusted_until <= now;
-        let needs_proof = match occasion {
-            Occasion::Recovery => false,
-            Occasion::SignIn => is_free || (is_idle && is_silent),
-            Occasion::PhonePage => is_free,
-            Occasion::Test => is_free || is_idle || is_silent,
-        };
-        if needs_proof && phone.xref.is_some() {
+        let is_tested = occasion == Occasion::Test && phone.picture.calls.is_empty();
+        if (is_for_driver || is_tested) && phone.xref.is_some() {
             phone.trust = Trust::Renewing;
-        }
-        if occasion == Occasion::PhonePage && is_silent && phone.xref.is_some() {
-            phone.needs_check = true;
         }
 
         let device = phone.device.clone();
         let subscriber = phone.subscribe(session);
         subscriber.has_calls = has_calls;
-        subscriber.is_new = occasion != Occasion::Recovery;
-        subscriber.awaits_first_snapshot = matches!(occasion, Occasion::Recovery | Occasion::PhonePage);
+        subscriber.is_new = is_new;
+        subscriber.awaits_first_snapshot = occasion != Occasion::Test;
         if let Stage::Asking(earlier) = std::mem::replace(&mut subscriber.stage, Stage::Asking(ask)) {
             // The new MonitorStart replaces an earlier one, which still needs its result.
             self.answer(session.clone(), earlier, Err(LinkFailed::NotSent));
@@ -325,9 +326,9 @@ impl Phones {
         let Some(subscriber) = self.subscriber(&question.session, device) else { return Priority::Calls };
 
         let is_first = std::mem::take(&mut subscriber.awaits_first_snapshot);
-        // A later snapshot checks the events, and so does that of a sign-in. The picture cannot do that.
+        // A later snapshot checks the events, and so does that of a test. The picture cannot do that.
         question.recorded = if is_first && !subscriber.has_calls { Some(false) } else { None };
-        if is_first || subscriber.has_calls {
+        if subscriber.has_calls || (is_first && !subscriber.is_new) {
             return Priority::Calls;
         }
         // Sign-ins that already wait go first, because each is refused if its monitor is late.
@@ -360,6 +361,12 @@ impl Phones {
             is_served: phone.subscribers.iter().any(|subscriber| subscriber.purpose().is_none()),
             has_calls: !phone.picture.calls.is_empty(),
         })
+    }
+
+    /// Whether the phone system has reported a phone of this session as out of service.
+    pub fn is_out_of_service(&self, session: &SessionId) -> bool {
+        let devices = self.devices_of(session);
+        devices.iter().filter_map(|device| self.all.get(device)).any(|phone| phone.picture.out_of_service.is_some())
     }
 
     pub fn device_of_monitor(&self, xref: &str) -> Option<Arc<str>> {
@@ -573,7 +580,6 @@ impl Phones {
             phone.monitored_since = now;
         }
         phone.trust = Trust::Trusted;
-        phone.trusted_until = now.after_ms(TRUST_MS);
         phone.retry_at = None;
         phone.is_served = None;
         phone.silent_since = now;
@@ -707,7 +713,7 @@ impl Phones {
 impl Phones {
     /// When to call [`Phones::tick`].
     pub fn deadline(&self) -> Option<Moment> {
-        let audit_at = if self.abilities.has_monitors_in_driver { None } else { self.audit.deadline() };
+        let audit_at = if self.abilities.can_probe() { self.audit.deadline() } else { None };
         [self.timers.first().map(|(at, _)| *at), self.sweep_at, audit_at].into_iter().flatten().min()
     }
 
@@ -731,7 +737,7 @@ impl Phones {
         if self.sweep_at.is_some_and(|at| at <= now) {
             self.sweep(now);
         }
-        if !self.abilities.has_monitors_in_driver
+        if self.abilities.can_probe()
             && let Some((silent_since, device)) = self.audit.take_due(self.all.values().map(Box::as_ref), now)
             && let Some(phone) = self.all.get_mut(&device)
             && phone.silent_since == silent_since

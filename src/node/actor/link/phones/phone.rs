@@ -10,7 +10,7 @@ use lyncpin_proto::machine::session::SNAPSHOT_RETRY_MS;
 use super::picture::{Part, Picture, Validity};
 use super::queue::Priority;
 use super::subscriber::{Stage, Subscriber};
-use super::{Abilities, Notice, REFUSED_MS, RETENTION_MS, RETRY_MS, TRUST_MS, retention_ms};
+use super::{Abilities, Notice, REFUSED_MS, RETENTION_MS, RETRY_MS, retention_ms};
 use crate::actor::messages::{FromLink, Purpose};
 
 /// If the phone system ends this many monitors in quick succession, the phone counts as refused.
@@ -45,8 +45,6 @@ pub struct Phone {
     pub xref: Option<Arc<str>>,
     pub monitored_since: Moment,
     pub trust: Trust,
-    /// Until then a sign-in shares the monitor without renewing it.
-    pub trusted_until: Moment,
     /// A snapshot checks the monitor when the phone system has time.
     pub needs_check: bool,
     /// The time of the monitor's start, last event or last turn in the audit.
@@ -204,6 +202,9 @@ impl Phone {
                         notices.push(event_for(session, xref, body));
                     }
                     subscriber.stage = Stage::Served { xref: xref.clone() };
+                    if is_followed {
+                        subscriber.is_new = false;
+                    }
                 }
                 // A session with calls takes its own snapshot in any case.
                 Stage::Interrupted if is_followed || subscriber.has_calls || !self.picture.calls.is_empty() => {
@@ -242,7 +243,6 @@ impl Phone {
 
     /// Applies an event of the monitor, and passes it on.
     pub fn report(&mut self, event: &EventBody, now: Moment, notices: &mut Vec<Notice>) {
-        self.trusted_until = now.after_ms(TRUST_MS);
         self.silent_since = now;
         // The event proves that the monitor runs. Only a replaced one must still be stopped.
         if self.replaced.is_none() {

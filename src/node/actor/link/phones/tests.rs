@@ -6,7 +6,7 @@ use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, LocalState};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use super::audit::{SEARCH_MS, SILENCE_MS};
+use super::audit::{FAST_SILENCE_MS, SEARCH_MS, SILENCE_MS};
 use super::*;
 
 /// Session `n` uses the phone `n % PHONES`.
@@ -266,7 +266,7 @@ proptest! {
         for (step, n, choice) in steps {
             match step {
                 0 => site.start(n, Occasion::Recovery),
-                1 => site.start(n, [Occasion::PhonePage, Occasion::SignIn, Occasion::Test][choice]),
+                1 => site.start(n, if choice == 2 { Occasion::Test } else { Occasion::SignIn }),
                 2 => site.leave(n),
                 3 if !site.clients.contains_key(&n) => {
                     site.expect(n, [Purpose::Standby, Purpose::Takeover, Purpose::Switchover][choice]);
@@ -358,21 +358,12 @@ fn a_standby_asks_only_for_what_differs_from_the_record() {
 #[test]
 fn a_monitor_that_has_ended_without_a_message_is_renewed() {
     let test: fn(&mut Site) = |site| site.start(3, Occasion::Test);
-    let sign_in: fn(&mut Site) = |site| {
-        site.wait(TRUST_MS);
-        site.start(3, Occasion::SignIn);
-    };
     let unreported_call: fn(&mut Site) = |site| {
         site.begin_or_end_call(0);
         site.ask(0, Part::Calls, None);
     };
-    let page: fn(&mut Site) = |site| {
-        site.wait(TRUST_MS);
-        site.begin_or_end_call(0);
-        site.start(3, Occasion::PhonePage);
-    };
     let id_used_again: fn(&mut Site) = |site| site.start(1, Occasion::SignIn);
-    for (case, reveal) in [test, sign_in, unreported_call, page, id_used_again].into_iter().enumerate() {
+    for (case, reveal) in [test, unreported_call, id_used_again].into_iter().enumerate() {
         let mut site = Site::with_sessions(&[0]);
         site.monitors.clear();
         reveal(&mut site);
@@ -391,7 +382,7 @@ fn a_monitor_that_has_ended_without_a_message_is_renewed() {
 fn a_snapshot_that_is_only_ahead_of_its_event_renews_nothing() {
     let mut site = Site::with_sessions(&[0]);
     site.in_call.insert(device(0));
-    site.start(3, Occasion::SignIn);
+    site.ask(0, Part::Calls, None);
     assert_eq!(site.finish(), ["SnapshotDevice 0"]);
     site.begin_or_end_call(0);
     site.wait(EVENT_DELAY_MAX_MS);
@@ -500,7 +491,7 @@ fn silent_monitors_are_probed_slowly_until_one_is_found_lost() {
     for n in 0..PHONES {
         assert_eq!(site.run(1_000, &[]), [format!("MonitorStart {n}")]);
     }
-    assert!(site.run(TRUST_MS, &[]).is_empty());
+    assert!(site.run(FAST_SILENCE_MS, &[]).is_empty());
     site.monitors.clear();
     site.start(3, Occasion::Test);
     site.run(500, &[]);
@@ -524,4 +515,31 @@ fn simultaneous_sign_ins_all_get_their_monitors_before_their_snapshots() {
     site.start(0, Occasion::SignIn);
     site.start(1, Occasion::SignIn);
     assert_eq!(site.finish(), ["MonitorStart 0", "MonitorStart 1", "SnapshotDevice 0", "SnapshotDevice 1"]);
+}
+
+#[test]
+fn a_sign_in_shares_a_silent_monitor_and_needs_a_snapshot_only_during_a_call() {
+    let mut site = Site::with_sessions(&[0, 1]);
+    site.begin_or_end_call(1);
+    site.wait(SILENCE_MS / 2);
+    site.start(3, Occasion::SignIn);
+    site.start(4, Occasion::SignIn);
+    assert_eq!(site.table.unmonitored(), 0);
+    assert_eq!(site.finish(), ["SnapshotDevice 1"]);
+    site.begin_or_end_call(0);
+    site.finish();
+    assert!(site.clients.values().all(|client| client.shows_call));
+}
+
+#[test]
+fn monitors_are_probed_only_where_the_probe_reaches_the_phone_system() {
+    for (address, probes) in
+        [("csta://pbx:8800", 1), ("dmcc://lyncpin@aes", 1), ("csta+unix:///run/cm1.sock", 0), ("icws://lyncpin@ic1", 0)]
+    {
+        let link = Cti { address: address.parse().unwrap(), ..Cti::default() };
+        let mut site = Site { table: Phones::new(&link), ..Site::default() };
+        site.start(0, Occasion::Recovery);
+        site.finish();
+        assert_eq!(site.run(SILENCE_MS + SEARCH_MS, &[]).len(), probes, "{address}");
+    }
 }

@@ -375,3 +375,38 @@ fn a_session_that_is_bound_while_the_link_is_down_counts_as_unmonitored() {
         assert_eq!(rig.unmonitored().await, 1);
     });
 }
+
+#[test]
+fn a_refused_snapshot_is_a_fault_unless_the_phone_is_unplugged() {
+    for (is_reported, failure, faults) in [
+        (false, Failure::device_out_of_service(), 0),
+        (true, Failure::invalid_device_id(), 0),
+        (false, Failure::invalid_device_id(), 1),
+    ] {
+        in_stopped_time(async {
+            let (mut rig, mut pbx) = taken_over(no_calls()).await;
+            let _alice = start_alice(&mut rig, false).await;
+            if is_reported {
+                let body = EventBody::OutOfService { device: DeviceRef::device("alice"), cause: None };
+                pbx.event(Event { xref: "alice".into(), body }).await;
+            }
+            rig.invoke("alice", 2, snapshot("alice"));
+            let (invoke, _) = pbx.service().await;
+            pbx.outcome(invoke, Outcome::Failed(failure.clone())).await;
+            rig.quiet().await;
+            assert_eq!(rig.faults.borrow().len(), faults, "{failure}");
+        });
+    }
+}
+
+#[test]
+fn an_unplugged_phone_needs_no_standby_monitor() {
+    in_stopped_time(async {
+        let (rig, mut pbx) = Rig::up(Cti { standby_monitors: true, heartbeat_s: 600, ..fast() }).await;
+        follow(&rig, Purpose::Standby, &["alice"]).await;
+        let (invoke, _) = pbx.service().await;
+        pbx.outcome(invoke, Outcome::Failed(Failure::device_out_of_service())).await;
+        rig.quiet().await;
+        assert!(rig.faults.borrow().is_empty());
+    });
+}

@@ -90,7 +90,13 @@ impl Session {
             self.settle_by_events(cx, effects);
             return self.replay_early(cx, effects);
         }
+
+        let was_unregistered = self.is_unregistered;
         self.report_now(cx, body, effects);
+        let is_back = was_unregistered && !self.is_unregistered;
+        if is_back && !self.pbx.has_snapshot && self.pbx.view == View::Up {
+            self.request_snapshot(cx, effects);
+        }
         self.pump(cx, effects);
     }
 

@@ -482,6 +482,10 @@ impl Session {
             Some(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => {
                 return self.request_known_calls(cx, effects);
             }
+            // The next snapshot is requested when the phone is back.
+            Some(Outcome::Failed(failure)) if self.is_unregistered && !failure.means_busy() => {
+                self.settle_without_snapshot(cx, effects);
+            }
             Some(refusal) => {
                 self.pbx.retry_at = Some(self.pbx.retry_after(Some(&refusal), cx.now));
                 self.settle_without_snapshot(cx, effects);
