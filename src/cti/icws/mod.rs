@@ -28,6 +28,7 @@ pub mod sse;
 mod station;
 mod status;
 mod status_list;
+mod switchover;
 mod system;
 mod unreadable;
 mod user_watch;
@@ -58,6 +59,7 @@ use self::refusal::words;
 use self::servers::Servers;
 use self::status::Statuses;
 use self::status_list::StatusList;
+use self::switchover::Switchover;
 pub use self::system::SYSTEM;
 use self::unreadable::Renewal;
 use self::user_watch::UserWatch;
@@ -74,6 +76,7 @@ pub struct IcwsDriver {
     open: BTreeMap<u64, RequestKind>,
     servers: Servers,
     login: Login,
+    switchover: Switchover,
     statuses: Statuses,
     phones: BTreeMap<Arc<str>, Phone>,
     /// When to look after which phone.
@@ -100,6 +103,8 @@ pub struct IcwsDriver {
 #[derive(Clone, Debug, PartialEq)]
 enum RequestKind {
     LogIn,
+    /// A log-in that only shows whether another server has become the active one.
+    AskBackup,
     StatusList,
     WatchStatusList,
     Listen,
@@ -131,6 +136,7 @@ impl IcwsDriver {
             open: BTreeMap::new(),
             servers: Servers::new(&link.address.host),
             login: Login::default(),
+            switchover: Switchover::default(),
             statuses: Statuses::default(),
             phones: BTreeMap::new(),
             due: BTreeSet::new(),
@@ -195,7 +201,11 @@ impl IcwsDriver {
             Arrival::Message { .. } | Arrival::Alive => self.open.get(&reply.id).cloned(),
             _ => self.open.remove(&reply.id),
         };
+        if purpose != Some(RequestKind::AskBackup) {
+            self.switchover.note_reply(&reply.arrival);
+        }
         match purpose {
+            Some(RequestKind::AskBackup) => outputs.extend(self.switchover.judge_backup(&reply.arrival)),
             Some(RequestKind::LogIn) => self.logged_in(reply.id, reply.arrival, now, outputs),
             Some(RequestKind::StatusList) => self.status_list_read(&reply.arrival, now, outputs),
             Some(RequestKind::WatchStatusList) => self.status_list_watched(&reply.arrival, now),
@@ -346,6 +356,7 @@ impl Driver for IcwsDriver {
         }
         self.lines = LineReader::default();
         self.login = Login::default();
+        self.switchover = Switchover::default();
         self.open.clear();
         self.phones.clear();
         self.due.clear();
@@ -375,6 +386,7 @@ impl Driver for IcwsDriver {
                 vec![self.attempt(now)]
             }
             LinkRequest::AskStatus => {
+                self.switchover.note_heartbeat(now);
                 vec![Output::Write(self.resource("", RequestKind::Check, Method::Get, "/connection", Value::Null))]
             }
             LinkRequest::Logout => {
@@ -454,12 +466,14 @@ impl Driver for IcwsDriver {
     fn deadline(&self) -> Option<Moment> {
         let of_phones = self.due.first().map(|(at, _)| *at);
         let of_lists = [self.people.deadline(), self.names.deadline(), self.status_list.deadline(), self.renewal.due];
-        [of_phones, self.user_watch.deadline(), self.login.deadline()].into_iter().chain(of_lists).flatten().min()
+        let of_sessions = [of_phones, self.user_watch.deadline(), self.login.deadline(), self.switchover.deadline()];
+        of_sessions.into_iter().chain(of_lists).flatten().min()
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         self.login_tick(now, &mut outputs);
+        self.ask_backups_if_due(now, &mut outputs);
         self.renew_if_due(now, &mut outputs);
         outputs.extend(self.user_watch_tick(now));
         if self.status_list.deadline().is_some_and(|at| at <= now) {

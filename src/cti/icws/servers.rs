@@ -28,6 +28,12 @@ impl Servers {
         &self.hosts[self.at]
     }
 
+    pub fn others(&self) -> Vec<String> {
+        let mut others = self.hosts.clone();
+        others.remove(self.at);
+        others
+    }
+
     /// The session was lost. Its server may be down, so the next log-in begins with another one.
     pub fn lost(&mut self) {
         self.at = (self.at + 1) % self.hosts.len();

@@ -177,6 +177,10 @@ impl Client {
         };
         if !self.keep(id, name, &session) {
             session.delete(&self.http).await;
+            if name.is_empty() {
+                // The gateway has a session already. The driver only learns that this server is active.
+                return Arrival::Answer { status: StatusCode::CREATED.as_u16(), body: Value::Null };
+            }
             return Arrival::Failed { why: "another log-in has replaced this one".to_owned() };
         }
         Arrival::LoggedIn { body, station: account.station, remote_number: account.remote_number }

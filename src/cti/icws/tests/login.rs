@@ -72,3 +72,40 @@ fn a_password_that_expires_soon_is_logged() {
         assert_eq!(talk.driver.take_warnings().len(), warnings);
     }
 }
+
+/// The primary has left a heartbeat unanswered, so the backup is being asked.
+fn with_silent_primary() -> Talk {
+    let (mut talk, _) = Talk::up();
+    let outputs = talk.driver.send_own(LinkRequest::AskStatus, talk.now).unwrap();
+    talk.kept(outputs);
+    assert_eq!(talk.tick(), []);
+    talk
+}
+
+#[test]
+fn a_silent_primary_is_left_only_when_the_backup_accepts_log_ins() {
+    let mut talk = with_silent_primary();
+    talk.next("", "GET /connection");
+    assert_eq!(talk.answer("", "LogIn ic2", 503, Value::Null), []);
+    assert_eq!(talk.tick(), []);
+    assert_eq!(talk.answer("", "LogIn ic2", 201, Value::Null), [Output::Received(Received::Terminated)]);
+    talk.driver.connected();
+    talk.log_in();
+    talk.next("", "LogIn ic2");
+}
+
+#[test]
+fn a_slow_primary_keeps_its_sessions() {
+    let mut talk = with_silent_primary();
+    talk.answer("", "GET /connection", 200, json!({"connectionState": 1}));
+    assert_eq!(talk.answer("", "LogIn ic2", 201, Value::Null), []);
+    assert_eq!(talk.driver.switchover.deadline(), None);
+}
+
+#[test]
+fn a_backup_that_refuses_the_password_is_not_asked_again() {
+    let mut talk = with_silent_primary();
+    talk.next("", "GET /connection");
+    assert_eq!(talk.answer("", "LogIn ic2", 401, Value::Null), []);
+    assert_eq!(talk.driver.switchover.deadline(), None);
+}

@@ -1,0 +1,65 @@
+//! Finds the switchover from a primary that has gone silent.
+//!
+//! All links to a contact centre use its active server, so no other link can show that the backup has taken over. But
+//! the backup accepts a log-in only after that. A primary that is merely slow therefore keeps its sessions.
+
+use lyncpin_proto::id::Moment;
+
+use super::refusal::is_about_account;
+use super::wire::{Arrival, What};
+use super::{IcwsDriver, Output, Received, RequestKind};
+
+/// The other servers are asked after this time without an answer to a heartbeat, and then at this interval.
+const SILENCE_MS: u64 = 2_000;
+
+/// The search for another active server, within one connection.
+#[derive(Debug, Default)]
+pub struct Switchover {
+    /// `None`: the present server has sent something since the last heartbeat.
+    ask_at: Option<Moment>,
+    /// Further log-ins could lock the account.
+    is_password_refused: bool,
+}
+
+impl Switchover {
+    pub fn deadline(&self) -> Option<Moment> {
+        if self.is_password_refused { None } else { self.ask_at }
+    }
+
+    pub fn note_heartbeat(&mut self, now: Moment) {
+        self.ask_at.get_or_insert(now.after_ms(SILENCE_MS));
+    }
+
+    /// Handles a reply of the present server. A status from 500 may be that of a proxy.
+    pub fn note_reply(&mut self, arrival: &Arrival) {
+        if matches!(arrival, Arrival::Answer { status: ..500, .. } | Arrival::Message { .. } | Arrival::Alive) {
+            self.ask_at = None;
+        }
+    }
+
+    /// Handles the reply of another server. If that one is active, the link ends, and connects to it.
+    pub fn judge_backup(&mut self, arrival: &Arrival) -> Option<Output> {
+        let Arrival::Answer { status, body } = arrival else { return None };
+        if *status == 201 && self.ask_at.is_some() {
+            return Some(Output::Received(Received::Terminated));
+        }
+        self.is_password_refused |= is_about_account(*status, body);
+        None
+    }
+}
+
+impl IcwsDriver {
+    pub(super) fn ask_backups_if_due(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+        if self.switchover.deadline().is_none_or(|at| now < at) {
+            return;
+        }
+        self.switchover.ask_at = Some(now.after_ms(SILENCE_MS));
+        // One round at a time, so that a slow server does not collect log-ins.
+        if self.open.values().any(|purpose| *purpose == RequestKind::AskBackup) {
+            return;
+        }
+        for host in self.servers.others() {
+            outputs.push(Output::Write(self.request("", RequestKind::AskBackup, What::LogIn { host })));
+        }
+    }
+}
