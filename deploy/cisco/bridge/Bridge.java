@@ -233,7 +233,10 @@ public final class Bridge {
             return;
         }
         for (Ev event : events) {
-            if (event instanceof ProvEv ofProvider) {
+            if (Causes.isLossOfCtiManager(event)) {
+                // The library reports every phone before the provider. The phones still work, so their users must not see that.
+                read(event, this::endWithCtiManager);
+            } else if (event instanceof ProvEv ofProvider) {
                 read(event, () -> providerChanged(ofProvider));
             } else if (event instanceof AddrEv ofAddress) {
                 read(event, () -> addressChanged(ofAddress));
@@ -250,12 +253,17 @@ public final class Bridge {
             session.reportStatus();
         } else if ((event instanceof ProvOutOfServiceEv && wasInService) || event instanceof ProvShutdownEv) {
             // An observer first receives the present state, which is out of service until the library has built its lists.
-            Log.warn("CTIManager " + settings.ctimanager() + " is out of service; calls go on, the gateway connects again");
-            session.reportStatus();
-            over.countDown();
+            endWithCtiManager();
         }
         NUMBER_EVENTS.stream().filter(type -> Cisco.is(event, type)).forEach(type -> lines.numberChanged(Cisco.get(event, type + ".getAddress")));
         PHONE_EVENTS.stream().filter(type -> Cisco.is(event, type)).forEach(type -> lines.phoneChanged(Cisco.get(event, type + ".getTerminal")));
+    }
+
+    private void endWithCtiManager() {
+        Log.warn("CTIManager " + settings.ctimanager() + " is out of service; calls go on, the gateway connects again");
+        lines.loseProvider();
+        session.reportStatus();
+        over.countDown();
     }
 
     private void addressChanged(AddrEv event) {

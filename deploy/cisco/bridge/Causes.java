@@ -34,6 +34,12 @@ final class Causes {
         return cause(event) == CTIMANAGER_FAILURE || cause(event) == CALLMANAGER_FAILURE;
     }
 
+    /** A line or a phone is out of service only because the library has lost CTIManager. */
+    static boolean isLossOfCtiManager(Ev event) {
+        return Cisco.is(event, "CiscoOutOfServiceEv")
+            && Integer.valueOf(event.getCause()).equals(Cisco.constant("CiscoOutOfServiceEv", "CAUSE_CTIMANAGER_FAILURE"));
+    }
+
     /** Neither a cause nor a feature. */
     static boolean isUnexplained(Ev event) {
         return cause(event) == 0 && !hasFeature(event);

@@ -40,6 +40,7 @@ final class Cisco {
         {"CiscoConferenceStartEv", "getConferencedCall/0", "getFinalCall/0", "getConferenceControllerAddress/0"},
         {"CiscoConferenceEndEv", "getConferencedCall/0", "getFinalCall/0", "isSuccess/0"},
         {"CiscoCallChangedEv", "getOriginalCall/0", "getSurvivingCall/0"},
+        {"?CiscoOutOfServiceEv"},
         {"CiscoAddrInServiceEv", "getTerminal/0"},
         {"CiscoAddrOutOfServiceEv", "getTerminal/0"},
         {"CiscoAddrCreatedEv", "getAddress/0"},
@@ -112,6 +113,15 @@ final class Cisco {
 
     static boolean is(Object object, String type) {
         return TYPES.containsKey(type) && TYPES.get(type).isInstance(object);
+    }
+
+    /** A constant of a type that the library has; null if it lacks the constant. */
+    static Object constant(String type, String name) {
+        try {
+            return TYPES.get(type).getField(name).get(null);
+        } catch (ReflectiveOperationException why) {
+            return null;
+        }
     }
 
     /** Calls {@code Type.method}; what the library throws is thrown on. */

@@ -60,6 +60,10 @@ final class Lines {
         reviewer.scheduleWithFixedDelay(this::sweep, SWEEP_MS, SWEEP_MS, TimeUnit.MILLISECONDS);
     }
 
+    synchronized void loseProvider() {
+        provider = null;
+    }
+
     synchronized boolean isProviderInService() {
         return provider != null && provider.getState() == Provider.IN_SERVICE;
     }
@@ -311,6 +315,10 @@ final class Lines {
             // The default among several phones depends on which are registered.
             review(line);
         }
+    }
+
+    synchronized List<Appearance> allInService() {
+        return new ArrayList<>(inService);
     }
 
     /** The numbers that are in service at this phone. */

@@ -127,7 +127,7 @@ final class Login {
     private static void tune(JtapiPeer peer) {
         try {
             Object properties = Cisco.call(peer, "CiscoJtapiPeer.getJtapiProperties");
-            Map<String, Object> wanted = Map.of("setJavaSocketConnectTimeout", 5, "setDesiredServerHeartbeatInterval", 10, "setCtiRequestTimeout", 20,
+            Map<String, Object> wanted = Map.of("setJavaSocketConnectTimeout", 5, "setDesiredServerHeartbeatInterval", 5, "setCtiRequestTimeout", 20,
                 "setJtapiPostConditionTimeout", 20, "setUseFileTrace", false, "setHuntListEnabled", true);
             for (Method method : Cisco.type("CiscoJtapiProperties").getMethods()) {
                 if (method.getParameterCount() == 1 && wanted.containsKey(method.getName())) {

@@ -17,6 +17,7 @@ final class Session {
 
     private final Wire wire;
     private final Lines lines;
+    private final Heartbeat heartbeat;
     private final Services services;
     private final ExecutorService pool;
     private final ScheduledExecutorService timer;
@@ -29,6 +30,7 @@ final class Session {
     Session(Wire wire, Lines lines, Services services, ExecutorService pool, ScheduledExecutorService timer, Login login, Runnable end) {
         this.wire = wire;
         this.lines = lines;
+        heartbeat = new Heartbeat(lines);
         this.services = services;
         this.pool = pool;
         this.timer = timer;
@@ -42,8 +44,7 @@ final class Session {
             Element request = Xml.read(frame.document());
             int invoke = frame.invoke();
             if (request.getLocalName().equals("RequestSystemStatus")) {
-                // The heartbeat does not wait behind services.
-                serve(invoke, request);
+                heartbeat.send(() -> serve(invoke, request));
                 continue;
             }
             try {

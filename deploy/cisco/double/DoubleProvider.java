@@ -7,6 +7,7 @@ import com.cisco.jtapi.extensions.CiscoAddrOutOfServiceEv;
 import com.cisco.jtapi.extensions.CiscoAddrRemovedEv;
 import com.cisco.jtapi.extensions.CiscoAddrRemovedFromTerminalEv;
 import com.cisco.jtapi.extensions.CiscoCallEv;
+import com.cisco.jtapi.extensions.CiscoOutOfServiceEv;
 import com.cisco.jtapi.extensions.CiscoProvider;
 import com.cisco.jtapi.extensions.CiscoTermCreatedEv;
 import com.cisco.jtapi.extensions.CiscoTermDNDStatusChangedEv;
@@ -65,6 +66,7 @@ public final class DoubleProvider implements CiscoProvider {
     static final boolean IS_SLOW = Boolean.getBoolean("cucm.isSlow");
     static final long SLOW_MS = 700;
     private static final long NEW_PHONE_MS = 100;
+    private static final int NORMAL = 100;
     private static final int CTIMANAGER_FAILURE = 507;
     private final PrintWriter out;
     private final AtomicInteger lastCommand = new AtomicInteger();
@@ -176,8 +178,11 @@ public final class DoubleProvider implements CiscoProvider {
         if (terminal.isRegistered) {
             eachCall(call -> call.lost(terminal, cause));
             terminal.isRegistered = false;
-            terminal.lines.forEach(address -> service(address, terminal, false));
-            emit(terminal, event(CiscoTermOutOfServiceEv.class, Map.of("getTerminal", terminal)));
+            int why = cause == CTIMANAGER_FAILURE ? CiscoOutOfServiceEv.CAUSE_CTIMANAGER_FAILURE : NORMAL;
+            for (DoubleAddress address : terminal.lines) {
+                emit(address, event(CiscoAddrOutOfServiceEv.class, Map.of("getAddress", address, "getTerminal", terminal, "getCause", why)));
+            }
+            emit(terminal, event(CiscoTermOutOfServiceEv.class, Map.of("getTerminal", terminal, "getCause", why)));
         }
     }
 
@@ -287,7 +292,8 @@ public final class DoubleProvider implements CiscoProvider {
     }
 
     private void service(DoubleAddress address, DoubleTerminal terminal, boolean isIn) {
-        emit(address, event(isIn ? CiscoAddrInServiceEv.class : CiscoAddrOutOfServiceEv.class, Map.of("getAddress", address, "getTerminal", terminal)));
+        emit(address, event(isIn ? CiscoAddrInServiceEv.class : CiscoAddrOutOfServiceEv.class,
+            Map.of("getAddress", address, "getTerminal", terminal, "getCause", NORMAL)));
     }
 
     private void emitToProvider(Ev event) {

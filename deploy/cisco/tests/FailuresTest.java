@@ -32,8 +32,8 @@ final class FailuresTest {
                 office.does("stop-ctimanager");
                 gateway.expectStatus("disabled");
                 gateway.expectEnd();
-                gateway.expect(talk[1], "OutOfService 5101");
-                gateway.expect(talk[2], "OutOfService 5102");
+                gateway.expectSilence(talk[1]);
+                gateway.expectSilence(talk[2]);
                 same(0, Office.exit(bridge));
                 contains(office.log(), " is out of service; calls go on, the gateway connects again");
             }
