@@ -34,22 +34,25 @@ pub(super) const COLUMNS: [Column; STATUS + 1] = [
     column(&["RemoteCallControlTelephonyEnabled"]),
     column(&[
         "Extension", "Ext", "Extension Number", "Directory Number", "ipPhone", "Durchwahl", "Nebenstelle", "Poste",
-        "Interno", "内線", "内線番号",
+        "Interno", "内線", "内線番号", "Work Extension", "Phone Extension", "Work Ext", "Extn",
     ]),
     column(&["Directory Number 1", "Primary Extension 1", "Primary Extension"]),
     column(&["Route Partition 1"]),
     // Names.
     column(&["Display Name"]),
     column(&["Full Name", "Anzeigename", "Nom complet", "Nombre completo", "氏名"]),
-    column(&["Name"]),
+    column(&["Name", "Employee Name", "Staff Name", "Worker Name", "Legal Name", "Mitarbeitername"]),
     column(&["Alerting Name 1"]),
     column(&["Display 1"]),
     column(&["Line Text Label 1"]),
     column(&["Description"]),
-    column(&["First Name", "Given Name", "First Name [Required]", "Forename", "Vorname", "Prénom", "Nombre", "名"]),
+    column(&[
+        "First Name", "Given Name", "First Name [Required]", "Forename", "Vorname", "Prénom", "Nombre", "名",
+        "Legal First Name",
+    ]),
     column(&[
         "Last Name", "Surname", "Family Name", "Last Name [Required]", "Nachname", "Familienname", "Nom de famille",
-        "Nom", "Apellidos", "Apellido", "姓",
+        "Nom", "Apellidos", "Apellido", "姓", "Legal Last Name",
     ]),
     column(&["sn"]),
     // Details.
@@ -69,7 +72,8 @@ pub(super) const COLUMNS: [Column; STATUS + 1] = [
     column(&[
         "Mail", "E-mail", "E-mail Address", "WindowsEmailAddress", "E-Mail-Adresse", "voicemail_email", "Mail ID",
         "E-mail 1 - Value", "Email Address [Required]", "Adresse de messagerie", "Dirección de correo electrónico",
-        "電子メール アドレス",
+        "電子メール アドレス", "Work Email", "Work Email Address", "Business Email", "Company Email", "Employee Email",
+        "Email - Work", "Primary Work Email", "Primary Email", "E-Mail geschäftlich",
     ]),
     // Telephone numbers. The first one that a person has is that of the desk.
     column(&[
@@ -114,7 +118,10 @@ pub(super) const COLUMNS: [Column; STATUS + 1] = [
     column(&["objectGUID", "Guid", "Object ID", "entryUUID", "UUID", "id"]),
     column(&["Account Enabled", "Is Enabled", "Active", "Is Active", "Aktiv", "Aktiviert", "Actif", "Activo"]),
     column(&["Disabled", "Account Disabled", "Is Disabled", "Suspended", "Inactive", "Block credential", "Deaktiviert"]),
-    column(&["Account Status", "User Status", "Employee Status", "Employment Status", "Status [READ ONLY]", "Status"]),
+    column(&[
+        "Account Status", "User Status", "Employee Status", "Employment Status", "Status [READ ONLY]", "Status",
+        "Worker Status", "Position Status",
+    ]),
 ];
 pub(super) const SIP: usize = 0;
 pub(super) const LINE: usize = 1;

@@ -3,12 +3,13 @@
 //! A row that does not control a phone is left out. A row whose cells may have shifted is a fault. A disabled person's
 //! row has no faults, because it only identifies the person.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_proto::config::{Problem, SAVE_AS_UTF8, Text};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::text::plural::counted;
+use lyncpin_proto::text::plural::{counted, listed};
 
 use super::boolean::parse_boolean;
 use super::columns::{
@@ -18,7 +19,7 @@ use super::columns::{
 use super::phone::PhoneColumn;
 use super::records::Record;
 use super::row::{Absent, Place, Row};
-use super::table::{Table, uncertain_name};
+use super::table::{Table, folded, uncertain_name};
 use super::{employee_id, person};
 
 /// Columns whose text is used unchanged.
@@ -27,26 +28,26 @@ const TEXTS: [usize; 5] = [SIP, LINE, DEVICE, PARTITION, SYSTEM];
 /// Parameters of a Line URI. A field that begins with one shows that the separator `;` has cut the URI.
 const LINE_PARAMETERS: [&str; 5] = ["ext=", "phone-context=", "isub=", "device=", "partition="];
 
-/// The values of a status column that mark a person as disabled.
-const DISABLED_STATES: [&str; 9] = [
-    "disabled",
-    "deactivated",
-    "inactive",
-    "suspended",
-    "archived",
-    "terminated",
-    "deaktiviert",
-    "inaktiv",
-    "ausgeschieden",
-];
+/// The folded values of a status column that mark a person as disabled.
+const DISABLED_STATES: &str = "disabled deactivated inactive suspended archived terminated left leaver former \
+    formeremployee retired deaktiviert inaktiv ausgeschieden ausgetreten";
+/// Those that leave a person enabled without a warning.
+const ENABLED_STATES: &str = "active enabled current employed onleave fulltime parttime aktiv aktiviert actif activo";
+/// Unknown states that the warning names.
+const STATES_NAMED_MAX: usize = 10;
+/// The cells with which a list states that a person has no phone, in lower case.
+const NO_PHONE: [&str; 8] = ["", "-", "--", "–", "—", "n/a", "none", "keine"];
 
 /// Returns the enabled rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
 pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
     match Table::open(&text.text, &OF_USERS_FILE) {
         Ok(table) => {
-            let (mut rows, problems) =
+            let (mut rows, mut problems) =
                 read_rows(as_users_file(table), PhoneColumn::Device, text, file, rows_max, problems_max);
-            rows.retain(|row| !row.is_disabled);
+            let disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
+            if let Some(first) = disabled.first() {
+                problems.push(first.locate(disabled_rows(disabled.len()), None));
+            }
             (rows, problems)
         }
         Err(faults) => {
@@ -94,7 +95,8 @@ pub(super) fn read_rows(
     let mut rows = Vec::new();
     let mut disabled = Vec::new();
     let mut left_out = 0;
-    let mut first_left_out = None;
+    let mut phoneless_lines = Vec::new();
+    let mut unknown_states = BTreeSet::new();
     let mut uncertain = None;
     while rows.len() < rows_max && problems.len() < problems_max {
         let Some(record) = table.next_row() else { break };
@@ -110,10 +112,13 @@ pub(super) fn read_rows(
         let is_disabled = is_disabled(&record, &table, text);
         let appearance = match user(&record, &table, phones, text) {
             _ if is_disabled => disabled_user(&record, &table, phones),
-            Ok(Some(appearance)) => appearance,
-            Ok(None) => {
+            Ok(Some(appearance)) if !NO_PHONE.contains(&appearance.device.to_lowercase().as_str()) => appearance,
+            Ok(None) if matches!(phones, PhoneColumn::Device) => {
                 left_out += 1;
-                first_left_out = first_left_out.or(Some(record.line));
+                continue;
+            }
+            Ok(_) => {
+                phoneless_lines.push(record.line);
                 continue;
             }
             Err(faults) => {
@@ -134,6 +139,9 @@ pub(super) fn read_rows(
             if uncertain.is_none() {
                 uncertain = uncertain_name(text, row.person.texts(), record.line);
             }
+            if unknown_states.len() < STATES_NAMED_MAX {
+                unknown_states.extend(unknown_state(&record, &table, text));
+            }
             rows.push(row);
         } else if disabled.len() < rows_max {
             disabled.push(row);
@@ -141,8 +149,11 @@ pub(super) fn read_rows(
     }
 
     problems.extend(uncertain.map(in_file));
-    if left_out > 0 && !matches!(phones, PhoneColumn::Device) {
-        problems.push(in_file(without_phone(left_out).at(first_left_out)));
+    if !unknown_states.is_empty() {
+        problems.push(in_file(with_unknown_states(&Vec::from_iter(unknown_states))));
+    }
+    if let Some(first) = phoneless_lines.first() {
+        problems.push(in_file(without_phone(phoneless_lines.len()).at(Some(*first))));
     } else if rows.is_empty() && rows_max > 0 && problems.iter().all(|problem| !problem.is_fault()) {
         problems.push(in_file(no_user(left_out, disabled.len()).at(Some(table.line))));
     }
@@ -171,8 +182,36 @@ fn is_disabled(record: &Record, table: &Table<'_>, text: &Text) -> bool {
     let is_marked = flag(ENABLED) == Some(false)
         || flag(ACCOUNT_ENABLED) == Some(false)
         || flag(ACCOUNT_DISABLED) == Some(true)
-        || DISABLED_STATES.iter().any(|state| status.eq_ignore_ascii_case(state));
+        || is_among(status, DISABLED_STATES);
     is_marked && shifted(record, table, text).is_none()
+}
+
+fn is_among(status: &str, states: &str) -> bool {
+    let status = folded(status);
+    !status.is_empty() && states.split(' ').any(|state| state == status)
+}
+
+/// The status of an enabled row in quotes, if it may mean that the person has left.
+fn unknown_state(record: &Record, table: &Table<'_>, text: &Text) -> Option<String> {
+    let status = table.first_value(record, [STATUS, ACCOUNT_ENABLED])?;
+    if is_among(status, ENABLED_STATES) || parse_boolean(status, text) == Some(true) {
+        return None;
+    }
+    Some(format!("{:?}", person::short(status)))
+}
+
+fn with_unknown_states(states: &[String]) -> Problem {
+    Problem::warning("status_unknown", "status")
+        .value(listed(states))
+        .allowed("people with an unknown status keep their access")
+        .remedy("if they have left, write `inactive`, or remove them")
+}
+
+fn disabled_rows(rows: usize) -> Problem {
+    Problem::warning("rows_disabled", "entry")
+        .value(counted(rows, "row"))
+        .allowed("rows that mark their person as disabled give no access, first this one")
+        .remedy("if these people have not left, correct the column with their status")
 }
 
 /// The entry of a disabled person. It only identifies the person, so it needs no line or phone.
@@ -353,7 +392,7 @@ fn shifted(record: &Record, table: &Table<'_>, text: &Text) -> Option<Problem> {
         && parse_boolean(last, text).is_some();
     // In our own table each user has a line. In an export most users have none.
     let is_absent = |&column: &usize| table.field(column).is_some_and(|field| field >= fields.len());
-    let is_cut_off = !table.is_alias(LINE) && [SIP, LINE, DEVICE].iter().any(is_absent);
+    let is_cut_off = table.has(LINE) && !table.is_alias(LINE) && [SIP, LINE, DEVICE].iter().any(is_absent);
     let is_too_long = fields.iter().skip(table.width()).any(|field| !field.is_empty());
     if !(is_shifted || is_cut_off || is_too_long) {
         return None;

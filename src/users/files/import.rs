@@ -234,7 +234,7 @@ mod tests {
                     carol@contoso.com;\"tel:+1425;ext=5103\";5103\ndave@contoso.com;1,42556E+11;5104\n\
                     alice@contoso.com;tel:5101;5101\nerin@contoso.com;tel:5105;\n";
         let (problems, users) = read("users.csv", text, 100);
-        assert_eq!(problems, ["3 sip sip_address", "5 line line_uri", "6 entry user_twice", "7 device no_device"]);
+        assert_eq!(problems, ["3 sip sip_address", "5 line line_uri", "6 entry user_twice", "7 entry no_phone"]);
         assert_eq!(users, ["alice@contoso.com", "carol@contoso.com"]);
     }
 

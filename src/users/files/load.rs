@@ -330,23 +330,22 @@ mod tests {
     #[test]
     fn every_wrong_line_of_a_csv_file_is_reported_with_line_and_column() {
         let mut text =
-            b"sip,line,device,licensed\nbob,5102,,maybe\nsip:bob@c.com,tel:1-800-FLOWERS,\nbob,5102,5102,\n".to_vec();
+            b"sip,line,device,licensed\nbob,5102,,maybe\nsip:bob@c.com,tel:1-800-FLOWERS,1\nbob,5102,5102,\n".to_vec();
         text.extend(b"sip:alice@contoso.com,tel:+14255550101;ext=5101,5101,true\nsip:\xff@c.com,tel:1,1,1\n");
         assert_eq!(
             problems("users.csv", &text),
             [
                 "2:4 licensed csv_licensed",
                 "3:2 line line_uri",
-                "3:3 device no_device",
                 "4:1 sip sip_address",
                 "4:2 line line_uri",
                 "6:1 sip csv_text"
             ]
         );
-        let twice = "sip,line,device\nsip:alice@contoso.com,tel:+14255550101;ext=5101,5101\nsip:b@c.com,tel:1,\n";
+        let twice = "sip,line,device\nsip:alice@contoso.com,tel:+14255550101;ext=5101,5101\nb,tel:1,1\n";
         assert_eq!(
             problems("users.csv", twice),
-            ["3:3 device no_device"],
+            ["3:1 sip sip_address"],
             "duplicates are looked for in good entries only"
         );
         let twice = "sip,line,device\nsip:alice@contoso.com,tel:+14255550101;ext=5101,5101\n";
@@ -434,7 +433,7 @@ mod tests {
         assert_eq!(users("users.csv", &text), expected);
         assert_eq!(
             problems("users.csv", &text),
-            ["2: header device_from_line"],
+            ["2: header device_from_line", "5: entry rows_disabled"],
             "a warning: the call manager may call phones otherwise"
         );
         let directory =
@@ -443,7 +442,10 @@ mod tests {
         let without = format!("{header}{}", row("dave", "True", "tel:+14255550105", "True"));
         assert_eq!(problems("users.csv", without), ["2:5 line no_device"]);
         let without_user = format!("{header}{}", others.concat());
-        assert_eq!(problems("users.csv", without_user), ["1: entry no_user", "1: header device_from_line"]);
+        assert_eq!(
+            problems("users.csv", without_user),
+            ["1: entry no_user", "1: header device_from_line", "3: entry rows_disabled"]
+        );
     }
 
     #[test]
@@ -540,7 +542,7 @@ mod tests {
 
     #[test]
     fn a_spreadsheet_with_many_faults_is_reported_in_part() {
-        let text = format!("sip,line,device\n{}", "x,y,\n".repeat(5000));
+        let text = format!("sip,line,device\n{}", "x,y,z\n".repeat(5000));
         let problems = problems("users.csv", text);
         assert_eq!(problems.len(), PROBLEMS_MAX);
     }

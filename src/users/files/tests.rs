@@ -182,3 +182,21 @@ fn the_users_file_and_its_copy_have_ids_and_no_disabled_people() {
         assert_eq!((users.directory.len(), users.employee_id(0)), (1, Some("8".to_owned())));
     }
 }
+
+#[test]
+fn a_row_without_a_phone_is_skipped() {
+    for driver in ["Dave,", "Dave", "Dave,-", "Dave,N/A"] {
+        assert_eq!(imported(format!("Name,Extension\n{driver}\nAnna,5101\n"), ""), ["Anna||5101|", "2 no_phone"]);
+    }
+}
+
+#[test]
+fn the_users_file_counts_skipped_rows_and_names_unknown_states() {
+    let text = "sip,line,device,Status\na@x.test,tel:1,1,Active\nb@x.test,tel:2,2,Left\nc@x.test,tel:3,3,inactive\n\
+                d@x.test,,,Active\ne@x.test,tel:5,5,Garden leave\n";
+    let loaded = with_file(text, |config| load(config, &Lines::default()).unwrap());
+    let mut warnings = Vec::from_iter(loaded.warnings.iter().map(|one| (one.rule, one.value.as_deref().unwrap())));
+    warnings.sort_unstable();
+    assert_eq!(warnings, [("no_phone", "1 row"), ("rows_disabled", "2 rows"), ("status_unknown", "\"Garden leave\"")]);
+    assert_eq!(loaded.users.directory.len(), 2);
+}

@@ -82,7 +82,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         // An operator who adds an invalid row gets the error at once.
         let file = pair.folder().join("users.csv");
         let good = std::fs::read_to_string(&file).unwrap();
-        std::fs::write(&file, format!("{good}sip:new@contoso.com,tel:+1,,,true\n")).unwrap();
+        std::fs::write(&file, format!("{good}new,tel:+1,1,,true\n")).unwrap();
         let (is_done, output) = pair.ctl(1, &["reload"]).await;
         let why = output["error"].as_str().unwrap_or_default();
         assert!(!is_done && why.contains("the old one stays in use") && why.contains("line 6"), "{output:#}");
