@@ -126,7 +126,7 @@ impl UserList {
         let mut entries = Vec::new();
         for record in records {
             let mut in_record = self.entries_in(record);
-            in_record.retain_mut(|entry| mask.apply(entry.source, &entry.id, &mut entry.appearance));
+            in_record.retain(|entry| !mask.hides(entry.source, &entry.appearance.sip));
             index.put(record, &in_record);
             entries.extend(in_record);
         }

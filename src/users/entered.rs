@@ -121,9 +121,7 @@ impl UserList {
 
     async fn save_as(&self, user: &ListedUser, expected: u64) -> Result<(), UserRefused> {
         check_id(&user.id)?;
-        let in_use = self.in_use();
-        let overrides =
-            in_use.directory.appearances_of(&user.appearance.sip).any(|row| in_use.source_of(&row) != Source::Entered);
+        let overrides = self.has_other_source(user);
         let decide = |stored: Option<&EnteredUser>| match stored {
             Some(stored) if stored.user == *user => Ok(Edit::Keep),
             Some(stored) if stored.revision == expected => Ok(Edit::Put(self.entry(user.clone(), Some(stored)))),
@@ -139,6 +137,12 @@ impl UserList {
             self.note_replaced([(&key, Some(user))]).await?;
         }
         Ok(self.records().edit(&key, decide).await?)
+    }
+
+    /// Whether the users file or Active Directory applies to this user now.
+    fn has_other_source(&self, user: &ListedUser) -> bool {
+        let in_use = self.in_use();
+        in_use.directory.appearances_of(&user.appearance.sip).any(|row| in_use.source_of(&row) != Source::Entered)
     }
 
     /// Removes an entry. Removing it twice is no error.
@@ -191,6 +195,9 @@ impl UserList {
             let decide = |key: &str, stored: Option<&EnteredUser>| {
                 let mut entry = self.entry(some[key].clone(), stored);
                 entry.employee_id = employee_id_after(&ids, &entry.user, &entry.employee_id);
+                if self.has_other_source(&entry.user) {
+                    entry.is_exception = None;
+                }
                 match stored {
                     Some(stored) if stored.user == entry.user && stored.employee_id == entry.employee_id => Edit::Keep,
                     _ => Edit::Put(entry),

@@ -204,7 +204,7 @@ impl Users {
                 }
                 self.list.take_file(self.file.users(), FileRead::WhileRunning).await;
                 if let Some(register) = self.register.get() {
-                    // It masks the doubtful rows. Err: the regular review does so.
+                    // It masks the rows that are held back. Err: the regular review does so.
                     let _ = timeout(CATCH_UP_TIMEOUT, register.update()).await;
                 }
                 self.use_list();

@@ -64,4 +64,4 @@ pub use list::{InUse, UserList};
 pub use phone_book_view::entry_view;
 pub use records::{Head, SourceTrouble};
 pub use refused::{Difference, FaultyUser, UserRefused};
-pub use requests::not_done;
+pub use requests::{not_done, shared_phone};

@@ -1,14 +1,19 @@
 //! The administrators' requests that read and change the user list.
 
 use lyncpin_admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
+use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::phone_book::{Search, sort_key};
 use lyncpin_proto::machine::sort_order::Order;
-use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 
 use super::alerts::users_file_alert;
 use super::feature::Users;
 use crate::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
+
+/// Entries of one response that are checked for a shared phone. An export needs no such note.
+const CHECKED_MAX: usize = 1_000;
 
 /// Alerts about the sources that all nodes share.
 pub(crate) fn source_alerts(users: &UserList) -> Vec<TroubleView> {
@@ -76,6 +81,34 @@ fn view(entry: ListedEntry, in_use: &InUse) -> ListedUserView {
     }
 }
 
+/// Names another person who has the phone of this entry. It may build the phone book, so it can block.
+pub fn shared_phone(list: &UserList, mut entry: Appearance) -> Option<String> {
+    entry.system = list.config.system_named(entry.system.as_deref());
+    let in_use = list.in_use();
+    let mut others = in_use.directory.entries_of_device(&entry.device, entry.system.as_deref()).map(Appearance::from);
+    let other = others.find(|other| {
+        other.licensed && other.phone_hash() == entry.phone_hash() && user_hash(&other.sip) != user_hash(&entry.sip)
+    })?;
+    let name = list.phone_book().name_of(&other.sip).unwrap_or_default().to_owned();
+    Some(
+        ListedUser { id: String::new(), appearance: other, person: Person { name, ..Person::default() } }
+            .shares_phone(),
+    )
+}
+
+/// Like [`view`], and a shared phone counts as a problem if there is no other.
+fn checked_view(entry: ListedEntry, list: &UserList) -> ListedUserView {
+    let phone = entry.user.appearance.clone();
+    let mut view = view(entry, &list.in_use());
+    if view.problem.is_none()
+        && let Some(warning) = shared_phone(list, phone)
+    {
+        view.problem = Some(warning);
+        view.remedy = Some("if they do not share it, correct or remove one of them".to_owned());
+    }
+    view
+}
+
 /// `failure`: the source's problem and its remedy.
 fn source_view(
     source: Source,
@@ -117,12 +150,15 @@ impl Users {
         }
         sort(&mut found, order);
         let in_use = self.list.in_use();
-        (found.into_iter().take(max).map(|entry| view(entry, &in_use)).collect(), total)
+        let mut found = found.into_iter().take(max);
+        let mut views = Vec::from_iter(found.by_ref().take(CHECKED_MAX).map(|entry| checked_view(entry, &self.list)));
+        views.extend(found.map(|entry| view(entry, &in_use)));
+        (views, total)
     }
 
     pub fn listed_user(&self, id: &str) -> Option<ListedUserView> {
         let found = self.list.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?;
-        Some(view(found, &self.list.in_use()))
+        Some(checked_view(found, &self.list))
     }
 
     pub fn sources(&self) -> Vec<UserSourceView> {
@@ -153,9 +189,11 @@ impl Users {
     }
 
     pub async fn save_user(&self, user: ListedUser, expected: u64) -> Result<Done, NotDone> {
-        let sip = user.appearance.sip.clone();
+        let (list, entry) = (self.list.clone(), user.appearance.clone());
+        let mut parts = vec![format!("{} is in the list", entry.sip)];
+        parts.extend(run_blocking(move || shared_phone(&list, entry)).await);
         self.list.save(user, expected).await.map_err(not_done)?;
-        Ok(self.changed(format!("{sip} is in the list")).await)
+        Ok(self.changed(parts.join("; ")).await)
     }
 
     pub async fn remove_user(&self, id: String, expected: u64) -> Result<Done, NotDone> {
@@ -187,9 +225,6 @@ pub fn not_done(error: UserRefused) -> NotDone {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::directory::Appearance;
-    use lyncpin_proto::machine::user_list::Person;
-
     use super::*;
 
     #[test]

@@ -24,18 +24,13 @@ pub struct SourceRow {
     pub user: ListedUser,
     pub revision: u64,
     pub employee_id: Option<String>,
-    /// Whether an entered user is meant to override the other sources. `None`: an older version has entered it.
+    /// Whether an entered user is meant to override the other sources. `None`: only while it differs from them.
     pub is_exception: Option<bool>,
 }
 
 impl SourceRow {
     fn new(source: Source, SourceUser { user, employee_id, .. }: SourceUser) -> Self {
         Self { source, user, revision: 0, employee_id, is_exception: None }
-    }
-
-    /// Names the phone system as the merged list does.
-    pub fn resolve_system(&mut self, list: &UserList) {
-        self.user.appearance.system = list.config.system_named(self.user.appearance.system.as_deref());
     }
 
     pub fn address(&self) -> Address {
@@ -53,12 +48,11 @@ pub fn all(list: &UserList) -> impl Iterator<Item = SourceRow> {
 }
 
 /// The same without the rows that wait, and with the former ones that apply instead.
-pub fn masked(list: &UserList, mask: Arc<Mask>) -> impl Iterator<Item = SourceRow> {
+pub(crate) fn masked(list: &UserList, mask: Arc<Mask>) -> impl Iterator<Item = SourceRow> {
     let in_file = |user| SourceRow { source: Source::File, user, revision: 0, employee_id: None, is_exception: None };
     let kept = mask.kept.clone().into_iter().map(in_file);
     let read = read_from(list, Source::File).chain(read_from(list, Source::ActiveDirectory));
-    let read =
-        read.filter_map(move |mut row| mask.apply(row.source, &row.user.id, &mut row.user.appearance).then_some(row));
+    let read = read.filter(move |row| !mask.hides(row.source, &row.user.appearance.sip));
     entered(list).chain(kept).chain(read)
 }
 

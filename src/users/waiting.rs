@@ -1,4 +1,4 @@
-//! Keeps doubtful rows out of the list until their question is answered.
+//! Keeps the rows of a change that is held back out of the list until their question is answered.
 //!
 //! The rows of an import exist only in their question. The users file and Active Directory are stored as they were read,
 //! so their question masks the new rows, and supplies the person's former ones. An older version ignores the questions,
@@ -10,7 +10,6 @@ use std::sync::Arc;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{RecordBody, Records};
-use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
@@ -30,7 +29,7 @@ impl RecordBody for Question {
     const KIND: u8 = RecordType::Question as u8;
 }
 
-/// Some rows of an import that is held back as a whole, or all of them.
+/// Some rows of an import that version 0.7 has held back as a whole, or all of them. The first answer imports them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct HeldRows {
     pub rows: Vec<ImportedRow>,
@@ -49,8 +48,6 @@ pub struct Mask {
     hidden: BTreeSet<(Source, Address)>,
     /// Former rows of the users file.
     pub(crate) kept: Vec<ListedUser>,
-    /// Former entries of domain accounts, by objectGUID.
-    accounts: BTreeMap<String, Appearance>,
 }
 
 impl Mask {
@@ -60,23 +57,8 @@ impl Mask {
             let rows = &question.rows;
             mask.hidden.extend(rows.hidden.iter().cloned());
             mask.kept.extend_from_slice(&rows.kept);
-            mask.accounts.extend(rows.kept_accounts.iter().map(|row| (row.id.clone(), row.appearance.clone())));
         }
-        // A person who is new at two phones is in two questions.
-        let mut seen = BTreeSet::new();
-        mask.kept.retain(|row| seen.insert((row.id.clone(), row.appearance.sip.clone())));
         mask
-    }
-
-    /// Returns whether a row is in the list. A domain account whose new entry waits gets its former one.
-    pub(crate) fn apply(&self, source: Source, id: &str, entry: &mut Appearance) -> bool {
-        if source == Source::ActiveDirectory
-            && let Some(former) = self.accounts.get(id)
-        {
-            entry.clone_from(former);
-            return true;
-        }
-        !self.hides(source, &entry.sip)
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -98,21 +80,19 @@ pub fn questions(records: &Records) -> Vec<Question> {
     records.load_all::<Question>(QUESTIONS).flatten().map(|stored| stored.value).collect()
 }
 
-/// Stores those of the `next` questions that are not among the `former` ones. Returns whether there are any.
-pub async fn add_questions(list: &UserList, former: &[Question], next: &[Question]) -> Result<bool, UserRefused> {
+/// Stores those of the `next` questions that are not among the `former` ones.
+pub async fn add_questions(list: &UserList, former: &[Question], next: &[Question]) -> Result<(), UserRefused> {
     let (former, mut next) = (by_key(former), by_key(next));
     next.retain(|key, question| former.get(key) != Some(&*question));
     let keys: Vec<Arc<str>> = next.keys().cloned().collect();
-    list.edit_many(&keys, QUESTIONS_BATCH, |key, _: Option<&Question>| Edit::Put(next[key].clone())).await?;
-    Ok(!keys.is_empty())
+    list.edit_many(&keys, QUESTIONS_BATCH, |key, _: Option<&Question>| Edit::Put(next[key].clone())).await
 }
 
-/// Removes the `former` questions whose people have none among the `next` ones. Returns whether there are any.
-pub async fn remove_questions(list: &UserList, former: &[Question], next: &[Question]) -> Result<bool, UserRefused> {
+/// Removes the `former` questions whose people have none among the `next` ones.
+pub async fn remove_questions(list: &UserList, former: &[Question], next: &[Question]) -> Result<(), UserRefused> {
     let next = by_key(next);
     let keys: Vec<Arc<str>> = former.iter().map(key).filter(|key| !next.contains_key(key)).collect();
-    list.edit_many(&keys, BATCH, |_, _: Option<&Question>| Edit::Remove).await?;
-    Ok(!keys.is_empty())
+    list.edit_many(&keys, BATCH, |_, _: Option<&Question>| Edit::Remove).await
 }
 
 fn by_key(questions: &[Question]) -> BTreeMap<Arc<str>, &Question> {

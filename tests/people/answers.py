@@ -4,13 +4,14 @@ import json
 import re
 import subprocess
 from collections.abc import Callable
+from typing import Any
 
 from browser import Browser
-from installation import PAGE, Person, Site
-from questions import CALLER, open_users, reads_why, users, with_account
-from rig import PASSWORD, exchange, until
+from installation import Person, Site
+from questions import CALLER, open_users, users, with_account
+from rig import accepted, until
 
-STAYING = ["Anna Berg", "Bert Ulm", "Carl Roth", "Dora Lang"]
+STAYING = ["Anna Berg", "Bert Ulm", "Carl Roth", "Dora Lang", "Emil Voss", "Finn Wolf"]
 
 
 def save_list(site: Site, domain: str, *last: str) -> str:
@@ -23,7 +24,7 @@ def save_list(site: Site, domain: str, *last: str) -> str:
 
 def company(site: Site) -> list[Person]:
     users(site, "import", save_list(site, "contoso.com", "Zoe Winter"))
-    return [with_account(site, f"u{device}", str(device)) for device in range(5101, 5106)]
+    return [with_account(site, f"u{device}", str(device)) for device in range(5101, 5108)]
 
 
 def failure(site: Site, *arguments: str) -> str:
@@ -46,26 +47,23 @@ def answers_of_a_script(site: Site) -> None:
     assert "held back" in json.loads(failure(site, *importing, "--dry-run", "--json"))["held_back"]
     assert open_kinds(site) == []
     printed = failure(site, *importing)
-    assert "held back" in printed and "4 people have a new mail domain" in printed and "Yusuf Demir" in printed, printed
+    assert "held back" in printed and "6 people have a new mail domain" in printed and "Yusuf Demir" in printed, printed
     until("the status reports it", lambda: "held back" in site.ctl("status").stdout)
     assert site.entry("5101")["mail"] == "Berg@contoso.com"
     anna.dials_from(site, "5101")
+    zoe.has_no_access()
+    assert site.entry("5107")["name"] == "Yusuf Demir" and open_kinds(site) == ["mail_domain"]
 
-    assert "1 question stays open" in users(site, *importing, "--same", "all")
-    assert site.entry("5101")["mail"] == "Berg@fabrikam.com" and open_kinds(site) == ["phone"]
-    anna.dials_from(site, "5101")
-    reads_why(zoe)
-
-    users(site, "answer", "--successor", "phone")
-    assert site.entry("5105")["name"] == "Yusuf Demir"
-    [mistake] = re.findall(r"(\S+) +successor: Zoe Winter", users(site, "questions"))
+    users(site, "answer", "--successor", "all")
+    anna.has_no_access()
+    [mistake] = re.findall(r"(\S+) +successor: Anna Berg", users(site, "questions"))
     users(site, "undo", mistake)
-    [question] = site.admin("GET", "questions")["questions"]
-    users(site, "answer", "--same", question["id"])
-    Person(zoe.account).is_at("5105")
+    users(site, *importing, "--same", "all")
+    assert site.entry("5101")["mail"] == "Berg@fabrikam.com" and open_kinds(site) == []
+    anna.dials_from(site, "5101")
 
     # A nightly script keeps its answers, also when nothing is asked.
-    assert "Nothing was changed" in users(site, *importing, "--same", "mail_domain")
+    assert "Nothing was changed" in users(site, *importing, "--same", "mail_domain,name", "--colleague", "shared_phone")
     assert "mail_domian" in failure(site, *importing, "--same", "mail_domian")
     users(site, "remove", "berg@fabrikam.com")
     anna.loses_access()
@@ -89,6 +87,7 @@ def answers_on_the_admin_page(site: Site) -> None:
     anna.misses_call(site, "5101", CALLER)
     browser = open_users(site)
     browser.click("#import-users")
+    browser.click("#import-replace")
     browser.type("#import-file", save_list(site, "fabrikam.com", "<b>Yusuf</b> Demir"))
     browser.sees("#import-questions", "held back")
     browser.sees("#import-questions [data-kind=phone]", "<b>Yusuf</b> Demir")
@@ -99,46 +98,44 @@ def answers_on_the_admin_page(site: Site) -> None:
     assert browser.run(label_offset) >= 0, "the label is cut off"
     choose(browser, "import-questions", "mail_domain", "Same person")
     browser.click("#import-yes:enabled")
-    browser.sees("#import-outcome", "1 question stays open")
+    browser.sees("#import-outcome", "were imported")
     browser.click("#import-no")
     anna.dials_from(site, "5101")
     assert anna.callers() == [CALLER] and site.entry("5104")["mail"] == "Lang@fabrikam.com"
-    reads_why(zoe)
-
-    choose(browser, "questions", "phone", "Same person")
-    confirm(browser, "#questions-save", "Zoe Winter")
-    zoe.is_at("5105")
-    browser.click("#answered summary")
-    confirm(browser, "//*[@id='answered']//li[contains(., 'Zoe Winter')]/button", "Zoe Winter")
-    reads_why(zoe)
-    choose(browser, "questions", "phone", "Successor")
-    confirm(browser, "#questions-save", "Zoe Winter")
-    assert site.entry("5105")["name"] == "<b>Yusuf</b> Demir"
     zoe.has_no_access()
 
-    site.add("Emil Voss", "5101", password="")
-    anna.loses_access()
-    choose(browser, "questions", "shared_phone", "They share the phone")
-    confirm(browser, "#questions-save", "Anna Berg")
+    browser.click("#answered summary")
+    confirm(browser, "//*[@id='answered']//li[contains(., 'Anna Berg')]/button", "Anna Berg")
+    assert site.entry("5104")["mail"] == "Lang@contoso.com"
+    site.add("Gus Holm", "5107", password="")
+    choose(browser, "questions", "mail_domain", "Same person")
+    confirm(browser, "#questions-save", "6 people")
+    browser.sees("#users", "Gus Holm has this phone too")
+    assert site.entry("5104")["mail"] == "Lang@fabrikam.com"
     anna.is_at("5101")
 
 
-def one_address_in_two_different_rows(site: Site) -> None:
-    site.import_users(
-        "sip,line,device,name\na@contoso.com,tel:5101,5101,Anna Berg\na@contoso.com,tel:5102,5102,A. Berg\n"
-    )
-    site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": "sip:a@contoso.com"})
-    refusal = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD})
-    assert "in_doubt" in str(refusal), refusal
-    assert "These rows have one address" in users(site, "questions")
-    browser = open_users(site)
-    choose(browser, "questions", "mixed_rows", "Same person")
-    confirm(browser, "#questions-save", "A. Berg")
-    assert [phone["choice"]["device"] for phone in Person("anna").page("GET", "/appearances")] == ["5101", "5102"]
+def held_rows_after_a_restore_and_a_failover(site: Site) -> None:
+    def at_node2(method: str, path: str, body: object = None) -> Any:
+        token = (site.folder / "node2/admin-token").read_text().strip()
+        return accepted(method, f"http://127.0.0.2:8481/api/v1/{path}", body, token)
+
+    company(site)
+    assert "held back" in failure(site, "import", save_list(site, "fabrikam.com", "Zoe Winter"))
+    asked, accounts = site.admin("GET", "questions")["questions"], site.admin("GET", "accounts")
+    site.lose_machine()
+    site.restore()
+    site.grow()
+    site.kill("node1")
+    until("the other node asks", lambda: at_node2("GET", "questions")["questions"] == asked)
+    until("it accepts the answer", lambda: at_node2("POST", "questions", {"same": "mail_domain"}))
+    listed = at_node2("GET", "users")["users"]
+    assert {one["user"] for one in listed if "@fabrikam" in one["mail"]} == {one["user"] for one in accounts}
+    assert len(listed) == len(at_node2("GET", "accounts")) == 7
 
 
 CASES: list[Callable[[Site], None]] = [
     answers_of_a_script,
     answers_on_the_admin_page,
-    one_address_in_two_different_rows,
+    held_rows_after_a_restore_and_a_failover,
 ]

@@ -48,32 +48,6 @@ def rename(site: Site) -> None:
     assert bert.page("GET", "/people")["favourites"] == []
 
 
-def changes_in_the_users_file(site: Site) -> None:
-    def table(*rows: tuple[str, str, str]) -> str:
-        return "sip,line,device,name\n" + "".join(
-            f"{user},tel:{device},{device},{name}\n" for user, device, name in rows
-        )
-
-    site.use_table("file", table((ADDRESS, "5101", "Anna"), ("b@contoso.com", "5102", "Bert")))
-    for name, user in [("anna", ADDRESS), ("bert", "b@contoso.com")]:
-        site.admin("POST", "accounts", {"name": name, "role": "user", "password": PASSWORD, "user": f"sip:{user}"})
-    anna, bert = Person("anna"), Person("bert")
-    anna.misses_call(site, "5101", "+15035550101")
-    changed = table(("aberg@contoso.com", "5101", "Anna"), (ADDRESS, "5103", "Adam"), ("b@contoso.com", "5104", "Bea"))
-    (site.folder / "file.csv").write_text(changed)
-    until("the node asks about both", lambda: site.admin("GET", "questions")["questions_count"] == 2)
-    anna.has_no_access()
-    site.answer(same="Anna")
-    accounts = [("anna", "sip:aberg@contoso.com")]
-    until(
-        "only Anna's account stays",
-        lambda: [(one["name"], one["user"]) for one in site.admin("GET", "accounts")] == accounts,
-    )
-    anna.dials_from(site, "5101")
-    assert anna.callers() == ["+15035550101"]
-    bert.has_no_access()
-
-
 def corrected_import(site: Site) -> None:
     site.import_users("Name,Extension\nAna Berg,5102\nCarl Roth,5103\nDora Lang,5105\n")
     for device in ("5102", "5103", "5105"):
@@ -176,7 +150,6 @@ CASES: list[Callable[[Site], None]] = [
     successor_at_an_address,
     successor_at_a_desk,
     rename,
-    changes_in_the_users_file,
     corrected_import,
     stray_quotes,
     invisible_marks,

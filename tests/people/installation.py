@@ -88,6 +88,7 @@ class Site(Processes):
         for name, number, role in [("node2", 2, "node"), ("witness", 3, "witness")]:
             [token] = re.findall(r"lyncpin join (\S+)", self.ctl("join-token", role).stdout)
             self.set_up(name, number, "join", token)
+        until("the witness votes", lambda: "has joined and votes" in (self.folder / "witness.log").read_text())
         until("the pair survives a loss", lambda: self.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
 
     def lose_machine(self) -> None:
@@ -144,12 +145,6 @@ class Site(Processes):
 
     def import_users(self, table: str, query: str = "") -> Any:
         return self.admin("POST", f"users/import?{query}", table.encode())
-
-    def answer(self, same: str = "") -> None:
-        """A person is the candidate whose row also has the text `same`. All other people in doubt have left."""
-        questions = [one for one in self.admin("GET", "questions")["questions"] if same and same in one["before"]]
-        ids = [candidate["id"] for one in questions for candidate in one["candidates"] if same in candidate["now"]]
-        self.admin("POST", "questions", {"same": ",".join(ids), "successor": "all"})
 
 
 class Person:

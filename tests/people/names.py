@@ -110,11 +110,11 @@ class Company(Lab):
 
     def table(self) -> str:
         rows = [
-            f"sip:{one.sip},tel:{one.phone},{one.phone},{one.account} {one.surname},{one.mail}\n"
+            f"sip:{one.sip},tel:{one.phone},{one.phone},{one.account} {one.surname},{one.mail},{one.account}-1\n"
             for one in self.present
             if one.source != "domain"
         ]
-        return "sip,line,device,name,mail\nsip:hall@contoso.test,tel:5111,5111,Hall,\n" + "".join(rows)
+        return "sip,line,device,name,mail,employee_id\nsip:hall@contoso.test,tel:5111,5111,Hall,,\n" + "".join(rows)
 
     def publish(self, *changed: Colleague) -> None:
         """Returns when the node uses the result."""
@@ -126,7 +126,6 @@ class Company(Lab):
         }
 
         def is_in_use() -> bool:
-            self.answer()
             listed = {
                 (one["user"], one["device"], one["mail"])
                 for one in self.site.admin("GET", "users")["users"]
@@ -135,9 +134,6 @@ class Company(Lab):
             return listed == wanted and self.site.admin("GET", "node")["service"]["users"]["count"] == len(wanted) + 2
 
         until(f"the node has {wanted}", is_in_use)
-
-    def answer(self) -> None:
-        """Releases rows that wait. This company expects none."""
 
     def hire(self, *new: Colleague) -> None:
         self.present += new
@@ -226,8 +222,6 @@ def new_surname_in_the_file(site: Site) -> None:
     at_phone(provider, "anna", "5101")
     provider.set_account("anna", email="aberg@contoso.com")
     site.save_users_file(table.format("aberg", "Berg"))
-    until("the new row waits", lambda: site.admin("GET", "questions")["questions"])
-    site.answer(same="Anna")
     at_phone(provider, "anna", "5101")
 
 
@@ -276,7 +270,6 @@ class RandomCompany(Company):
             self.draw_names(one)
             self.changed = (one.account, one.sip)
             self.hire(one)
-            self.answer()
             return
         one = self.random.choice(self.present)
         self.changed = (one.account, one.sip)
@@ -290,10 +283,6 @@ class RandomCompany(Company):
         else:
             one.is_enabled = not one.is_enabled or one.source == "file"
         self.publish(one)
-        self.answer()
-
-    def answer(self) -> None:
-        self.site.answer(same=f"{self.changed[0]} ")
 
     def check(self) -> None:
         """Leavers try first, before the rightful person is bound."""

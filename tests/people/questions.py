@@ -1,4 +1,4 @@
-"""A change of the list leaves open who a person is, and an administrator answers."""
+"""People keep their accounts through changes of their rows and sources, and successors get none."""
 
 import json
 import os
@@ -6,7 +6,6 @@ import subprocess
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
-from typing import Any
 
 from browser import Browser
 from domain import PASSWORD as DOMAIN_PASSWORD
@@ -14,7 +13,7 @@ from domain import favourites
 from installation import ADMIN, PAGE, Person, Site, new_browser
 from names import Colleague, Company
 from providers import OidcProvider
-from rig import PASSWORD, PROGRAM, accepted, exchange, until
+from rig import PASSWORD, PROGRAM, exchange, until
 from single_sign_on import PAGES, at_phone, is_refused, settings, sign_on
 
 CALLER = "+15035550101"
@@ -27,78 +26,9 @@ def with_account(site: Site, account: str, device: str) -> Person:
     return Person(account)
 
 
-def reads_why(person: Person) -> None:
-    person.has_no_access()
-    credentials = {"name": person.account, "password": PASSWORD}
-    for answer in (
-        exchange("GET", f"{PAGE}/api/v1/phone", None, person.sign_in),
-        exchange("POST", f"{PAGE}/api/v1/phone/sign-in", credentials),
-    ):
-        assert "in_doubt" in str(answer), answer
-
-
 def users(site: Site, *arguments: str) -> str:
     command = [str(PROGRAM), "users", "--config", str(site.folder / "node1/lyncpin.toml"), *arguments]
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout
-
-
-def successor_by_script(site: Site) -> None:
-    """In a pair, so that both nodes follow the question and its answer."""
-    site.import_users("First Name,Last Name,Extension,E-Mail\nAnna,Berg,5101,anna@contoso.com\n")
-    anna = with_account(site, "anna", "5101")
-    anna.misses_call(site, "5101", CALLER)
-    site.grow()
-    (site.folder / "next.csv").write_text("First Name,Last Name,Extension,E-Mail\nCarl,Roth,5101,carl@contoso.com\n")
-    printed = users(site, "import", "--replace", str(site.folder / "next.csv"))
-    reads_why(anna)
-    assert "same person, or successor?" in printed and "Carl Roth" in users(site, "questions"), printed
-    until("the verdict asks", lambda: "same person, or successor?" in site.ctl("status").stdout)
-    [question] = json.loads(users(site, "questions", "--json"))["questions"]
-    users(site, "answer", "--successor", question["id"])
-    until("the verdict asks no more", lambda: "successor" not in str(site.admin("GET", "health")["problems"]))
-    anna.has_no_access()
-    carl = with_account(site, "carl", "5101")
-    carl.is_at("5101")
-    assert carl.callers() == [] and [one["name"] for one in site.admin("GET", "accounts")] == ["carl"]
-
-
-def waiting_rows_after_a_failover(site: Site) -> None:
-    """The node that has read the file and the import is lost before the answer."""
-    row = "sip,line,device,name\n{}@contoso.com,tel:5101,5101,Anna {}\n"
-    site.import_users("Name,Extension\nBert Ulm,5102\n")
-    site.grow()
-    site.use_table("file", row.format("berg", "Berg"))
-    until("the file is in use", lambda: len(site.admin("GET", "users")["users"]) == 2)
-    with_account(site, "anna", "5101")
-    with_account(site, "bert", "5102")
-    site.save_users_file(row.format("roth", "Roth"))
-    site.import_users("Name,Extension\nBert Alm,5102\n")
-    until("both are asked about", lambda: site.admin("GET", "questions")["questions_count"] == 2)
-    site.kill("node1")
-
-    def at_node2(method: str, path: str, body: object = None) -> Any:
-        return accepted(
-            method,
-            f"http://127.0.0.2:8481/api/v1/{path}",
-            body,
-            (site.folder / "node2/admin-token").read_text().strip(),
-        )
-
-    def names() -> list[str]:
-        return sorted(user["name"] for user in at_node2("GET", "users")["users"])
-
-    until(
-        "the other node leads",
-        lambda: (voter := at_node2("GET", "node")["voter"])["may_act"] and voter["leader"] == voter["id"],
-    )
-    until("the other node asks", lambda: at_node2("GET", "questions")["questions_count"] == 2)
-    assert names() == ["Anna Berg", "Bert Ulm"]
-    until("it accepts the answer", lambda: at_node2("POST", "questions", {"same": "similar_name"}))
-    assert names() == ["Anna Roth", "Bert Alm"]
-    accounts = at_node2("GET", "accounts")
-    assert [one["name"] for one in accounts] == ["anna", "bert"] and accounts[0]["user"] == "sip:roth@contoso.com", (
-        accounts
-    )
 
 
 def account_just_before_a_new_file(site: Site) -> None:
@@ -106,8 +36,7 @@ def account_just_before_a_new_file(site: Site) -> None:
     site.use_table("file", row.format("Anna Berg"))
     site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": "a@contoso.com"})
     site.save_users_file(row.format("Dora Lenz"))
-    assert site.admin("GET", "questions")["questions_count"] == 1
-    assert "in_doubt" in str(exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD}))
+    assert "no_phone" in str(exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD}))
 
 
 def two_people_with_one_surname(site: Site) -> None:
@@ -118,7 +47,7 @@ def two_people_with_one_surname(site: Site) -> None:
     petra.dials_from(site, "5101")
 
 
-def successor_with_a_similar_name(site: Site) -> None:
+def successor_with_the_same_mail_address(site: Site) -> None:
     provider = OidcProvider(site, PAGES)
     site.configure(settings(provider))
     site.import_users("Name,Extension,E-Mail\nDr. Anna Miller,5101,anna@contoso.com\n")
@@ -127,9 +56,7 @@ def successor_with_a_similar_name(site: Site) -> None:
     site.import_users("Name,Extension,E-Mail\nDr. Adam Miller,5101,anna@contoso.com\n")
     is_refused(site, provider, "anna", "other_subject")
     at_phone(provider, "mallory", "5101")
-    site.import_users("Name,Extension,E-Mail\nDr. Ada Miller,5101,anna@contoso.com\n", "replace=true")
-    assert "in_doubt" in str(sign_on(provider, "mallory"))
-    site.admin("POST", "questions", {"successor": "all"})
+    site.import_users("Name,Extension,E-Mail\nDr. Vera Ott,5101,anna@contoso.com\n", "replace=true")
     is_refused(site, provider, "mallory", "other_subject")
 
 
@@ -164,10 +91,6 @@ def swapped_lines_after_an_export_of_lync(site: Site) -> None:
     pages = [with_account(site, one.phone, one.phone) for one in staff]
     with closing(Company(site, "adfs")) as company:
         carl.phone = "5104"
-        for one in staff:
-            company.store(one)
-        until("Carl's phone is a question", lambda: "5104" in users(site, "questions"))
-        site.answer(same="carl")
         company.hire(*staff)
         anna.phone, bert.phone = bert.phone, anna.phone
         company.publish(anna, bert)
@@ -213,8 +136,8 @@ def missing_row_and_corrected_preset(site: Site) -> None:
     assert at_phone(provider, "anna", "5101").page("GET", "/renewal")["login_hint"] == "anna@contoso.com"
 
 
-def late_answer_about_a_new_surname(site: Site) -> None:
-    """A CRM has stored her generated address, and an administrator tries to invite her again before the answer."""
+def new_surname_in_an_import(site: Site) -> None:
+    """A CRM has stored her generated address."""
     table = "Name,Extension,E-Mail\nAnna {},5101,anna@contoso.com\n"
     site.import_users(table.format("Berg"))
     address = site.entry("5101")["user"]
@@ -222,8 +145,7 @@ def late_answer_about_a_new_surname(site: Site) -> None:
     anna.page("POST", "/command", {"do": "add_favourite", "number": CALLER})
     own = favourites(anna)
     site.import_users(table.format("Lenz"), "replace=true")
-    assert site.admin("POST", "invitations", {})["invitations"] == [], "the waiting row is no second person"
-    site.answer(same="Anna")
+    assert site.admin("POST", "invitations", {})["invitations"] == [], "the new name is no second person"
     assert (site.entry("5101")["user"], site.entry("5101")["name"]) == (address, "Anna Lenz")
     anna.dials_from(site, "5101")
     assert favourites(Person("anna@contoso.com")) == own
@@ -264,14 +186,12 @@ def upgrade_without_a_question(site: Site) -> None:
 
 
 CASES: list[Callable[[Site], None]] = [
-    successor_by_script,
-    waiting_rows_after_a_failover,
     account_just_before_a_new_file,
     two_people_with_one_surname,
-    successor_with_a_similar_name,
+    successor_with_the_same_mail_address,
     addresses_after_an_import,
     swapped_lines_after_an_export_of_lync,
     one_person_with_three_phones,
     missing_row_and_corrected_preset,
-    late_answer_about_a_new_surname,
+    new_surname_in_an_import,
 ]

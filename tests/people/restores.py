@@ -5,6 +5,7 @@ import shutil
 from collections.abc import Callable
 
 from installation import SETTINGS, Person, Site
+from questions import CALLER, with_account
 from rig import PASSWORD, until
 
 RECEIVER = {
@@ -104,6 +105,25 @@ def restore_beside_successors(site: Site) -> None:
     jo.has_no_access()
 
 
+def restore_of_a_removed_person(site: Site) -> None:
+    table = "sip,line,device,name\nanna@contoso.com,tel:5101,5101,{}\n"
+    site.use_table("file", table.format("Anna Berg"))
+    with_account(site, "anna", "5101").page("POST", "/command", {"do": "add_favourite", "number": CALLER})
+    assert site.ctl("backup", str(site.folder / "backup")).returncode == 0
+    site.save_users_file(table.format("Vera Ott"))
+    site.skip_days(8)
+    until("her account has ended", lambda: site.admin("GET", "accounts") == [])
+    too_early = site.restore("--also-removed")
+    assert too_early.returncode == 1 and "correct the user list" in too_early.stdout, too_early
+    site.save_users_file(table.format("Anna Berg"))
+    assert "--also-removed" in site.restore().stdout and site.admin("GET", "accounts") == []
+    restored = site.restore("--also-removed")
+    assert restored.returncode == 0 and "--also-removed" not in restored.stdout, restored
+    anna = Person("anna")
+    anna.is_at("5101")
+    assert [one["id"] for one in anna.page("GET", "/people")["favourites"]] == [CALLER]
+
+
 def empty_settings_file(site: Site) -> None:
     (site.folder / "site.toml").touch()
     refused = site.ctl("config", "apply", str(site.folder / "site.toml"))
@@ -117,5 +137,6 @@ CASES: list[Callable[[Site], None]] = [
     recovery_key,
     restore_of_people,
     restore_beside_successors,
+    restore_of_a_removed_person,
     empty_settings_file,
 ]

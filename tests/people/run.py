@@ -12,17 +12,17 @@ import caller_forms
 import contacts
 import cost
 import domain
+import edits
 import identity
+import mail_addresses
 import manual
 import missed_calls
 import names
-import phones
 import questions
 import restores
 import sign_ins
 import single_sign_on
 import upgrades
-from changes import random_changes, random_changes_of_the_file
 from installation import Site
 from suite import chosen, run_cases
 
@@ -30,12 +30,11 @@ CASES: list[Callable[[Site], None]] = [
     *identity.CASES,
     *domain.CASES,
     *restores.CASES,
-    random_changes,
-    random_changes_of_the_file,
+    *edits.CASES,
 ]
 CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
 CASES += missed_calls.CASES
-CASES += [*phones.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
+CASES += [*mail_addresses.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
 IF_NAMED = [names.upgrade, questions.upgrade_without_a_question, cost.sign_in_cost, contacts.contacts_and_week_cost]
 IF_NAMED += [missed_calls.upgrade_with_call_backs, missed_calls.upgrade_a_pair_with_call_backs, *upgrades.CASES]
 BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}

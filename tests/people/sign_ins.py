@@ -165,7 +165,7 @@ def renewal_with_a_password(site: Site) -> None:
     until("the page renews its sign-in", lambda: ends_ms(anna) > first_end_ms)
 
 
-def page_of_a_person_in_doubt(site: Site) -> None:
+def page_of_a_missing_and_renamed_person(site: Site) -> None:
     without_anna = "sip,line,device,name,mail\nb@contoso.com,tel:5102,5102,Bert,\n"
     table = without_anna + "a@contoso.com,tel:5101,5101,Anna {},anna@contoso.com\n"
     site.use_table("file", table.format("Berg"))
@@ -180,14 +180,6 @@ def page_of_a_person_in_doubt(site: Site) -> None:
     browser.sees("#no-call", "Ready for calls")
 
     site.save_users_file(table.format("Roth"))
-    browser.sees("#phone-sign-in-problem", "An administrator must confirm")
-    anna.has_no_access()
-    until("the verdict asks", lambda: "same person" in str(site.admin("GET", "health")))
-    assert (
-        "in_doubt"
-        in exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna@contoso.com", "password": PASSWORD})[1]
-    )
-    site.answer(same="Anna")
     browser.sees("#own-name", "Anna Roth")
     anna.dials_from(site, "5101")
 
@@ -199,7 +191,6 @@ def take(person: Person, **body: object) -> str:
 def next_shift(site: Site) -> None:
     for name, device in [("Anna", "5101"), ("Bert", "5101"), ("Carl", "5103")]:
         add(site, name, device, account=name)
-    site.admin("POST", "questions", {"colleague": "shared_phone"})
     anna = Person("anna")
     anna.is_at("5101")
     browser = open_page("bert")
@@ -231,7 +222,6 @@ def next_shift_from_another_desk(site: Site) -> None:
     add(site, "Anna", "5101")
     add(site, "Bert", "5102", user="bert@contoso.com")
     add(site, "Bert", "5101", user="bert@contoso.com", password="")
-    site.admin("POST", "questions", {"colleague": "shared_phone"})
     anna = Person("5101")
     anna.page("POST", "/tokens", {"name": "CRM", "scope": "events"})
     anna.is_at("5101")
@@ -292,7 +282,7 @@ CASES: list[Callable[[Site], None]] = [
     tokens_from_before_single_sign_on,
     renewal_through_the_provider,
     renewal_with_a_password,
-    page_of_a_person_in_doubt,
+    page_of_a_missing_and_renamed_person,
     next_shift,
     next_shift_from_another_desk,
     entra_checks_the_secret_last,

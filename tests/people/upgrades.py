@@ -1,44 +1,46 @@
-"""Questions stay open through an upgrade from release 0.6.0, a rollback, and a pair with both versions."""
+"""Release 0.6.0 or 0.7.0 has open questions. The keys decide them after the upgrade, unless they are held back."""
 
 import os
 import signal
 from pathlib import Path
-from typing import Any
+from urllib.request import Request, urlopen
 
-from installation import ADMIN, Person, Site
-from phones import misses_call_unseen
-from questions import with_account
-from rig import PROGRAM, NotYet, accepted, until
+from answers import company, failure, open_kinds, save_list
+from installation import PAGE, Person, Site
+from missed_calls import FIRST, SECOND, THIRD, owes
+from questions import users, with_account
+from rig import PASSWORD, PROGRAM, until
 
 IMPORT = "Name,Extension,E-Mail\n"
-ACCOUNTS = {
-    "anna": "5101",
-    "bert": "5102",
-    "dora": "5103",
-    "emil": "5104",
-    "mia": "5105",
-    "gus": "5107",
-    "hans": "5109",
-}
-# The earlier name in each question, and its true answer.
-ANSWERS = {
-    "Ana Berg": "same",
-    "Bert Ulm": "successor",
-    "Dora Lang": "same",
-    "Emil Roth": "successor",
-    "Müller": "colleague",
-    "Gus Holm": "same",
-}
-DURING_DOUBT = "+15035550100"
-NODES = {"node1": ADMIN, "node2": ADMIN.replace("127.0.0.1", "127.0.0.2")}
+ACCOUNTS = {"anna": "5101", "bert": "5102", "dora": "5103", "emil": "5104", "gus": "5107"}
+
+
+def monitoring_clients(site: Site, device: str) -> list[str]:
+    return [
+        one["client"]
+        for one in site.admin("GET", "sessions")["sessions"]
+        if one["device"] == device and one["monitors"]
+    ]
+
+
+def misses_call_unseen(site: Site, device: str, caller: str) -> None:
+    """The phone has no page, so only the site's stream of events shows that its call is recorded."""
+    token = site.admin("POST", "tokens", {"name": caller[1:], "scope": "events"})["token"]
+    request = Request(f"{PAGE}/api/v1/phone/call-events", headers={"Authorization": f"Bearer {token}"})
+    with urlopen(request, timeout=30) as events:
+        until("only a watch has the phone", lambda: monitoring_clients(site, device) == ["watch"])
+        site.phone_system(op="ring", device=device, **{"from": caller})
+        until("it rings", lambda: b"call.ringing" in events.readline())
+        site.phone_system(op="hangup", device=caller)
+        until("it has ended", lambda: b"call.ended" in events.readline())
 
 
 def newer() -> Path:
     return Path(os.environ["LYNCPIN_NEXT"]).resolve()
 
 
-def users_file(dora: str, emil: str, hans: str, more: str = "") -> str:
-    rows = [("d", "5103", dora), ("e", "5104", emil), ("g", "5107", "Gus Holm"), ("h", "5109", hans)]
+def users_file(dora: str, emil: str, more: str = "") -> str:
+    rows = [("d", "5103", dora), ("e", "5104", emil), ("g", "5107", "Gus Holm")]
     rows += [(f"room{n}", f"511{n}", f"Room {n}") for n in range(4)]
     return (
         "sip,line,device,name\n"
@@ -48,134 +50,97 @@ def users_file(dora: str, emil: str, hans: str, more: str = "") -> str:
 
 
 def enrol(site: Site) -> dict[str, Person]:
-    """Each person has an account, a token and a call. The question about Hans is answered already."""
-    site.use_table("file", users_file("Dora Lang", "Emil Roth", "Hans Alt"))
-    site.import_users(f"{IMPORT}Ana Berg,5101,anna@contoso.com\nBert Ulm,5102,bert@contoso.com\nMüller,5105,\n")
+    """Each person has an account, a token and a call."""
+    site.use_table("file", users_file("Dora Lang", "Emil Roth"))
+    site.import_users(f"{IMPORT}Ana Berg,5101,anna@contoso.com\nBert Ulm,5102,bert@contoso.com\n")
     people = {name: with_account(site, name, phone) for name, phone in ACCOUNTS.items()}
     for name, phone in ACCOUNTS.items():
         people[name].misses_call(site, phone, f"+1503555{phone}")
-    site.save_users_file(users_file("Dora Lang", "Emil Roth", "Hans Neu"))
-    people["hans"].loses_access()
-    misses_call_unseen(site, "5109", "+15035550109")
-    site.answer(same="Hans")
     return people
 
 
+def has_questions(site: Site, count: int) -> None:
+    until(f"{count} questions are open", lambda: site.admin("GET", "questions")["questions_count"] == count)
+
+
 def raise_questions(site: Site) -> None:
-    site.import_users(
-        f"{IMPORT}Ana Berg,5101,anna@contoso.com\nCarl Kern,5102,carl@contoso.com\nMüller,5105,\n", "replace=true"
-    )
-    site.import_users(f"{IMPORT}Anna Berg,5101,anna@contoso.com\nMüller,5106,\n")
-    site.save_users_file(users_file("Dora Kurz", "Finn Wolf", "Hans Neu", "g@contoso.com,tel:5108,5108,G. Holm\n"))
-    all_are_asked(site)
-    misses_call_unseen(site, "5103", DURING_DOUBT)
+    site.import_users(f"{IMPORT}Anna Berg,5101,anna@contoso.com\nCarl Kern,5102,carl@contoso.com\n", "replace=true")
+    site.save_users_file(users_file("Dora Kurz", "Finn Wolf", "g@contoso.com,tel:5108,5108,G. Holm\n"))
+    has_questions(site, len(ACCOUNTS))
+    for phone, caller in [("5102", FIRST), ("5103", SECOND), ("5104", THIRD)]:
+        misses_call_unseen(site, phone, caller)
 
 
-def request_questions(site: Site, node: str, method: str, body: object = None) -> Any:
-    token = (site.folder / node / "admin-token").read_text().strip()
-    return accepted(method, f"{NODES[node]}/api/v1/questions", body, token)
+def has_callers(person: Person, *callers: str) -> None:
+    until(f"{person.account} has the calls of {callers}", lambda: set(person.callers()) == set(callers))
 
 
-def open_questions(site: Site, node: str) -> dict[str, Any]:
-    """By the person's earlier name."""
-    questions = request_questions(site, node, "GET")["questions"]
-    by_name = {next((name for name in ANSWERS if name in one["before"]), one["before"]): one for one in questions}
-    assert len(by_name) == len(questions), questions
-    return by_name
-
-
-def all_are_asked(site: Site, node: str = "node1") -> None:
-    def is_so() -> bool:
-        asked = open_questions(site, node)
-        if set(asked) != set(ANSWERS):
-            raise NotYet(f"{node} has {asked}")
-        return True
-
-    until("all questions are open", is_so)
-    assert {one["name"] for one in site.admin("GET", "accounts")} == set(ACCOUNTS)
-
-
-def leavers_are_closed(people: dict[str, Person]) -> None:
-    people["hans"].is_at("5109")
+def is_settled(site: Site, people: dict[str, Person]) -> None:
+    has_questions(site, 0)
+    assert [site.entry(f"510{n}")["name"] for n in range(1, 5)] == ["Anna Berg", "Carl Kern", "Dora Kurz", "Finn Wolf"]
+    assert {one["name"] for one in site.admin("GET", "accounts")} >= set(ACCOUNTS)
     people["bert"].has_no_access()
     people["emil"].has_no_access()
-
-
-def answer(site: Site, names: list[str], node: str = "node1") -> None:
-    for name in names:
-        request_questions(site, node, "POST", {ANSWERS[name]: open_questions(site, node)[name]["id"]})
-
-
-def is_settled(site: Site, people: dict[str, Person], has_older_node: bool = False) -> None:
-    until("no question is open", lambda: not open_questions(site, "node1"))
-    listed = sorted(
-        (one["device"], one["name"]) for one in site.admin("GET", "users")["users"] if one["device"] < "5110"
-    )
-    names = ["Anna Berg", "Carl Kern", "Dora Kurz", "Finn Wolf", "Müller", "Müller", "Gus Holm", "G. Holm", "Hans Neu"]
-    assert listed == [(f"510{n}", name) for n, name in enumerate(names, 1)], listed
-    leavers_are_closed(people)
-    staying = {"anna": [], "dora": [DURING_DOUBT], "mia": [], "hans": ["+15035550109"]}
-    until(
-        "only the leavers' accounts end",
-        lambda: {one["name"] for one in site.admin("GET", "accounts")} == {*staying, "gus"},
-    )
     until("Gus has both phones", lambda: len(people["gus"].page("GET", "/appearances")) == 2)
-    for name, later_calls in staying.items():
+    for name, later_calls in {"anna": [], "dora": [SECOND]}.items():
         people[name].dials_from(site, ACCOUNTS[name])
-        callers = people[name].callers()
-        # If a call was missed without a page, release 0.6.0 lists its converted call-back beside it.
-        if has_older_node:
-            callers = list(dict.fromkeys(callers))
-        assert callers == [*later_calls, f"+1503555{ACCOUNTS[name]}"], people[name].page()["recent"]
+        has_callers(people[name], f"+1503555{ACCOUNTS[name]}", *later_calls)
+    for name, phone, caller in [("carl", "5102", FIRST), ("finn", "5104", THIRD)]:
+        people[name] = people.get(name) or with_account(site, name, phone)
+        has_callers(people[name], caller)
 
 
 def upgrade_with_open_questions(site: Site) -> None:
     people = enrol(site)
     raise_questions(site)
     site.restart_with("", newer())
-    all_are_asked(site)
-    leavers_are_closed(people)
-    answer(site, list(ANSWERS))
     is_settled(site, people)
     site.restart_with("", PROGRAM)
-    is_settled(site, people, has_older_node=True)
-
-
-def rollback_with_older_questions(site: Site) -> None:
-    people = enrol(site)
-    raise_questions(site)
-    for program in (newer(), PROGRAM, newer()):
-        site.restart_with("", program)
-        all_are_asked(site)
-        leavers_are_closed(people)
-    answer(site, list(ANSWERS))
-    is_settled(site, people)
-
-
-def rollback_with_waiting_rows(site: Site) -> None:
-    """Release 0.6.0 cannot read the rows of an import that wait. It keeps them, and asks about the users file itself."""
-    people = enrol(site)
+    people["dora"].dials_from(site, "5103")
+    people["emil"].has_no_access()
     site.restart_with("", newer())
-    raise_questions(site)
-    site.restart_with("", PROGRAM)
-    people["hans"].is_at("5109")
-    people["emil"].loses_access()
-    site.restart_with("", newer())
-    all_are_asked(site)
-    leavers_are_closed(people)
-    answer(site, list(ANSWERS))
     is_settled(site, people)
+    site.save_users_file(users_file("Dora Kurz", "Emil Roth"))
+    has_callers(people["emil"], "+15035555104")
+
+
+def upgrade_with_kept_calls(site: Site) -> None:
+    """Release 0.7.0 keeps the calls of Anna's phone, which has gained Bert, and those of Carl's next phone."""
+    site.import_users(f"{IMPORT}Anna Berg,5101,anna@contoso.com\nCarl Roth,5103,carl@contoso.com\n")
+    anna, carl = with_account(site, "anna", "5101"), with_account(site, "carl", "5103")
+    anna.misses_call(site, "5101", FIRST)
+    site.add("Bert Ulm", "5101", "bert@contoso.com", password="")
+    site.import_users(f"{IMPORT}Karl Roth,5104,carl@contoso.com\n")
+    has_questions(site, 2)
+    misses_call_unseen(site, "5101", SECOND)
+    misses_call_unseen(site, "5104", THIRD)
+    site.restart_with("", newer())
+    site.admin("POST", "accounts", {"name": "bert", "role": "user", "password": PASSWORD, "user": "bert@contoso.com"})
+    for person, caller in [(anna, FIRST), (Person("bert"), SECOND), (carl, THIRD)]:
+        has_callers(person, caller)
+        owes(person, caller)
+
+
+def upgrade_with_a_held_import(site: Site) -> None:
+    anna, *_, zoe = company(site)
+    failure(site, "import", "--replace", save_list(site, "fabrikam.com", "Yusuf Demir", "Vera Ott"))
+    misses_call_unseen(site, "5108", FIRST)
+    site.restart_with("", newer())
+    until("only the held rows wait", lambda: open_kinds(site) == ["mail_domain"])
+    users(site, "answer", "--same", "mail_domain")
+    assert (site.entry("5101")["mail"], site.entry("5107")["name"]) == ("Berg@fabrikam.com", "Yusuf Demir")
+    anna.dials_from(site, "5101")
+    zoe.has_no_access()
+    has_callers(with_account(site, "vera", "5108"), FIRST)
 
 
 def restart_in_pair(site: Site, node: str, program: Path) -> None:
     site.kill(node, signal.SIGTERM)
     site.spawn(node, program, "serve", "--config", site.folder / node / "lyncpin.toml")
-    until("the node answers", lambda: request_questions(site, node, "GET"))
     until("the pair is whole", lambda: site.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
 
 
 def questions_in_a_mixed_pair(site: Site) -> None:
-    """The first node has the newer version. Each node accepts some of the answers."""
     site.grow()
     people = enrol(site)
     with (site.folder / "node2/lyncpin.toml").open("a") as config:
@@ -183,18 +148,11 @@ def questions_in_a_mixed_pair(site: Site) -> None:
     restart_in_pair(site, "node2", PROGRAM)
     raise_questions(site)
     restart_in_pair(site, "node1", newer())
-    for node in NODES:
-        all_are_asked(site, node)
-    leavers_are_closed(people)
-    answer(site, ["Ana Berg", "Emil Roth"], "node2")
-    answer(site, ["Bert Ulm", "Dora Lang", "Müller", "Gus Holm"])
-    is_settled(site, people, has_older_node=True)
-    assert not open_questions(site, "node2")
+    people["dora"].is_at("5103")
+    people["bert"].has_no_access()
+    people["emil"].has_no_access()
+    restart_in_pair(site, "node2", newer())
+    is_settled(site, people)
 
 
-CASES = [
-    upgrade_with_open_questions,
-    rollback_with_older_questions,
-    rollback_with_waiting_rows,
-    questions_in_a_mixed_pair,
-]
+CASES = [upgrade_with_open_questions, upgrade_with_kept_calls, upgrade_with_a_held_import, questions_in_a_mixed_pair]

@@ -67,7 +67,7 @@ pub trait PhoneBackend: Send + Sync {
         true
     }
 
-    /// Whether an administrator must still decide who the person at this address is.
+    /// Whether it is not known yet who the person at this address is.
     #[doc(hidden)]
     fn is_in_doubt(&self, _user: &str) -> bool {
         false

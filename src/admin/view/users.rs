@@ -33,7 +33,7 @@ pub struct ListedUserView {
     #[schema(required)]
     pub system: Option<String>,
     pub is_licensed: bool,
-    /// Why the entry is not used as it stands, and how to fix it.
+    /// Why the entry is not used as it stands, or who else has its phone, and how to fix it.
     #[schema(required)]
     pub problem: Option<String>,
     #[schema(required)]

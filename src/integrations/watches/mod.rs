@@ -12,13 +12,13 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
 use lyncpin_node::supervision::spec::ChildSpec;
 
-use self::scheduler::{WatchScheduler, WatchScope};
+use self::scheduler::{WatchScheduler, watched_systems};
 
 /// The feature that runs this node's scheduler of watches.
 pub struct WatchedCalls {
     node: Arc<Node>,
     alerts: Arc<Alerts>,
-    scope: WatchScope,
+    systems: Vec<Option<String>>,
 }
 
 impl Feature for WatchedCalls {
@@ -29,17 +29,13 @@ impl Feature for WatchedCalls {
 
 impl WatchedCalls {
     pub fn new(context: &Context<'_>) -> Self {
-        Self {
-            node: context.node.clone(),
-            alerts: context.alerts.clone(),
-            scope: WatchScope::from_config(context.config),
-        }
+        Self { node: context.node.clone(), alerts: context.alerts.clone(), systems: watched_systems(context.config) }
     }
 
     async fn run(self: Arc<Self>) {
         let feed = &self.node.call_feed;
         tokio::select! {
-            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.scope.clone()) => {}
+            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
             never = feed.enforce_budget() => match never {},
             () = feed.follow() => {}
             never = feed.keep_seat() => match never {},

@@ -20,7 +20,6 @@ use lyncpin_proto::config::Config;
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::input::Retire;
-use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::session::Session;
@@ -38,26 +37,16 @@ const SECOND_CHOICE_MS: u64 = 2_000;
 /// Shortest time between two readings of all users.
 const USERS_EVERY_MS: u64 = 1_000;
 
-/// Which phones are watched.
-#[derive(Clone)]
-pub(super) struct WatchScope {
-    /// The phone systems at which the site allows watches.
-    systems: Vec<Option<String>>,
-    /// False: only the phones of people in doubt are watched, because their pages no longer record their calls.
-    has_all_users: bool,
-}
-
-impl WatchScope {
-    pub fn from_config(config: &Config) -> Self {
-        let mut systems = Vec::new();
-        for link in &config.cti {
-            let is_allowed = config.calls.watch_contact_centre || !link.address.system.facts().is_contact_centre;
-            if is_allowed && (config.calls.watch || config.phone_page.is_on()) {
-                systems.push(config.system_of(link));
-            }
+/// The phone systems whose phones are watched.
+pub(super) fn watched_systems(config: &Config) -> Vec<Option<String>> {
+    let mut systems = Vec::new();
+    for link in &config.cti {
+        let is_allowed = config.calls.watch_contact_centre || !link.address.system.facts().is_contact_centre;
+        if is_allowed && config.calls.watch {
+            systems.push(config.system_of(link));
         }
-        Self { systems, has_all_users: config.calls.watch }
     }
+    systems
 }
 
 /// The members of a session's record that are read.
@@ -78,11 +67,7 @@ struct Client {
 pub(super) struct WatchScheduler {
     node: Arc<Node>,
     alerts: Arc<Alerts>,
-    scope: WatchScope,
-    /// The people in doubt, as they were last read.
-    in_doubt: Arc<BTreeSet<Address>>,
-    /// The phones with kept calls, as they were last read.
-    kept: Arc<Vec<Appearance>>,
+    systems: Vec<Option<String>>,
     watches: Watches,
     /// The sessions that were read, and whether each is one of the phone page. Only those are read again.
     is_page: HashMap<SessionId, bool>,
@@ -95,15 +80,13 @@ pub(super) struct WatchScheduler {
 
 impl WatchScheduler {
     /// Runs until the store is closed.
-    pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, scope: WatchScope) {
+    pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, systems: Vec<Option<String>>) {
         // Both sessions and the phones that people choose.
         let mut changes = node.records.follow("");
         let scheduler = Self {
             node,
             alerts,
-            scope,
-            in_doubt: Arc::default(),
-            kept: Arc::default(),
+            systems,
             watches: Watches::default(),
             is_page: HashMap::new(),
             users: None,
@@ -122,9 +105,6 @@ impl WatchScheduler {
                     None => return,
                 },
                 _ = rounds.tick() => {
-                    if scheduler.are_doubts_outdated() {
-                        scheduler = scheduler.run_blocking(Self::read_doubts).await;
-                    }
                     if scheduler.are_users_outdated() {
                         scheduler = scheduler.run_blocking(Self::read_users).await;
                     }
@@ -146,20 +126,7 @@ impl WatchScheduler {
 
     /// Whether no phone needs a watch. Then the sessions of clients are not read.
     fn is_idle(&self) -> bool {
-        self.scope.systems.is_empty() || (!self.scope.has_all_users && self.in_doubt.is_empty() && self.kept.is_empty())
-    }
-
-    fn are_doubts_outdated(&self) -> bool {
-        let feed = &self.node.call_feed;
-        self.kept != feed.kept_phones.load_full()
-            || (!self.scope.has_all_users && self.in_doubt != feed.users_in_doubt.load_full())
-    }
-
-    fn read_doubts(&mut self) {
-        self.in_doubt = self.node.call_feed.users_in_doubt.load_full();
-        self.kept = self.node.call_feed.kept_phones.load_full();
-        self.read_sessions();
-        self.read_users();
+        self.systems.is_empty()
     }
 
     fn read_sessions(&mut self) {
@@ -212,21 +179,15 @@ impl WatchScheduler {
         let users = self.node.rules.load().directory.clone();
         self.choices = personal_phone::choices(&self.node.records).collect();
         // In the same order on every node, so that all want the same user for a shared phone.
-        let names: BTreeSet<&str> = if self.scope.has_all_users {
-            users.iter().map(|entry| entry.sip).collect()
-        } else {
-            self.in_doubt.iter().map(Address::as_str).collect()
-        };
+        let names: BTreeSet<&str> = users.iter().map(|entry| entry.sip).collect();
         let phones =
             names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
-        // Those with kept calls come first, so that a new user does not restart a watch during a call.
-        let phones = self.kept.iter().cloned().chain(phones);
 
         let mut wanted = Phones::new();
         // Half of `sessions_max` is reserved for clients.
         let max = self.node.sessions_max / 2;
         let mut left_out = 0;
-        for phone in phones.filter(|phone| self.scope.systems.contains(&phone.system)) {
+        for phone in phones.filter(|phone| self.systems.contains(&phone.system)) {
             if wanted.len() < max || wanted.contains_key(&phone.phone_hash()) {
                 wanted.entry(phone.phone_hash()).or_insert(phone);
             } else {

@@ -5,13 +5,11 @@ use std::time::Duration;
 
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::directory::{Appearance, address_of_record};
-use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone, own_phones};
 use tokio::time::sleep;
 use tracing::warn;
 
 use crate::actor::node::Node;
-use crate::actor::node::barred_phones::{Bar, BarredPhones};
 use crate::runtime::spawn_task;
 use crate::store::kinds::RecordType;
 use crate::store::{Notice, RecordBody, Records, Watched};
@@ -47,16 +45,6 @@ pub fn choice(records: &Records, sip: &str) -> Option<Choice> {
     }
 }
 
-/// The same choice, unless the user is barred from that phone, and may be allowed another one.
-pub(crate) fn allowed_choice(node: &Node, sip: &str) -> Option<Choice> {
-    let chosen = choice(&node.records, sip)?;
-    let phone = node.rules.load().directory.entry_of(sip, &chosen)?;
-    match BarredPhones::load(node).bar_on(&phone) {
-        Some(Bar::Phones(_)) => None,
-        Some(Bar::AllPhones) | None => Some(chosen),
-    }
-}
-
 /// The user of this entry, and all who share the phone.
 pub fn users_of_phone(node: &Node, phone: &Appearance) -> Vec<String> {
     let rules = node.rules.load();
@@ -76,14 +64,12 @@ pub fn users_of_phone(node: &Node, phone: &Appearance) -> Vec<String> {
 
 /// The users who get the calls of a phone. The first rule that applies decides:
 ///
-/// 1. While it is in doubt whose phone it is, all its users get them.
-/// 2. Of the users at the phone page, those with the latest shift get them. If the phone is not watched, a token for
+/// 1. Of the users at the phone page, those with the latest shift get them. If the phone is not watched, a token for
 ///    events counts like a sign-in.
-/// 3. All users get the calls of a watched phone, and no user gets those of another phone.
+/// 2. All users get the calls of a watched phone, and no user gets those of another phone.
 pub(crate) fn credited_users(node: &Node, phone: &Appearance, is_watched: bool) -> Vec<String> {
     let all = users_of_phone(node, phone);
-    let in_doubt = node.call_feed.users_in_doubt.load();
-    if (is_watched && all.len() == 1) || all.iter().any(|user| in_doubt.contains(&Address::of(user))) {
+    if is_watched && all.len() == 1 {
         return all;
     }
     let mut at_page: Vec<(String, Option<u64>)> = Vec::new();

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
-use arc_swap::ArcSwap;
 use lyncpin_proto::config::{CallRecords, Config};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
-use lyncpin_proto::machine::directory::{Appearance, user_hash};
+use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::monitored_call::MonitoredCall;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use parking_lot::Mutex;
@@ -50,10 +49,6 @@ pub struct CallFeed {
     /// Set by the register of people, before the first call is written.
     #[doc(hidden)]
     pub person_at: OnceLock<PersonAt>,
-    /// The people about whom an administrator must answer a question. Their phones are watched meanwhile.
-    pub users_in_doubt: ArcSwap<BTreeSet<Address>>,
-    /// The phones whose calls are kept for their next people. They are watched, even if the user list lacks them.
-    pub kept_phones: ArcSwap<Vec<Appearance>>,
     index: Mutex<Index>,
     events: broadcast::Sender<Arc<CallEvent>>,
     details: broadcast::Sender<Arc<PhoneCall>>,
@@ -167,8 +162,6 @@ impl CallFeed {
             watches_all: config.calls.watch,
             has_page: config.phone_page.is_on(),
             person_at: OnceLock::new(),
-            users_in_doubt: ArcSwap::default(),
-            kept_phones: ArcSwap::default(),
             index: Mutex::default(),
             events,
             details: broadcast::Sender::new(UNREAD_MAX),

@@ -7,7 +7,6 @@ use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::{Account, NotDone};
 
 use super::Accounts;
-use crate::people::People;
 
 /// Returns the verdict, with the account that has this name or whose person has this mail address. `None`: Active
 /// Directory decides.
@@ -27,8 +26,8 @@ pub(crate) async fn check_local(
     let named = account_name(typed).ok().and_then(|name| book.account(&name));
     let named = named.filter(|account| by.page == Page::Admin || account.user.is_some());
     let may_be_of_domain = has_domain && named.is_none();
-    let account = match (named, node.feature::<Accounts>(), node.feature::<People>()) {
-        (None, Ok(accounts), Ok(people)) => accounts.names.account(&book, &people, typed, by.page).await,
+    let account = match (named, node.feature::<Accounts>()) {
+        (None, Ok(accounts)) => accounts.names.account(&book, typed, by.page).await,
         _ => named.cloned(),
     };
     if may_be_of_domain && account.is_none() {

@@ -14,7 +14,6 @@ use lyncpin_users::{InUse, UserList};
 use tokio::sync::Mutex;
 
 use super::Accounts;
-use crate::people::People;
 
 /// The part of a person's entry that an account's name has fitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,7 +76,7 @@ impl Names {
     }
 
     /// The account of the gateway whose person has the typed mail address. Of several, it is the only one for this page.
-    pub async fn account(&self, book: &Arc<AccountBook>, people: &People, typed: &str, page: Page) -> Option<Account> {
+    pub async fn account(&self, book: &Arc<AccountBook>, typed: &str, page: Page) -> Option<Account> {
         if !typed.contains('@') {
             return None;
         }
@@ -92,13 +91,8 @@ impl Names {
         }
 
         let mail = typed.trim().to_lowercase();
-        let listed = self.person((&mail, None), false).await.ok().map(|(address, _)| address);
-        let accounts_at = |address: Address| equal_range(places, address.as_str(), |(address, _)| address.as_str());
-        let own = match listed.map(accounts_at) {
-            Some(own) if !own.is_empty() => own,
-            // The list no longer leads to a person in doubt, who must still be able to read the reason.
-            _ => accounts_at(people.in_doubt_with_mail(&mail)?),
-        };
+        let (listed, _) = self.person((&mail, None), false).await.ok()?;
+        let own = equal_range(places, listed.as_str(), |(address, _)| address.as_str());
         let mut own: Vec<&Account> = own.iter().map(|(_, at)| &book.accounts()[*at]).collect();
         if page == Page::Admin {
             own.retain(|account| account.role != Role::User);

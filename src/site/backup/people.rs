@@ -138,14 +138,9 @@ fn is_listed_again(saved: &Holder, present: &Holder) -> bool {
         && (present.marks.entries.is_empty() || !rows.names.is_empty())
 }
 
-/// A removal has barred the person's account at the provider. It is theirs again when the removal is undone. So is the
-/// guard, because the phone may have a successor.
+/// A removal has barred the person's account at the provider. It is theirs again when the removal is undone.
 fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<AddressRecord> {
     let mut address_record = present.clone();
-    if !present.holder.is_guarded() {
-        address_record.holder.guard.clone_from(&saved.holder.guard);
-        address_record.holder.guard.has_returned = true;
-    }
     if let Some(subject) = &saved.holder.subject
         && present.bars(subject)
         && present.holder.subject.is_none()

@@ -1,4 +1,4 @@
-//! Notices that a whole column of the users file has changed, although the register knows only a few of its people.
+//! Notices that a whole column of keys has changed in the users file, of whose people the register knows only a few.
 //!
 //! A value counts as replaced if it has gone and another one has come. Rows that are only added or only removed do not count.
 
@@ -7,16 +7,15 @@ use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::UserList;
 use lyncpin_users::source_rows::{self, SourceRow};
 
-/// The sorted hashes of the addresses, phones, names, mail addresses and employee ids in the users file.
+/// The sorted hashes of the addresses and of the employee ids in the users file.
 #[derive(Default)]
-pub(super) struct Columns([Vec<u64>; 5]);
+pub(super) struct Columns([Vec<u64>; 2]);
 
 impl Columns {
     pub fn read(list: &UserList) -> Self {
         let mut columns = Self::default();
         for SourceRow { user, employee_id, .. } in source_rows::read_from(list, Source::File) {
-            let (entry, person) = (user.appearance, user.person);
-            let cells = [entry.sip, entry.device, person.name, person.mail, employee_id.unwrap_or_default()];
+            let cells = [user.appearance.sip, employee_id.unwrap_or_default()];
             for (column, cell) in columns.0.iter_mut().zip(cells).filter(|(_, cell)| !cell.is_empty()) {
                 column.push(fingerprint(cell.as_bytes()));
             }

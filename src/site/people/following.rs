@@ -3,22 +3,21 @@
 //! | result | the person |
 //! |---|---|
 //! | `Same` | gets the rows, and moves to their address |
-//! | `Doubtful` | keeps the address and the former rows, while the question masks the new ones |
-//! | `Replaced` | ends |
-//! | `Absent` | is missing, and ends after a week |
+//! | `HeldBack` | keeps the address and the former rows, while the question masks the new ones |
+//! | any other | is missing, and ends after a week |
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::machine::user_list::Source;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::UserList;
 use lyncpin_users::identity::{
-    Answer, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow, compare,
+    Answer, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, WithoutRow, compare,
 };
 use lyncpin_users::waiting::Mask;
 
 use super::listing::Listing;
-use super::machine::{AWAY_MS_MAX, AddressRecord, State};
+use super::machine::{AWAY_MS_MAX, AddressRecord, Holder, State};
 use super::moves::{Decision, Draft};
 use super::older;
 use super::questions::candidate_addresses;
@@ -42,19 +41,19 @@ pub(super) fn follow(
     let listed_count = draft.records.values().filter(|record| record.holder.state == State::Listed).count();
     let extent = Extent { people_count: listed_count.max(context.file.people_count), ..context.file };
     let mut comparison = compare(&people, &rows, extent);
+    comparison.questions.retain(|_, question| question.is_held_back);
 
     let mut moves = Vec::new();
     for (at, (Person { address, .. }, result)) in people.iter().zip(&comparison.results).enumerate() {
         let is_taken = listing.rows.contains_key(address);
         if let Some(question) = comparison.questions.get_mut(&at) {
-            let_rows_wait(question, &listing, draft);
+            let_rows_wait(question, &listing, draft.holder(address));
             continue;
         }
         match result {
             MatchResult::Same(own) if rows[own[0]].address == *address => {}
             MatchResult::Same(own) => moves.push((draft.mark_missing(address, is_taken), &rows[own[0]].address)),
-            MatchResult::Replaced(_) => draft.end(address),
-            MatchResult::Absent | MatchResult::Disabled | MatchResult::Doubtful(_) => {
+            _ => {
                 // A restored person's source may not be set up yet.
                 let awaits_source = draft.holder(address).state == State::Restored && !is_taken;
                 if !awaits_source {
@@ -69,7 +68,6 @@ pub(super) fn follow(
 
     let questions = Vec::from_iter(comparison.questions.into_values());
     note_listed_rows(&listing, &questions, draft);
-    older::drop_lapsed_candidates(&mut draft.records);
     (questions, listing)
 }
 
@@ -78,7 +76,7 @@ fn unsettled_rows(listing: &Listing, people: &[Person], settled: &BTreeSet<Addre
     let addresses: BTreeSet<&Address> = people.iter().map(|person| &person.address).collect();
     // After a start there is no earlier list. Every row then counts as new if a listed person without an open question
     // has changed.
-    let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && !person.is_asked);
+    let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && person.asked.is_none());
     let mut rows = Vec::new();
     for (address, listed) in &listing.rows {
         if settled.contains(address) {
@@ -99,19 +97,9 @@ fn unsettled_rows(listing: &Listing, people: &[Person], settled: &BTreeSet<Addre
 /// Stores the rows at each address of the register with its holder, unless they wait for an answer.
 fn note_listed_rows(listing: &Listing, questions: &[Question], draft: &mut Draft) {
     let waiting: BTreeSet<&Address> = candidate_addresses(questions).collect();
-    let masked: BTreeSet<&Address> =
-        questions.iter().flat_map(|one| &one.rows.hidden).map(|(_, address)| address).collect();
     for (address, listed) in &listing.rows {
         if !waiting.contains(address) && draft.records.contains_key(address) {
             draft.note_rows(address, listed);
-        }
-        // The calls of rows that are in use while they wait need an id.
-        let is_in_use = !listed.marks.entries.is_empty() || !masked.contains(address);
-        if waiting.contains(address) && is_in_use && draft.holder(address).state == State::Vacant {
-            let holder = draft.holder(address);
-            holder.state = State::Unchecked;
-            holder.description = Some(listed.description.clone());
-            holder.is_contested = listed.may_be_several_people();
         }
     }
 }
@@ -133,13 +121,11 @@ fn find_changes(
 ) -> Changes {
     let mut changes = Changes::default();
     let mut ended = Vec::new();
-    let mut confirmed = Vec::new();
     for record in draft.records.values().filter(|record| record.holder.state != State::Vacant) {
         let AddressRecord { address, holder, .. } = record;
         let here = listing.rows.get(address);
-        let is_asked = context.asked.contains_key(address);
         let has_expired = holder.left_ms.is_some_and(|left_ms| draft.now_ms.saturating_sub(left_ms) > AWAY_MS_MAX);
-        if (has_expired && !is_asked && holder.candidates.is_empty()) || listing.shows_end_of(record) {
+        if has_expired || listing.shows_end_of(record) {
             ended.push(address.clone());
             continue;
         }
@@ -147,10 +133,7 @@ fn find_changes(
         let mut identified_at = listing.identify(record, &draft.records).cloned();
         let mut answer = None;
         match decisions.get(&holder.id) {
-            Some(Decision::IsAt(other)) => {
-                identified_at = Some(other.clone());
-                confirmed.push(address.clone());
-            }
+            Some(Decision::IsAt(other)) => identified_at = Some(other.clone()),
             Some(Decision::IsNoneOf(_)) => answer = Some(Answer::Colleague),
             _ => {}
         }
@@ -169,34 +152,42 @@ fn find_changes(
             continue;
         }
 
-        let was_listed = holder.state != State::Away || is_asked;
+        // An entered row cannot be masked.
+        let can_wait =
+            here.is_none_or(|here| here.marks.entries.is_empty()) && !former_rows(address, holder).is_empty();
         changes.people.push(Person {
             address: address.clone(),
             description: older::describe(holder),
             has_domain_account: holder.marks.domain.is_some(),
             identified_at,
-            // An undo or a restore brings a person back before the account.
-            stake: if is_asked || holder.is_guarded() { Stake::Access } else { context.stakes.get(record) },
-            without_row: if was_listed { WithoutRow::Leaves } else { WithoutRow::RemainsMissing },
+            stake: context.stakes.get(record),
+            without_row: if can_wait { WithoutRow::Leaves } else { WithoutRow::CannotWait },
             colleagues: draft.colleagues_of(holder),
             answer,
-            is_asked,
+            asked: context.asked.get(address).copied(),
         });
     }
     for address in ended {
         draft.end(&address);
     }
-    for address in confirmed {
-        draft.holder(&address).is_contested = false;
-    }
     changes
 }
 
-/// Masks the candidates' rows, and keeps the person listed. If the person has no row left, or another person has the
-/// address, the person is marked as missing instead.
-fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) {
-    let address = question.address.clone();
-    let holder = draft.holder(&address);
+/// The rows that a listed person had in the users file.
+fn former_rows(address: &Address, holder: &Holder) -> Vec<ListedUser> {
+    if holder.state == State::Away {
+        return Vec::new();
+    }
+    let own = older::describe(holder);
+    let mut rows = holder.file_rows.clone();
+    // An older version leaves these rows in place when it changes the holder.
+    rows.retain(|row| Address::of(&row.appearance.sip) == *address && own.is_repeated_by(&Description::from(row)));
+    rows
+}
+
+/// Masks the candidates' rows, and keeps the person's former ones in the list.
+fn let_rows_wait(question: &mut Question, listing: &Listing, holder: &Holder) {
+    question.rows.kept = former_rows(&question.address, holder);
     for (other, _) in &question.candidates {
         let marks = &listing.rows[other].marks;
         if marks.in_file.is_some() {
@@ -205,24 +196,5 @@ fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) 
         if marks.domain.is_some() && marks.domain != holder.marks.domain {
             question.rows.hidden.push((Source::ActiveDirectory, other.clone()));
         }
-    }
-
-    let here = listing.rows.get(&address);
-    let is_displaced = here.is_some() && question.candidates.iter().all(|(other, _)| *other != address);
-    // An entered row cannot be masked, and an account that is added for it must not become this person's.
-    let has_entered_stranger =
-        here.is_some_and(|here| here.marks.entries.iter().any(|id| !holder.marks.entries.contains(id)));
-    // An older version leaves these rows in place when it changes the holder.
-    let mut kept = holder.file_rows.clone();
-    kept.retain(|row| {
-        Address::of(&row.appearance.sip) == address && question.before.agrees_with(&Description::from(row))
-    });
-    let has_rows = !kept.is_empty() || here.is_some_and(|here| here.has_id_of(holder));
-    if holder.state != State::Away && has_rows && !is_displaced && !has_entered_stranger {
-        question.rows.kept = kept;
-    } else {
-        // Without any row, the phone would not be watched, and its missed calls would be lost.
-        question.rows.hidden.clear();
-        question.address = draft.mark_missing(&address, here.is_some());
     }
 }

@@ -152,20 +152,13 @@ impl Listing {
 
     /// Whether the holder has certainly left.
     pub fn shows_end_of(&self, AddressRecord { address, holder, .. }: &AddressRecord) -> bool {
-        let here = self.rows.get(address);
-        if holder.is_contested {
-            // It is not known whose accounts and calls these are, so none of the people inherits them.
-            let (Some(before), Some(here)) = (&holder.description, here) else { return true };
-            let now = &here.description;
-            return !before.has_names_and_mails_of(now) || !now.has_names_and_mails_of(before);
-        }
         // Another domain account has replaced the holder's.
         if self.lacks_account_of(holder) && self.domain_at(address).is_some() {
             return true;
         }
         let Marks { domain, in_file, .. } = &holder.marks;
         let is_unknown = holder.description.is_none() && in_file.is_none() && domain.is_none();
-        holder.state == State::Away && is_unknown && here.is_some()
+        holder.state == State::Away && is_unknown && self.rows.contains_key(address)
     }
 
     /// The address that has the holder's domain account or edited entry, unless it also has another person's row.
@@ -174,9 +167,6 @@ impl Listing {
         let of_account = holder.marks.domain.as_ref().and_then(|id| self.by_domain.get(id));
         let found = of_account.or_else(|| self.address_of_entries(record))?;
         let rows = &self.rows[found];
-        if holder.description.is_some() && rows.has_stranger(holder) {
-            return None;
-        }
         if found != address
             && let Some(other) = records.get(found)
             && rows.has_row_of(&other.holder)
@@ -206,32 +196,24 @@ impl Listing {
 }
 
 impl ListedRows {
-    /// Domain accounts have ids, which keep them apart.
-    pub fn may_be_several_people(&self) -> bool {
-        self.description.is_mixed() && (self.marks.in_file.is_some() || !self.marks.entries.is_empty())
-    }
-
-    /// Whether a row has a name or mail address that is not known as this person's. An id proves only its own row.
-    fn has_stranger(&self, Holder { state, marks, description, .. }: &Holder) -> bool {
-        if !self.may_be_several_people() {
-            return false;
-        }
-        let mut known = description.clone().unwrap_or_default();
+    /// The facts and the entries of the holder's own rows. A further row with an entirely different name is left out,
+    /// because it may be a successor's, who must not become this person when the other rows are removed.
+    pub fn own_part(&self, Holder { marks, description, .. }: &Holder) -> (Description, Vec<String>) {
+        let mut own = Description::default();
+        let mut entries = self.marks.entries.clone();
         for (id, row) in &self.each {
-            let Some(id) = id else { continue };
-            let is_own_account = marks.domain.as_ref() == Some(id);
-            let is_own_entry = *state == State::Listed && marks.entries.contains(id);
-            if is_own_account || is_own_entry {
-                known.add(row);
+            let is_identified = marks.entries.iter().chain(&marks.domain).any(|own| Some(own) == id.as_ref());
+            if !is_identified && description.as_ref().is_some_and(|known| known.has_entirely_other_name(row)) {
+                entries.retain(|entry| Some(entry) != id.as_ref());
+            } else {
+                own.add(row);
             }
         }
-        !known.has_names_and_mails_of(&self.description)
-    }
-
-    /// Whether the holder's domain account, or one of the holder's entries, is among the rows.
-    pub fn has_id_of(&self, Holder { marks, .. }: &Holder) -> bool {
-        (marks.domain.is_some() && marks.domain == self.marks.domain)
-            || marks.entries.iter().any(|id| self.marks.entries.contains(id))
+        // An employee id or an answer has given the person a new name.
+        if own.phones.is_empty() {
+            return (self.description.clone(), self.marks.entries.clone());
+        }
+        (own, entries)
     }
 
     /// Whether one of the rows is the unchanged row of a listed person without a domain account.

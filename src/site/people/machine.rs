@@ -9,10 +9,9 @@ use lyncpin_users::identity::Description;
 use serde::{Deserialize, Serialize};
 
 use super::binding::Binding;
-use super::guard::PhoneGuard;
-use super::kept_calls::KeptCalls;
+use super::older::calls::{DisputedCalls, KeptCalls};
 
-/// The account, calls and favourites of a missing person are kept for this long, and while a question is open.
+/// The account, calls and favourites of a missing person are kept for this long.
 pub(super) const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
 
 /// Marks the substitute for an unreadable record. No person has this generation.
@@ -34,7 +33,7 @@ pub struct AddressRecord {
     /// By subject. An older version has stored none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub barred_bindings: BTreeMap<String, Binding>,
-    /// They outlast their holder, because the successor may be added later.
+    /// Only version 0.7 adds to them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept_calls: Vec<KeptCalls>,
 }
@@ -60,8 +59,8 @@ pub struct Holder {
     pub binding: Option<Binding>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invitation: Option<Invitation>,
-    #[serde(default, skip_serializing_if = "PhoneGuard::is_empty")]
-    pub guard: PhoneGuard,
+    #[serde(default, rename = "guard", skip_serializing_if = "DisputedCalls::is_empty")]
+    pub disputed: DisputedCalls,
     /// The names under which the settings give this person a right. Each has the person's id, because an older version
     /// leaves this member in place for the next holder.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -81,13 +80,10 @@ pub struct Holder {
     /// The person's last rows in the users file. They stay in use while newer ones wait.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub file_rows: Vec<ListedUser>,
-    /// Since when a waiting row closes the phone page to this person.
+    /// Since when a question of version 0.7 closes the phone page to this person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closed_since_ms: Option<u64>,
-    /// The waiting row also closes call control in Lync.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_closed_in_lync: bool,
-    /// The rows may be those of several people, so they open no phone page. This holder ends if they are corrected.
+    /// An older version has asked whether the rows are those of several people.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_contested: bool,
 }
@@ -95,8 +91,8 @@ pub struct Holder {
 /// A holder's relation to the user list.
 ///
 /// ```text
-///  Unchecked ──┐            ┌── the list lacks the person ─▶ Away ── proof, or "same person" ──▶ Listed
-///  Restored ───┼─▶ Listed ──┤                                 └── "successor", or a week without a question ──▶ a new id
+///  Unchecked ──┐            ┌── the list lacks the person ─▶ Away ── a row has the key ──▶ Listed
+///  Restored ───┼─▶ Listed ──┤                                 └── a week passes ──▶ a new id
 ///  Vacant ─────┘            └── is removed, or gets another address ──▶ a new id, Vacant
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -166,7 +162,7 @@ impl Holder {
             subject: None,
             binding: None,
             invitation: None,
-            guard: PhoneGuard::default(),
+            disputed: DisputedCalls::default(),
             names_in_settings: BTreeMap::new(),
             candidates: Vec::new(),
             colleagues: Vec::new(),
@@ -174,28 +170,13 @@ impl Holder {
             description: None,
             file_rows: Vec::new(),
             closed_since_ms: None,
-            is_closed_in_lync: false,
             is_contested: false,
         }
     }
 
-    /// Whether an administrator must answer whose this person's phones are. They are watched meanwhile.
-    pub fn awaits_answer(&self) -> bool {
-        self.has_doubtful_rows() || !self.newcomers().is_empty()
-    }
-
-    /// Whether sign-ins and tokens are refused.
+    /// Whether sign-ins and tokens are refused although the person may be listed, as they are for an unreadable record.
     pub fn is_closed(&self) -> bool {
-        self.has_doubtful_rows() || !self.barred_phones().is_empty()
-    }
-
-    fn has_doubtful_rows(&self) -> bool {
-        self.is_in_doubt() || (self.is_contested && self.state == State::Listed)
-    }
-
-    /// Whether a successor may have this person's phone.
-    pub fn is_in_doubt(&self) -> bool {
-        self.closed_since_ms.is_some() || !self.candidates.is_empty()
+        self.closed_since_ms.is_some()
     }
 
     /// All addresses with their times, the present one last.
@@ -206,15 +187,15 @@ impl Holder {
 
     /// The periods whose journals may have this person's calls, including inherited ones.
     pub fn stays_with_calls(&self, present: &Address) -> impl Iterator<Item = AddressPeriod> {
-        self.stays(present).chain(self.guard.passed.iter().map(|passed| passed.stay.clone()))
+        self.stays(present).chain(self.disputed.passed.iter().map(|passed| passed.stay.clone()))
     }
 
     /// Whether a call at this period's address is this person's. If the call names no person, its time decides.
     pub fn has_made(&self, call: &PhoneCall, stay: &AddressPeriod) -> bool {
-        if self.guard.withholds(call.started_ms, &Vec::from_iter(&call.people)) {
+        if self.disputed.withholds(call.started_ms, &Vec::from_iter(&call.people)) {
             return false;
         }
-        if let Some(passed) = self.guard.passed.iter().rfind(|passed| passed.includes(call)) {
+        if let Some(passed) = self.disputed.passed.iter().rfind(|passed| passed.includes(call)) {
             return passed.person != self.id;
         }
         match call.people.as_slice() {
@@ -247,7 +228,6 @@ impl AddressRecord {
         let holder = Holder {
             since_ms: u64::MAX,
             closed_since_ms: Some(0),
-            is_closed_in_lync: true,
             ..Holder::new(&address, UNKNOWN_GENERATION, State::Unchecked)
         };
         Self { holder, generation: UNKNOWN_GENERATION, ..Self::first(address, State::Unchecked) }
@@ -264,11 +244,7 @@ impl AddressRecord {
         if self.generation == UNKNOWN_GENERATION {
             return None;
         }
-        if self.holder.state != State::Vacant || self.generation == 0 {
-            return Some(self.holder.id);
-        }
-        // A call may have rung when its person ended. The successor inherits its call-back.
-        self.kept_calls.last().map(|kept| kept.person.clone())
+        (self.holder.state != State::Vacant || self.generation == 0).then_some(self.holder.id)
     }
 
     /// Returns the holder who leaves.

@@ -7,23 +7,20 @@
 //! `review` compares the register with the sources: `listing` reads them, `yielding` and `following` call the one rule in
 //! [`lyncpin_users::identity`], and `moves` changes the records. `imports`, `questions` and `undo` carry out an
 //! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
-//! and tokens. `guard` asks if a phone gains a person, and `newcomers` holds the rows back if many do.
-//! `lync_access` applies the guard and the list to Lync, and `rights` finds the people whom the settings name.
+//! and tokens. `lync_access` applies the list to Lync, `rights` finds the people whom the settings name, and `older`
+//! converts the records of older versions.
 
 pub(crate) mod access;
 pub(crate) mod binding;
 mod columns;
 mod following;
-pub(crate) mod guard;
 mod imports;
 pub(crate) mod invitations;
-mod kept_calls;
 mod listing;
 pub mod lync_access;
 pub(crate) mod machine;
 mod moves;
-mod newcomers;
-mod older;
+pub(crate) mod older;
 mod questions;
 pub(crate) mod register;
 mod review;
@@ -32,7 +29,6 @@ pub mod routes;
 #[cfg(test)]
 mod tests;
 mod undo;
-mod waiting_phones;
 mod yielding;
 
 use std::collections::BTreeMap;
@@ -41,17 +37,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
+use futures_util::TryFutureExt;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{AccountBook, AccountStore, NotDone, TroubleView};
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::polls;
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_users::{InUse, UserList};
 use tokio::time::{sleep, timeout_at};
 use tracing::{debug, warn};
 
-use self::machine::AddressRecord;
 use self::register::Register;
 use self::review::LastReview;
 use self::rights::Rights;
@@ -72,7 +69,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Reviews in a row, while the other node reviews too or a source of the list is being written.
 const ATTEMPTS_MAX: usize = 8;
 
-/// Keeps the register, the accounts and the kept calls consistent with the user list.
+/// Keeps the register and the accounts consistent with the user list.
 pub struct People {
     pub register: Register,
     pub(crate) rights: Rights,
@@ -88,8 +85,6 @@ pub struct People {
     /// `None`: single sign-on is off.
     registration: Option<String>,
     notices: AtomicU64,
-    /// The records of the people in doubt, by key.
-    in_doubt: parking_lot::Mutex<BTreeMap<Arc<str>, AddressRecord>>,
     /// The inputs of the last complete review. Locked during a review.
     reviewed: tokio::sync::Mutex<Inputs>,
     last_review: parking_lot::Mutex<LastReview>,
@@ -130,10 +125,7 @@ impl Inputs {
 
 impl Feature for People {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
-        vec![
-            ChildSpec::task("people", self.clone(), Self::follow),
-            ChildSpec::task("questions", self, Self::count_questions),
-        ]
+        vec![ChildSpec::task("people", self, Self::follow)]
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
@@ -164,7 +156,6 @@ impl People {
             page_url: config.phone_page.url(config.sip.fqdn.as_str()),
             registration: registration(&config.sign_on),
             notices: AtomicU64::new(0),
-            in_doubt: parking_lot::Mutex::default(),
             reviewed: tokio::sync::Mutex::default(),
             last_review: parking_lot::Mutex::default(),
             answering: tokio::sync::Mutex::default(),
@@ -177,11 +168,11 @@ impl People {
         self.notices.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Requests a review. If the address has several phones, it also waits for it, because they may be several people's.
-    pub(crate) async fn note_first_sign_in(&self, user: &str) -> Result<(), NotDone> {
-        self.request_review();
-        let has_several_phones = self.list.in_use().directory.appearances_of(user).nth(1).is_some();
-        if has_several_phones { self.review().await } else { Ok(()) }
+    /// Requests a review, which reads the whole list, unless the last one has found that this user has access.
+    pub(crate) fn note_sign_in(&self, user: &str) {
+        if !self.last_review.lock().stakes.0.contains(&Address::of(user)) {
+            self.request_review();
+        }
     }
 
     /// Carries out a change of the user list. When it returns, the people whom it has removed have lost their access.
@@ -250,20 +241,12 @@ impl People {
             if !is_compared {
                 continue;
             }
-            if inputs.differs_at_most_in_callers(&reviewed) || self.review_access(&inputs).await? {
+            if inputs.differs_at_most_in_callers(&reviewed) || self.review_rights().await? {
                 *reviewed = inputs;
                 break;
             }
         }
         Ok(())
-    }
-
-    /// Guards the phones and assigns the rights, after the register has followed this list. False: it must be repeated.
-    async fn review_access(&self, inputs: &Inputs) -> Result<bool, NotDone> {
-        let Some(list) = inputs.list.upgrade() else { return Ok(false) };
-        let is_guarded = self.serves_alone || self.guard_phones(&list).await?;
-        let are_calls_kept = self.serves_alone || self.review_kept_calls(&list).await?;
-        Ok(self.review_rights().await? && is_guarded && are_calls_kept)
     }
 
     async fn is_urgent(&self) -> bool {
@@ -274,7 +257,7 @@ impl People {
     async fn follow(self: Arc<Self>) -> Infallible {
         loop {
             let started_at = Instant::now();
-            let took = match self.review().await {
+            let took = match self.review().and_then(|()| self.import_older_rows()).await {
                 Ok(()) => started_at.elapsed(),
                 Err(error) => {
                     debug!(reason = %error, "the register of people cannot be updated yet");

@@ -8,7 +8,6 @@ use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::listing::ListedRows;
 use super::machine::{AddressPeriod, AddressRecord, Holder, Marks, State};
-use super::older;
 use super::review::{AddressRecords, add_vacant};
 
 /// The most former addresses, aliases or colleagues of one person. Beyond it, the second oldest is dropped.
@@ -22,8 +21,6 @@ pub(super) enum Decision {
     /// The rows at these addresses are other people's.
     IsNoneOf(Vec<Address>),
     HasLeft,
-    /// The person has left a phone to its newcomers. The users file or Active Directory may still have the row.
-    HasLeftPhone,
     /// An administrator has removed an entry. The person ends if it was the last one.
     HasLostEntry,
     /// An answer is undone. This was the person's record before it.
@@ -82,30 +79,12 @@ impl Draft {
     pub fn prepare(&mut self, person: &PersonId, decision: &Decision) {
         match (address_of(&self.records, person), decision) {
             (present, Decision::Returns(saved)) => self.bring_back(present, saved),
-            (None, _) => {}
-            (Some(address), Decision::IsAt(other)) => older::release_candidate(&mut self.records, &address, other),
+            (None, _) | (_, Decision::IsAt(_)) => {}
             (Some(address), Decision::HasLeft) => self.end(&address),
-            (Some(address), Decision::HasLeftPhone) => {
-                let guard = &self.holder(&address).guard;
-                let mut phones = guard.phones_in_question();
-                // The guard has no newcomers while their rows wait.
-                if phones.is_empty() {
-                    phones.extend(guard.kept_phones());
-                }
-                self.end(&address);
-                self.holder(&address).guard.left_phones = phones;
-            }
             (Some(address), Decision::IsNoneOf(others)) => {
                 for other in others.iter().filter(|other| **other != address) {
                     let colleague = self.holder(other).id.clone();
                     remember(&mut self.holder(&address).colleagues, colleague);
-                }
-                let now_ms = self.now_ms;
-                let holder = self.holder(&address);
-                holder.candidates.clear();
-                // The week of a missing person begins again.
-                if holder.left_ms.is_some() {
-                    holder.left_ms = Some(now_ms);
                 }
             }
             (Some(address), Decision::HasLostEntry) => {
@@ -147,7 +126,7 @@ impl Draft {
         if present.state == State::Unchecked {
             holder.since_ms = present.since_ms;
             remember(&mut holder.aliases, present.id.clone());
-            holder.guard.passed.append(&mut present.guard.passed);
+            holder.disputed.passed.append(&mut present.disputed.passed);
         }
         self.linked.push((from.clone(), to.clone()));
         self.place(holder, to);
@@ -168,9 +147,6 @@ impl Draft {
     /// Removes a person, and bars the account of single sign-on from the person's addresses.
     pub fn end(&mut self, last: &Address) {
         let holder = add_vacant(&mut self.records, last).vacate(self.now_ms);
-        if holder.is_contested {
-            return;
-        }
         let Some((subject, binding)) = holder.bar(last) else { return };
         for AddressPeriod { address, .. } in holder.stays(last) {
             add_vacant(&mut self.records, &address).add_bar(&subject, Some(binding.clone()));
@@ -180,9 +156,6 @@ impl Draft {
 
     /// Gives a person the former address and rows again. `present`: the address, unless the person has ended.
     fn bring_back(&mut self, present: Option<Address>, AddressRecord { address, holder: saved, .. }: &AddressRecord) {
-        if present.is_none() && self.holder(address).has_left() {
-            self.end(address);
-        }
         if present.as_ref() != Some(address) && self.holder(address).state != State::Vacant {
             self.mark_missing(address, true);
         }
@@ -199,22 +172,11 @@ impl Draft {
             }
         }
         let holder = self.holder(address);
-        let Holder { state, left_ms, marks, description, file_rows, colleagues, candidates, is_contested, .. } =
-            saved.clone();
-        *holder = Holder {
-            state,
-            left_ms,
-            marks,
-            description,
-            file_rows,
-            colleagues,
-            candidates,
-            is_contested,
-            ..holder.clone()
-        };
+        let Holder { state, left_ms, marks, description, file_rows, colleagues, .. } = saved.clone();
+        *holder = Holder { state, left_ms, marks, description, file_rows, colleagues, ..holder.clone() };
     }
 
-    /// Stores rows with the holder of their address, who is proved or new.
+    /// Stores rows with the holder of their address, who has their key or is new.
     pub fn note_rows(&mut self, address: &Address, rows: &ListedRows) {
         let record = add_vacant(&mut self.records, address);
         let holder = &mut record.holder;
@@ -222,14 +184,12 @@ impl Draft {
         if holder.state == State::Vacant && record.generation > 0 {
             holder.since_ms = self.now_ms;
         }
-        if holder.left_ms.take().is_some() {
-            holder.candidates.clear();
-        }
+        holder.left_ms = None;
+        let (description, entries) = rows.own_part(holder);
         let domain = rows.marks.domain.clone().or(holder.marks.domain.take());
-        holder.marks = Marks { domain, ..rows.marks.clone() };
-        holder.description = Some(rows.description.clone());
+        holder.marks = Marks { domain, entries, ..rows.marks.clone() };
+        holder.description = Some(description);
         holder.file_rows.clone_from(&rows.in_file);
-        holder.is_contested |= matches!(holder.state, State::Vacant | State::Unchecked) && rows.may_be_several_people();
         holder.state = State::Listed;
     }
 }

@@ -1,20 +1,25 @@
 //! Reads and changes the register in the store. An address without a record has its first holder.
 //!
-//! If a record is unreadable, its address has no access, and the data of the people whom it may name is kept.
+//! If a record is unreadable, its address has no phone page, and the data of the people whom it may name is kept.
 
 use std::sync::Arc;
 
-pub(crate) use lyncpin_node::actor::node::barred_phones::register_key as key;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{RecordBody, Records, Unreadable};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::machine::{AddressRecord, State};
 
 pub(crate) const PREFIX: &str = RecordType::AddressRecord.prefix();
+
+/// The key of an address's record. It has a hash, because an address may be longer than a key.
+pub(crate) fn key(address: &Address) -> Arc<str> {
+    format!("{PREFIX}{:016x}", fingerprint(address.as_str().as_bytes())).into()
+}
 
 impl RecordBody for AddressRecord {
     const KIND: u8 = RecordType::AddressRecord as u8;
@@ -44,6 +49,17 @@ impl Register {
     /// Whether an unreadable record leaves it open where this person is, or whether the person was removed.
     pub(super) fn is_untraceable(&self, person: &PersonId) -> bool {
         self.address_of(person).is_none() && self.places(&person.first_address).any(|place| self.is_unreadable(&place))
+    }
+
+    /// Whether this person was removed, and has no calls that a successor may still inherit.
+    pub(crate) fn is_forgotten(&self, person: &PersonId) -> bool {
+        for address in self.places(&person.first_address) {
+            let Ok(record) = self.load(&address) else { return false };
+            if record.holder.has_id(person) || record.kept_calls.iter().any(|kept| kept.person == *person) {
+                return false;
+            }
+        }
+        true
     }
 
     /// Reads every record, and skips unreadable ones.

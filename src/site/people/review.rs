@@ -19,7 +19,7 @@ use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_users::identity::{Extent, Kind, Question, Stake, held_back};
 use lyncpin_users::waiting::{self, Mask};
 use lyncpin_users::{UserList, not_done, source_rows};
-use tracing::info;
+use tracing::{error, info};
 
 use super::People;
 use super::binding::Binding;
@@ -27,7 +27,7 @@ use super::columns::Columns;
 use super::following::follow;
 use super::machine::{AddressRecord, State};
 use super::moves::{Decision, Draft};
-use super::newcomers;
+use super::older;
 use super::questions::candidate_addresses;
 use super::register::{Register, key};
 use super::yielding::Yielding;
@@ -70,8 +70,8 @@ impl Stakes {
 #[derive(Clone, Default)]
 pub(super) struct LastReview {
     pub stakes: Stakes,
-    /// The number of people whose rows wait.
-    pub waiting_count: usize,
+    /// Rows wait although they are not held back. See [`older`].
+    pub has_older_questions: bool,
     pub held_back: Option<String>,
     /// `None`: there was no review since the start.
     list: Option<Arc<Directory>>,
@@ -83,14 +83,14 @@ pub(super) struct LastReview {
 /// The facts besides the register and the rows on which a review depends.
 pub(super) struct Context {
     pub stakes: Stakes,
-    /// The stored questions, except those of imports, by the address of their person.
-    pub asked: BTreeMap<Address, Question>,
+    /// The kinds of the open questions, except those of imports, by the address of their person.
+    pub asked: BTreeMap<Address, Kind>,
     /// The change of the users file since the last review.
     pub file: Extent,
     /// The addresses whose person is found, but not yet noted in the register.
     pub claimed: BTreeSet<Address>,
     candidates: BTreeSet<Address>,
-    pub last_list: Option<Arc<Directory>>,
+    last_list: Option<Arc<Directory>>,
 }
 
 impl Context {
@@ -137,7 +137,7 @@ fn next_step(
         claimed: last.claimed,
         stakes: survey.stakes.clone(),
         candidates: candidate_addresses(&asked).cloned().collect(),
-        asked: asked.into_iter().map(|question| (question.address.clone(), question)).collect(),
+        asked: asked.iter().filter(|one| one.is_held_back).map(|one| (one.address.clone(), one.kind)).collect(),
         file: Extent { people_count: last.columns.people_count(), changed_count: last.columns.replaced_in(&columns) },
         last_list: last.list,
     };
@@ -149,94 +149,29 @@ fn next_step(
             context.claimed.insert(address.clone());
         }
     }
+    older::convert(&mut draft, &of_imports);
     let yielding = Yielding::find(list, &context, &draft);
     if !yielding.revisions.is_empty() {
         return Step::Revise(yielding);
     }
 
     let (mut questions, listing) = follow(list, &Mask::new(&yielding.questions), &context, decisions, &mut draft);
-    merge_questions(&mut questions, yielding.questions, &context, &draft);
-    newcomers::hold_back(list, &context, &survey.address_records, &draft, &mut questions);
-    for question in questions.iter_mut().filter(|question| question.kind == Kind::SharedPhone) {
-        question.continue_from(context.asked.get(&question.address), now_ms);
-    }
-    of_imports.retain(|question| question.kind == Kind::SharedPhone || awaits_import(&draft, question));
+    questions.extend(yielding.questions);
+    // The sort is stable, so a person's first question stays.
+    questions.sort_by(|one, other| one.address.cmp(&other.address));
+    questions.dedup_by(|one, other| one.address == other.address);
+    of_imports.retain(|question| awaits_import(&draft, question));
     questions.extend(of_imports);
 
-    let closed = closed_pages(&questions, &draft);
-    let barred = closed_in_lync(&questions, &context.stakes);
     let mut leavers = Vec::new();
-    for AddressRecord { address, holder, .. } in draft.records.values_mut() {
-        holder.closed_since_ms = closed.get(&*address).copied();
-        holder.is_closed_in_lync = barred.contains(&*address);
-        // No row of the leaver has stayed, so the next person at this address is another one.
-        if holder.state == State::Vacant {
-            holder.guard.left_phones.clear();
-        }
+    for AddressRecord { address, holder, .. } in draft.records.values() {
         // A domain account is disabled on purpose, whereas a file may lack a row by mistake.
-        let was_listed = survey.address_records.get(&*address).is_none_or(|before| before.holder.left_ms.is_none());
+        let was_listed = survey.address_records.get(address).is_none_or(|before| before.holder.left_ms.is_none());
         if was_listed && holder.left_ms.is_some() && listing.lacks_account_of(holder) {
             leavers.push(address.clone());
         }
     }
     Step::Store(Outcome { draft, stored_questions, questions, leavers, columns: Arc::new(columns) })
-}
-
-/// Adds the questions about entries that yield. Each person keeps one question, which continues the stored one.
-fn merge_questions(questions: &mut Vec<Question>, about_entries: Vec<Question>, context: &Context, draft: &Draft) {
-    for question in about_entries {
-        let is_contested = draft.records.get(&question.address).is_some_and(|record| record.holder.is_contested);
-        if !is_contested {
-            questions.push(question);
-        }
-    }
-    // The sort is stable, so a person's first question stays.
-    questions.sort_by(|one, other| one.address.cmp(&other.address));
-    questions.dedup_by(|one, other| one.address == other.address);
-
-    for question in questions {
-        let former = context.asked.get(&question.address);
-        if let Some(former) = former
-            && former.is_held_back
-            && former.kind == question.kind
-        {
-            question.is_held_back = true;
-        }
-        question.continue_from(former, draft.now_ms);
-    }
-}
-
-/// The people to whom these questions close the phone page, and since when.
-fn closed_pages<'q>(questions: &'q [Question], draft: &Draft) -> BTreeMap<&'q Address, u64> {
-    let mut closed = BTreeMap::new();
-    for question in questions {
-        if question.closes() {
-            closed.insert(&question.address, question.since_ms);
-        }
-        if matches!(question.kind, Kind::SharedPhone | Kind::Disabled) {
-            continue;
-        }
-        // A candidate may be in the list. Its phone is watched, but it collects no data that would need a merge.
-        for (address, _) in &question.candidates {
-            if draft.records.get(address).is_some_and(|record| record.holder.state == State::Unchecked) {
-                closed.insert(address, question.since_ms);
-            }
-        }
-    }
-    closed
-}
-
-/// The people who lose call control in Lync together with their page. A candidate keeps it, because it is no leaver.
-fn closed_in_lync(questions: &[Question], stakes: &Stakes) -> BTreeSet<Address> {
-    let mut closed = BTreeSet::new();
-    for question in questions {
-        // A second source raises its question even at a site with only Lync, and the person is not in doubt.
-        let is_exempt = question.kind == Kind::OtherPhone && !stakes.0.contains(&question.address);
-        if question.closes() && !is_exempt {
-            closed.insert(question.address.clone());
-        }
-    }
-    closed
 }
 
 /// False: an administrator has removed the person of an import's question, or has entered the waiting row by hand.
@@ -250,7 +185,7 @@ fn awaits_import(draft: &Draft, question: &Question) -> bool {
     }
     let Some(own) = &holder.description else { return true };
     let is_entered =
-        question.candidates.iter().any(|(_, rows)| own.agrees_with(rows) && !question.before.agrees_with(rows));
+        question.candidates.iter().any(|(_, rows)| own.is_repeated_by(rows) && !question.before.is_repeated_by(rows));
     !is_entered
 }
 
@@ -310,7 +245,13 @@ impl Survey {
             add_vacant(&mut address_records, &address);
         }
         // An unreadable record cannot be replaced, and the attempt would stop the review of all other people.
+        let count = address_records.len();
         address_records.retain(|address, _| stored.contains(address) || !register.is_unreadable(address));
+        if address_records.len() < count {
+            error!(
+                "a person's record is unreadable, so its address has no phone page; after a rollback, upgrade again"
+            );
+        }
 
         for AddressRecord { address, holder, .. } in address_records.values() {
             if holder.subject.is_some() || holder.invitation.is_some() || !holder.names_in_settings.is_empty() {
@@ -389,21 +330,22 @@ impl People {
 
         let Outcome { draft, stored_questions, questions, leavers, columns } = outcome;
         let stakes = survey.stakes.clone();
+        let keeping = Vec::from_iter(draft.records.values().filter(|record| !record.kept_calls.is_empty()).cloned());
         // New rows are masked before the register changes, and released only afterwards.
-        let has_added = waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
+        waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
         if !self.store_draft(survey, draft, leavers).await? {
             return Ok(false);
         }
         decisions.clear();
-        let has_removed =
-            waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
-        if has_added || has_removed {
+        waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
+        if !questions.is_empty() || !stored_questions.is_empty() || !keeping.is_empty() {
             self.list.rebuild().await;
         }
+        self.pass_kept_calls(keeping, &questions).await?;
 
         *self.last_review.lock() = LastReview {
             stakes,
-            waiting_count: questions.len(),
+            has_older_questions: questions.iter().any(|question| !question.is_held_back),
             held_back: held_back(&questions),
             list: Some(directory),
             claimed: BTreeSet::new(),

@@ -15,7 +15,7 @@ use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
-use lyncpin_users::identity::{Answer, AnsweredView, Kind, Question, summary};
+use lyncpin_users::identity::{Answer, AnsweredView, Kind, Question, WaitingRows, summary};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::{not_done, waiting};
 use serde::{Deserialize, Serialize};
@@ -96,8 +96,7 @@ impl People {
     pub(super) async fn keep_answers(&self, saved: Vec<Answered>, asked: &BTreeSet<PersonId>) -> Result<(), NotDone> {
         let mut records: BTreeMap<Arc<str>, Option<Answered>> = BTreeMap::new();
         for (number, mut one) in saved.into_iter().enumerate() {
-            let may_be_colleagues = matches!(one.question.kind, Kind::SharedPhone | Kind::Disabled);
-            if !may_be_colleagues && (one.question.is_of_import() || !one.question.rows.hidden.is_empty()) {
+            if one.question.kind != Kind::SharedPhone && one.question.rows != WaitingRows::default() {
                 let people = one.question.candidates.iter().map(|(address, _)| self.register.person_at(address));
                 one.newcomers = people.filter(|person| !asked.contains(person)).collect();
             }
@@ -151,7 +150,7 @@ impl People {
         let mut decisions = BTreeMap::new();
         let mut vacated = BTreeSet::new();
         let mut questions = Vec::new();
-        for Answered { question, record, newcomers, request, .. } in &saved {
+        for Answered { question, record, newcomers, .. } in &saved {
             decisions.insert(record.holder.id.clone(), Decision::Returns(Box::new(record.clone())));
             for person in newcomers {
                 decisions.insert(person.clone(), Decision::HasLeft);
@@ -161,11 +160,7 @@ impl People {
                     newcomers.iter().chain([&record.holder.id]).filter_map(|one| self.register.address_of(one)),
                 );
             }
-            if question.since_ms > 0 {
-                questions.push(question.clone());
-            } else if question.is_of_import() {
-                questions.push(Question { since_ms: request.at_ms, ..question.clone() });
-            }
+            questions.push(Question { is_held_back: true, ..question.clone() });
         }
         self.check_undo(&saved, &decisions)?;
 
@@ -180,9 +175,6 @@ impl People {
             let _no_review = self.reviewed.lock().await;
             source_rows::revise(&self.list, revisions).await.map_err(not_done)?;
             waiting::add_questions(&self.list, &[], &questions).await.map_err(not_done)?;
-            for one in &saved {
-                self.take_calls_back(&one.record, &one.newcomers).await?;
-            }
             self.decide(decisions).await?;
         }
 
@@ -210,15 +202,8 @@ impl People {
         Ok(())
     }
 
-    async fn return_access(&self, Answered { question, record, ended, .. }: &Answered) -> Result<(), NotDone> {
+    async fn return_access(&self, Answered { record, ended, .. }: &Answered) -> Result<(), NotDone> {
         let Some(address) = self.register.address_of(&record.holder.id) else { return Ok(()) };
-        let mut at_phone = record.holder.newcomers();
-        if question.kind == Kind::SharedPhone && question.rows.hidden.is_empty() {
-            at_phone.extend(question.candidates.iter().map(|(other, _)| self.register.person_at(other)));
-        }
-        if !at_phone.is_empty() {
-            self.unshare_phones(&address, &at_phone).await?;
-        }
         let Some((mut accounts, phone)) = ended.clone() else { return Ok(()) };
         for account in &mut accounts {
             account.user = Some(address.sip());

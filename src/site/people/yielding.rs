@@ -2,20 +2,21 @@
 //!
 //! | [`compare`] finds the person there | the entry |
 //! |---|---|
-//! | with the same phones | is removed, because it would outlive a change or a disabled account |
-//! | with another phone | applies until the question is answered |
-//! | only perhaps | applies, and the other rows wait |
+//! | by the key | is removed, because it would outlive a change or a disabled account |
+//! | with only some of the entered phones | stays, because a directory may have room for only one |
+//! | replaced by another person at the address | is removed |
+//! | only perhaps, like many others | applies, and the other rows wait |
 
 use std::collections::BTreeMap;
 
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::UserList;
 use lyncpin_users::files::is_generated;
 use lyncpin_users::identity::{
-    Description, Extent, Kind, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow, compare,
+    Description, Extent, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow, compare,
 };
+use lyncpin_users::routes::import::is_same_line;
 use lyncpin_users::source_rows::{self, SourceRow};
 
 use super::machine::{Holder, State};
@@ -80,14 +81,6 @@ fn listed_holder<'d>(draft: &'d Draft, address: &Address) -> Option<&'d Holder> 
     (holder.state == State::Listed).then_some(holder)
 }
 
-fn is_same_line(one: &str, other: &str) -> bool {
-    if one == other {
-        return true;
-    }
-    let (Ok(one), Ok(other)) = (Tel::parse(one), Tel::parse(other)) else { return false };
-    one.is_same_line(&other)
-}
-
 /// Whether these rows give the same phone and line as an entry.
 fn has_phone_of(rows: &[SourceRow], entry: &SourceRow) -> bool {
     let own = &entry.user.appearance;
@@ -127,46 +120,39 @@ fn yielding_person(
 ) -> Option<Person> {
     let address = entries.first()?.address();
     let holder = listed_holder(draft, &address);
-    let asked = context.asked.get(&address);
     if entries.iter().any(|entry| entry.is_exception == Some(true)) {
         return None;
     }
-    if draft.records.get(&address).is_some_and(|record| record.holder.is_contested) {
-        return None;
-    }
-    // An upgrade changes nothing for people whom an older version has kept apart, or asks about.
-    if holder.is_some_and(|holder| holder.description.is_none() || !holder.candidates.is_empty()) {
+    // An upgrade changes nothing for people whom an older version has kept apart.
+    if holder.is_some_and(|holder| holder.description.is_none()) {
         return None;
     }
 
-    let mut person = Person {
+    let person = Person {
         address: address.clone(),
         description: describe(entries),
         stake: draft.records.get(&address).map_or(Stake::Nothing, |record| context.stakes.get(record)),
         without_row: WithoutRow::Stays,
         colleagues: holder.map(|holder| draft.colleagues_of(holder)).unwrap_or_default(),
-        is_asked: asked.is_some(),
+        asked: context.asked.get(&address).copied(),
         ..Person::default()
     };
     let Some(rows) = here else { return Some(person) };
 
-    let mut both = describe(rows);
-    both.add(&person.description);
-    let is_other_phone_asked = asked.is_some_and(|question| question.kind == Kind::OtherPhone);
-    let is_identified = !both.is_mixed() || is_other_phone_asked;
+    let at_address = |rows: &[SourceRow]| Description { address: Some(address.clone()), ..describe(rows) };
+    let is_identified = at_address(entries).shared_key(&at_address(rows)).is_some();
     let had_other_source = holder.map(|holder| holder.marks.domain.is_some() || holder.marks.in_file.is_some());
-    // An older version has not marked exceptions. A differing entry is one, unless the other source has come later.
+    // An unmarked entry that differs is an exception, unless the other source has come later.
     let is_unmarked = entries.iter().any(|entry| entry.is_exception.is_none());
     let is_copy = is_identified && entries.iter().all(|entry| has_phone_of(rows, entry));
-    if is_unmarked && !is_copy && !is_other_phone_asked && had_other_source != Some(false) {
+    if is_unmarked && !is_copy && had_other_source != Some(false) {
         return None;
     }
     // The entry is a stranger at the address of a person from the other source.
     if !is_identified && had_other_source == Some(true) {
         return None;
     }
-    person.identified_at = is_identified.then_some(address);
-    Some(person)
+    Some(Person { identified_at: is_identified.then_some(address), ..person })
 }
 
 impl Yielding {
@@ -196,21 +182,28 @@ impl Yielding {
         let comparison = compare(&people, &rows, Extent { people_count: entered_count, changed_count: 0 });
         let mut yielding = Self::default();
         for (person, result) in people.iter().zip(&comparison.results) {
-            let (own, decision) = match result {
-                MatchResult::Same(own) => (&rows[own[0]], Decision::IsAt(rows[own[0]].address.clone())),
-                MatchResult::Replaced(own) => (&rows[*own], Decision::HasLeft),
-                _ => continue,
-            };
-            yielding.claimed.push(own.address.clone());
-            if yielding.give_way(person, &entered[&person.address], own, &others[&own.address])
-                && let Some(record) = draft.records.get(&person.address)
-            {
-                yielding.decisions.insert(record.holder.id.clone(), decision);
+            let entries = &entered[&person.address];
+            match result {
+                MatchResult::Same(own) => {
+                    let own = &rows[own[0]];
+                    yielding.claimed.push(own.address.clone());
+                    if yielding.give_way(person, entries, own, &others[&own.address])
+                        && let Some(record) = draft.records.get(&person.address)
+                    {
+                        yielding.decisions.insert(record.holder.id.clone(), Decision::IsAt(own.address.clone()));
+                    }
+                }
+                MatchResult::HeldBack(_) => {}
+                _ if others.contains_key(&person.address) => yielding.remove(entries),
+                _ => {}
             }
         }
-        yielding.hold_back_other_phones(context, entered_count);
 
         for mut question in comparison.questions.into_values() {
+            // Only the register can remember an answer.
+            if !question.is_held_back || !draft.records.contains_key(&question.address) {
+                continue;
+            }
             for (address, _) in &question.candidates {
                 question.rows.hidden.extend(others[address].iter().map(|row| (row.source, address.clone())));
             }
@@ -220,42 +213,25 @@ impl Yielding {
         yielding
     }
 
-    /// If a source gives many people another phone, it probably reads the wrong column, so their access stays open.
-    fn hold_back_other_phones(&mut self, context: &Context, people_count: usize) {
-        let mut closing = Vec::new();
-        for question in &mut self.questions {
-            if question.closes() && !context.asked.contains_key(&question.address) {
-                closing.push(question);
-            }
-        }
-        let extent = Extent { people_count, changed_count: closing.len() };
-        if extent.holds_back(closing.len()) {
-            for question in closing {
-                question.is_held_back = true;
-            }
-        }
+    fn remove(&mut self, entries: &[SourceRow]) {
+        self.revisions.extend(entries.iter().map(|entry| (entry.user.id.clone(), None)));
     }
 
     /// Handles the entries of a person who has these rows in another source. Returns whether they change.
     fn give_way(&mut self, person: &Person, entries: &[SourceRow], own: &Rows, rows: &[SourceRow]) -> bool {
         let (before, now) = (&person.description, &own.description);
-        let has_same_phones = entries.iter().all(|entry| has_phone_of(rows, entry));
+        let has_further_phone = entries.len() > rows.len() && entries.iter().any(|entry| has_phone_of(rows, entry));
         let adds_facts = now.names.len() < before.names.len() || now.mails.len() < before.mails.len();
         // An upgrade deletes no name, and a withdrawn licence is always an exception.
         let must_stay = |entry: &SourceRow| {
             !entry.user.appearance.licensed
                 || (adds_facts && entry.is_exception.is_none() && own.address == person.address)
         };
-        if has_same_phones && !entries.iter().any(must_stay) {
-            self.revisions.extend(entries.iter().map(|entry| (entry.user.id.clone(), None)));
+        if !has_further_phone && !entries.iter().any(must_stay) {
+            self.remove(entries);
             return true;
         }
         if own.address == person.address {
-            if !has_same_phones {
-                let candidates = vec![(own.address.clone(), now.clone())];
-                let question = Question::new(own.address.clone(), before.clone(), candidates, Kind::OtherPhone);
-                self.questions.push(Question { is_listed: true, ..question });
-            }
             return false;
         }
         for entry in entries {

@@ -74,7 +74,7 @@ impl PhonePage {
         }
     }
 
-    /// A client leaves its phone while its person is in doubt, and returns after the answer. Ends with the store.
+    /// A client leaves its phone when its person leaves the address, and returns with the person. Ends with the store.
     pub(super) async fn follow_register(&self) {
         let mut changes = self.node.records.follow(register::PREFIX);
         while let Some(changed) = changes.next().await {

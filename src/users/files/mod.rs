@@ -61,6 +61,7 @@ pub use lyncpin_proto::machine::refusal::Refusal;
 pub use lyncpin_proto::text::csv_cell::csv_cell;
 pub use records::Record;
 pub use row::Absent;
+pub(crate) use table::folded;
 pub use table::{Column, Table};
 pub use watch::{DirectoryWatch, NO_COPY, Reload, UsersList};
 

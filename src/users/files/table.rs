@@ -243,7 +243,7 @@ fn misspelt(name: &str, missing: &[&Column]) -> Option<&'static str> {
 }
 
 /// Reduces `SIP Address`, `sip_address` and `SipAddress` to the same name, and `Móvil` to `movil`.
-pub(super) fn folded(name: &str) -> String {
+pub(crate) fn folded(name: &str) -> String {
     if name.len() <= NAME_CHARS_MAX && name.is_ascii() {
         let mut letters = name.to_ascii_lowercase();
         letters.retain(|c| c.is_ascii_alphanumeric());

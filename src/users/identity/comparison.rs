@@ -3,33 +3,27 @@
 //! | the new rows | result |
 //! |---|---|
 //! | have the person's domain account or edited entry, or the answer "same person" | `Same` |
-//! | have the person's employee id, unless it has slipped into another person's row | `Same` |
-//! | have the person's phone, and only add or lack facts | `Same` |
-//! | have the person's name with the address or the mail address, and fit no namesake | `Same` |
-//! | mark the person as disabled | `Disabled` |
-//! | are disabled, and have the person's address with another name | `Doubtful` |
-//! | have another domain account, or another employee id and name | `Absent` |
-//! | resemble a person who has something to inherit | `Doubtful` |
-//! | have the address, or most facts, of a person who has nothing to inherit | `Replaced`; `Same` if only the mail domain or the phone is new |
+//! | have the person's [key](Description::shared_key) | `Same`, or `Disabled` if they are |
+//! | resemble the person, and many people lose their keys in this way | `HeldBack` |
+//! | have the name and the phone of a person who has nothing to inherit | `Same` |
+//! | have the SIP address of such a person | `Replaced` |
 //! | anything else | `Absent` |
 //!
-//! The *address* is the SIP address. *Likeness* counts how many of name, mail address and phone agree.
-//!
-//! Rows that fit two people equally well prove neither. If many people are doubtful, the change is held back.
+//! If several people or rows have one key, such as namesakes, an equal name and phone decide between them.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::person_id::Address;
 
-use super::{Answer, Description, Kind, Question, Resemblances};
+use super::{Answer, Description, Key, Kind, Question, Resemblances};
 
 /// Rows that a question offers.
 const CANDIDATES_MAX: usize = 8;
-/// A change with this many questions is held back.
-const MASS_CHANGE_MIN: usize = 10;
-/// A change of most people is held back if they are at least this many.
-const COLUMN_CHANGE_MIN: usize = 3;
+/// A change of this many people is never held back, however small the site is.
+const HANDFUL: usize = 5;
+/// A change of at most half of the people is held back only if this many have something to lose.
+const AT_STAKE_MIN: usize = 10;
 
 /// The data that a successor would inherit from a person.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -49,8 +43,8 @@ pub enum WithoutRow {
     Leaves,
     /// The rows are only a part of the list.
     Stays,
-    /// The person has left the list earlier.
-    RemainsMissing,
+    /// No former row can be kept for the person, who is already missing, or belongs to another source.
+    CannotWait,
 }
 
 /// A person before the change.
@@ -66,20 +60,8 @@ pub struct Person {
     /// The addresses of people who are known to be others.
     pub colleagues: Vec<Address>,
     pub answer: Option<Answer>,
-    /// An earlier change has raised a question, which does not count towards this change.
-    pub is_asked: bool,
-}
-
-impl Person {
-    /// Whether an administrator has answered that these rows are the same person.
-    fn is_confirmed_as(&self, rows: &Rows) -> bool {
-        matches!(&self.answer, Some(Answer::Same(address)) if *address == rows.address)
-    }
-
-    /// Whether an administrator has answered that none of the candidates is this person.
-    fn has_rejected_candidates(&self) -> bool {
-        matches!(self.answer, Some(Answer::Successor | Answer::Colleague))
-    }
+    /// The kind of the open question about this person. It stays open, however few other ones remain.
+    pub asked: Option<Kind>,
 }
 
 /// All new rows of one address.
@@ -101,7 +83,7 @@ pub enum MatchResult {
     Same(Vec<usize>),
     Disabled,
     /// These candidates wait for an answer. The closest one is first.
-    Doubtful(Vec<usize>),
+    HeldBack(Vec<usize>),
     /// The rows take the place of the person's entries, and inherit no account or call.
     Replaced(usize),
     Absent,
@@ -116,10 +98,16 @@ pub struct Extent {
 }
 
 impl Extent {
-    /// Whether this change is held back if it raises this many new questions.
-    pub fn holds_back(self, questions_count: usize) -> bool {
-        let is_column_change = self.changed_count >= COLUMN_CHANGE_MIN && self.changed_count * 2 > self.people_count;
-        questions_count >= MASS_CHANGE_MIN || (is_column_change && questions_count > 0)
+    /// Whether these are more than a fifth of the people, and more than a handful.
+    pub(crate) fn are_many(self, count: usize) -> bool {
+        count > HANDFUL && count * 5 > self.people_count
+    }
+
+    /// `at_stake_count`: those of the changed people who have something to lose.
+    fn holds_back(self, changed_count: usize, at_stake_count: usize) -> bool {
+        let changed_count = changed_count.max(self.changed_count);
+        let are_most = changed_count * 2 > self.people_count;
+        self.are_many(changed_count) && (at_stake_count >= AT_STAKE_MIN || (are_most && at_stake_count > 0))
     }
 }
 
@@ -127,56 +115,39 @@ impl Extent {
 pub struct Comparison {
     /// In the order of the people.
     pub results: Vec<MatchResult>,
-    /// The question about each doubtful person, by the person's position.
+    /// By the person's position. Those that are not held back are only for a preview.
     pub questions: BTreeMap<usize, Question>,
-    pub is_held_back: bool,
 }
 
 /// Applies the table above. The caller may leave out people whose rows are unchanged, together with those rows.
 pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
     let mut matching = Matching::new(people, rows);
-    matching.prove(Person::is_confirmed_as);
-    matching.prove(|person, rows| person.identified_at.as_ref() == Some(&rows.address));
-    matching.prove(|person, rows| person.description.shares_employee_id(&rows.description));
-    matching.prove(|person, rows| person.description.is_repeated_by(&rows.description));
-    matching.prove(|person, rows| person.description.agrees_with(&rows.description));
-    matching.prove_unless_contested(|person, rows| person.description.is_proved_by(&rows.description), is_namesake);
+    matching.pair(|person, rows| matches!(&person.answer, Some(Answer::Same(address)) if *address == rows.address));
+    matching.pair(|person, rows| person.identified_at.as_ref() == Some(&rows.address));
+    matching.pair(|person, rows| key_of(person, rows) == Some(Key::EmployeeId));
+    matching.pair_by_key(Description::is_repeated_by);
+    matching.pair_by_key(Description::shares_name);
+    // A leaver's own disabled row counts before that of a successor with a similar name.
+    matching.find_disabled(is_named_by);
+    matching.pair_by_key(|_, _| true);
+    matching.find_disabled(|person, rows| key_of(person, rows).is_some());
 
-    matching.find_disabled();
-    let mut questions = matching.ask();
+    let questions = matching.ask(extent);
+    matching.pair(is_correction);
     matching.replace();
-    matching.ask_about_disabled(&mut questions);
-
-    let is_held_back = matching.hold_back_mass_change(&mut questions, extent);
-    Comparison { results: matching.results, questions, is_held_back }
+    Comparison { results: matching.results, questions }
 }
-
-/// Whether rows have the name and a further fact of a listed person. If so, that person contests a proof by name.
-fn is_namesake(person: &Person, rows: &Rows) -> bool {
-    let (before, now) = (&person.description, &rows.description);
-    person.without_row != WithoutRow::RemainsMissing && before.shares_name(now) && before.likeness(now) > 1
-}
-
-fn suggests_successor(Question { before, candidates, kind, .. }: &Question) -> bool {
-    *kind == Kind::Phone
-        || candidates.iter().all(|(_, now)| before.differs_in_name(now) && !before.has_similar_name(now))
-}
-
-/// A condition under which rows fit a person.
-type Test = fn(&Person, &Rows) -> bool;
 
 /// A comparison in progress.
 struct Matching<'m> {
     people: &'m [Person],
     rows: &'m [Rows],
+    /// The enabled rows.
+    by_address: BTreeMap<&'m Address, usize>,
     /// For each person, the rows that may be theirs. The closest ones are first.
     similar: Vec<Vec<usize>>,
-    /// For some people, the rows that their id cannot prove, but that a question must offer.
-    disputed: BTreeMap<usize, usize>,
     results: Vec<MatchResult>,
     is_taken: Vec<bool>,
-    /// The people who would have been asked about if they had something to inherit.
-    unasked_count: usize,
 }
 
 impl<'m> Matching<'m> {
@@ -184,11 +155,10 @@ impl<'m> Matching<'m> {
         let resemblances = Resemblances::new(rows.iter().map(|rows| rows.description.clone()).enumerate());
         let enabled = rows.iter().enumerate().filter(|(_, rows)| !rows.are_disabled);
         let by_address: BTreeMap<&Address, usize> = enabled.map(|(at, rows)| (&rows.address, at)).collect();
-        let mut resembling = Vec::from_iter(people.iter().map(|person| resemblances.find(&person.description)));
-        let disputed = remove_misplaced_ids(people, rows, &mut resembling);
 
         let mut similar = Vec::new();
-        for (person, mut found) in people.iter().zip(resembling) {
+        for person in people {
+            let mut found = resemblances.find(&person.description);
             found.extend(by_address.get(&person.address));
             found.retain(|at| !is_another_person(person, &rows[*at]));
             // An identified or confirmed address counts, whatever its rows state.
@@ -207,51 +177,53 @@ impl<'m> Matching<'m> {
         }
 
         let results = vec![MatchResult::Absent; people.len()];
-        Self { people, rows, similar, disputed, results, is_taken: vec![false; rows.len()], unasked_count: 0 }
+        Self { people, rows, by_address, similar, results, is_taken: vec![false; rows.len()] }
     }
 
-    fn unmatched_people(&self) -> Vec<usize> {
-        (0..self.people.len()).filter(|at| self.results[*at] == MatchResult::Absent).collect()
+    /// The people without a result, except those who have no row according to an answer.
+    fn undecided_people(&self) -> Vec<usize> {
+        let has_no_row = |at: usize| matches!(self.people[at].answer, Some(Answer::Successor | Answer::Colleague));
+        (0..self.people.len()).filter(|at| self.results[*at] == MatchResult::Absent && !has_no_row(*at)).collect()
     }
 
     /// The enabled rows that have no person yet, and pass this test.
-    fn free_rows(&self, person: usize, test: Test) -> Vec<usize> {
+    fn free_rows(&self, person: usize, fits: impl Fn(&Person, &Rows) -> bool) -> Vec<usize> {
         let mut rows = Vec::new();
         for &at in &self.similar[person] {
             let is_free = !self.is_taken[at] && !self.rows[at].are_disabled;
-            if is_free && test(&self.people[person], &self.rows[at]) {
+            if is_free && fits(&self.people[person], &self.rows[at]) {
                 rows.push(at);
             }
         }
         rows
     }
 
-    fn prove(&mut self, is_proof: Test) {
-        self.prove_unless_contested(is_proof, |_, _| false);
+    fn pair_by_key(&mut self, is_close: fn(&Description, &Description) -> bool) {
+        for key in [Key::Address, Key::Mail, Key::Name, Key::Phone] {
+            self.pair(|person, rows| {
+                is_close(&person.description, &rows.description) && key_of(person, rows) == Some(key)
+            });
+        }
     }
 
-    /// Gives each person the rows that prove them, unless those prove another person too, or one `contests` them.
-    fn prove_unless_contested(&mut self, is_proof: Test, contests: Test) {
+    /// Gives each person the rows that fit them, unless those fit another person too.
+    fn pair(&mut self, fits: impl Fn(&Person, &Rows) -> bool) {
         let mut claims = vec![0_usize; self.rows.len()];
-        let mut proved = Vec::new();
-        for person in self.unmatched_people() {
-            if self.people[person].has_rejected_candidates() {
-                continue;
-            }
-            let rows = self.free_rows(person, is_proof);
-            let contested = self.free_rows(person, contests);
-            for at in contested.iter().filter(|at| !rows.contains(at)).chain(&rows) {
+        let mut fitting = Vec::new();
+        for person in self.undecided_people() {
+            let rows = self.free_rows(person, &fits);
+            for at in &rows {
                 claims[*at] += 1;
             }
-            proved.push((person, rows));
+            fitting.push((person, rows));
         }
 
-        for (person, mut rows) in proved {
+        for (person, mut rows) in fitting {
             rows.retain(|at| claims[*at] == 1);
-            // A person has one address, so several groups of rows can be theirs only if none of them states one.
-            let is_ambiguous = rows.len() > 1 && rows.iter().any(|at| !self.rows[*at].lack_address);
-            if is_ambiguous {
-                rows.retain(|at| self.rows[*at].address == self.people[person].address);
+            // Several groups of rows may be namesakes, unless they only list this person's phones.
+            if rows.len() > 1 {
+                let own = &self.people[person].description;
+                rows.retain(|at| self.rows[*at].lack_address && own.is_repeated_by(&self.rows[*at].description));
             }
             if rows.is_empty() {
                 continue;
@@ -263,194 +235,93 @@ impl<'m> Matching<'m> {
         }
     }
 
-    /// Returns whether the new questions hold the change back, and marks those that are a part of it.
-    fn hold_back_mass_change(&self, questions: &mut BTreeMap<usize, Question>, extent: Extent) -> bool {
-        let mut new = Vec::new();
-        let mut kinds = BTreeSet::new();
-        let mut successors_count = 0;
-        for (at, question) in questions {
-            if self.people[*at].is_asked {
-                continue;
-            }
-            kinds.insert(question.kind);
-            successors_count += usize::from(suggests_successor(question));
-            new.push(question);
-        }
-        let changed_count = extent.changed_count.max(new.len() + self.unasked_count + self.count_proved_with(&kinds));
-        let is_held_back = Extent { changed_count, ..extent }.holds_back(new.len());
-
-        // The few successors within a large change are no part of it.
-        let are_successors_few = successors_count * 2 < changed_count;
-        for question in new {
-            question.is_held_back = is_held_back && !(suggests_successor(question) && are_successors_few);
-        }
-        is_held_back
-    }
-
-    /// The proved people in whose rows one column has changed, as it has for a question of one of these kinds.
-    fn count_proved_with(&self, kinds: &BTreeSet<Kind>) -> usize {
-        let mut count = 0;
-        for (person, result) in self.people.iter().zip(&self.results) {
-            let MatchResult::Same(rows) = result else { continue };
-            let kind = Kind::of_change(&person.description, &self.rows[rows[0]].description);
-            let is_one_column = matches!(kind, Kind::NewPhone | Kind::Name | Kind::Address | Kind::Mail);
-            count += usize::from(person.answer.is_none() && is_one_column && kinds.contains(&kind));
-        }
-        count
-    }
-
-    fn find_disabled(&mut self) {
-        for at in self.unmatched_people() {
-            if self.similar[at].iter().any(|rows| is_disabled_by(&self.people[at], &self.rows[*rows])) {
-                self.results[at] = MatchResult::Disabled;
+    fn find_disabled(&mut self, fits: fn(&Person, &Rows) -> bool) {
+        for person in self.undecided_people() {
+            let mut similar = self.similar[person].iter().map(|at| &self.rows[*at]);
+            if similar.any(|rows| rows.are_disabled && fits(&self.people[person], rows)) {
+                self.results[person] = MatchResult::Disabled;
             }
         }
     }
 
-    /// A disabled row with another name may be a renamed leaver's, or that of the person's predecessor.
-    fn ask_about_disabled(&mut self, questions: &mut BTreeMap<usize, Question>) {
-        for at in self.unmatched_people() {
-            let Person { address, description, without_row: WithoutRow::Stays, answer: None, .. } = &self.people[at]
-            else {
-                continue;
-            };
-            for &candidate in &self.similar[at] {
-                let rows = &self.rows[candidate];
-                if rows.are_disabled && description.may_be_meant_by(&rows.description) {
-                    let offered = vec![(rows.address.clone(), rows.description.clone())];
-                    let question = Question::new(address.clone(), description.clone(), offered, Kind::Disabled);
-                    questions.insert(at, Question { is_listed: true, ..question });
-                    self.results[at] = MatchResult::Doubtful(vec![candidate]);
-                    break;
+    /// `None`: no free row resembles this person.
+    fn question_about(&self, at: usize) -> Option<Question> {
+        let Person { address, description, without_row, .. } = &self.people[at];
+        let mut candidates = Vec::new();
+        for rows in self.free_rows(at, is_candidate).into_iter().take(CANDIDATES_MAX) {
+            candidates.push((self.rows[rows].address.clone(), self.rows[rows].description.clone()));
+        }
+        let kind = Kind::of_change(description, &candidates.first()?.1);
+        let question = Question::new(address.clone(), description.clone(), candidates, kind);
+        Some(Question { is_listed: *without_row == WithoutRow::Stays, ..question })
+    }
+
+    /// Returns the questions that are held back, and those about people who have something to lose.
+    fn ask(&mut self, extent: Extent) -> BTreeMap<usize, Question> {
+        let people = self.undecided_people().into_iter();
+        let mut questions = BTreeMap::from_iter(people.filter_map(|at| Some((at, self.question_about(at)?))));
+        let mass_change = self.mass_change(&questions, extent);
+        for (at, question) in &mut questions {
+            let person = &self.people[*at];
+            let candidates = Vec::from_iter(question.candidates.iter().map(|(address, _)| self.by_address[address]));
+            let is_displaced = self.by_address.get(&person.address).is_some_and(|own| !candidates.contains(own));
+            let stays_open = person.asked.is_some_and(|kind| kind == question.kind || !suggests_successor(question));
+            question.is_held_back = (stays_open || mass_change.contains(at)) && !is_displaced;
+            if question.is_held_back {
+                for rows in &candidates {
+                    self.is_taken[*rows] = true;
                 }
+                self.results[*at] = MatchResult::HeldBack(candidates);
             }
         }
-    }
-
-    /// Raises a question about each unmatched person who has candidates, and something that they would inherit.
-    fn ask(&mut self) -> BTreeMap<usize, Question> {
-        let mut questions = BTreeMap::new();
-        let mut waiting = Vec::new();
-        for at in self.unmatched_people() {
-            let person = &self.people[at];
-            let mut candidates = self.free_rows(at, is_candidate);
-            if let Some(disputed) = self.disputed.get(&at)
-                && !self.is_taken[*disputed]
-                && !candidates.contains(disputed)
-            {
-                candidates.push(*disputed);
-            }
-            candidates.truncate(CANDIDATES_MAX);
-            let Some(closest) = candidates.first() else { continue };
-
-            let kind = Kind::of_change(&person.description, &self.rows[*closest].description);
-            let matters = person.stake == Stake::Access || (person.stake == Stake::Calls && kind != Kind::Phone);
-            self.unasked_count += usize::from(!matters && person.without_row != WithoutRow::RemainsMissing);
-            if !matters || person.has_rejected_candidates() {
-                continue;
-            }
-
-            let offered = candidates.iter().map(|at| &self.rows[*at]);
-            let offered = offered.map(|rows| (rows.address.clone(), rows.description.clone())).collect();
-            let mut question = Question::new(person.address.clone(), person.description.clone(), offered, kind);
-            question.is_listed = person.without_row == WithoutRow::Stays;
-            questions.insert(at, question);
-            waiting.extend_from_slice(&candidates);
-            self.results[at] = MatchResult::Doubtful(candidates);
-        }
-
-        // The rows are taken only now, because several questions may offer the same ones.
-        for at in waiting {
-            self.is_taken[at] = true;
-        }
+        questions.retain(|at, question| question.is_held_back || is_at_stake(&self.people[*at], question));
         questions
     }
 
-    /// Pairs the remaining people with rows, so that a corrected name does not list a person twice.
+    /// The people who have just lost their keys, if they are so many that a whole column has probably changed.
+    fn mass_change(&self, questions: &BTreeMap<usize, Question>, extent: Extent) -> BTreeSet<usize> {
+        let new = questions.keys().filter(|at| self.people[**at].asked.is_none() && !questions[*at].is_about_sharer());
+        let (mut leavers, mut changed): (BTreeSet<usize>, BTreeSet<usize>) =
+            new.copied().partition(|at| suggests_successor(&questions[at]));
+        // A few leavers within a large change are no part of it, and lose their access at once.
+        if changed.is_empty() || extent.are_many(leavers.len()) {
+            changed.append(&mut leavers);
+        }
+        let at_stake_count = changed.iter().filter(|at| is_at_stake(&self.people[**at], &questions[*at])).count();
+        if extent.holds_back(changed.len(), at_stake_count) { changed } else { BTreeSet::new() }
+    }
+
+    /// Lets rows overwrite the entries at their address if nothing must be kept, so that Lync stays signed in.
     fn replace(&mut self) {
-        let tests: [Test; 2] = [|person, rows| person.address == rows.address, is_correction];
-        for test in tests {
-            for at in self.unmatched_people() {
-                let person = &self.people[at];
-                let [rows] = self.free_rows(at, test)[..] else { continue };
-                if person.answer == Some(Answer::Colleague) || person.without_row == WithoutRow::RemainsMissing {
-                    continue;
-                }
-                self.is_taken[rows] = true;
-                self.results[at] = match Kind::of_change(&person.description, &self.rows[rows].description) {
-                    Kind::MailDomain | Kind::NewPhone if person.answer.is_none() => MatchResult::Same(vec![rows]),
-                    _ => MatchResult::Replaced(rows),
-                };
+        for (at, person) in self.people.iter().enumerate() {
+            let keeps_nothing = person.stake == Stake::Nothing || person.answer == Some(Answer::Successor);
+            if keeps_nothing
+                && self.results[at] == MatchResult::Absent
+                && let [rows] = self.free_rows(at, |person, rows| person.address == rows.address)[..]
+            {
+                self.results[at] = MatchResult::Replaced(rows);
             }
         }
     }
 }
 
-/// Removes from each person's `resembling` rows those that have the person's employee id by mistake.
-///
-/// If ids are row numbers, or their column is sorted alone, they would give each account a colleague's phone. The sign
-/// of this is that the person, or the row, has a closer match with another id, or that the row is a colleague's.
-/// Returns the removed rows that may still be the person's, because nothing shows whose else they are.
-fn remove_misplaced_ids(
-    people: &[Person],
-    rows: &[Rows],
-    resembling: &mut [BTreeSet<usize>],
-) -> BTreeMap<usize, usize> {
-    let mut closest_to_person = vec![0; people.len()];
-    let mut closest_to_rows = vec![0; rows.len()];
-    for (position, person) in people.iter().enumerate() {
-        for at in resembling[position].iter().filter(|at| has_new_id(person, &rows[**at])) {
-            let likeness = person.description.likeness(&rows[*at].description);
-            closest_to_person[position] = likeness.max(closest_to_person[position]);
-            closest_to_rows[*at] = likeness.max(closest_to_rows[*at]);
-        }
-    }
-
-    let mut disputed = BTreeMap::new();
-    for (position, person) in people.iter().enumerate() {
-        for at in resembling[position].clone() {
-            let (before, now) = (&person.description, &rows[at].description);
-            if !before.shares_employee_id(now) || before.shares_name(now) {
-                continue;
-            }
-            let likeness = before.likeness(now);
-            let fits_another = (rows[at].are_established && likeness == 0) || likeness < closest_to_rows[at];
-            if !fits_another && likeness >= closest_to_person[position] {
-                continue;
-            }
-            resembling[position].remove(&at);
-            if !fits_another && !before.differs_in_name(now) && !rows[at].are_disabled {
-                disputed.insert(position, at);
-            }
-        }
-    }
-    disputed
-}
-
-/// Whether rows look like those of a listed person, but have another employee id.
-fn has_new_id(person: &Person, rows: &Rows) -> bool {
+fn key_of(person: &Person, rows: &Rows) -> Option<Key> {
     let (before, now) = (&person.description, &rows.description);
-    let are_present = person.without_row != WithoutRow::RemainsMissing && !rows.are_disabled;
-    are_present && before.differs_in_employee_id(now) && !before.differs_in_name(now) && before.likeness(now) > 1
+    let key = before.shared_key(now)?;
+    // A leaver must not become a namesake, or a colleague with the same mailbox, who was in the list before.
+    let may_be_colleague = rows.are_established && !(before.shares_name(now) && before.likeness(now) > 1);
+    (matches!(key, Key::EmployeeId | Key::Address) || !may_be_colleague).then_some(key)
 }
 
-fn is_disabled_by(person: &Person, rows: &Rows) -> bool {
-    if !rows.are_disabled {
-        return false;
-    }
+/// Whether rows have the person's name and key. The domain of the addresses may have changed.
+fn is_named_by(person: &Person, rows: &Rows) -> bool {
     let (before, now) = (&person.description, &rows.description);
-    if person.is_confirmed_as(rows) || before.is_meant_by(now) {
-        return true;
-    }
-    let needs_no_name =
-        before.shares_employee_id(now) || (person.stake == Stake::Nothing && person.address == rows.address);
-    needs_no_name && before.may_be_meant_by(now)
+    before.shares_name(now) && (before.shared_key(now).is_some() || before.differs_only_in_domains(now))
 }
 
 fn is_another_person(person: &Person, rows: &Rows) -> bool {
     let (before, now) = (&person.description, &rows.description);
-    // Mixed rows may include the person's own account.
-    (person.has_domain_account && rows.has_domain_account && !now.is_mixed())
+    (person.has_domain_account && rows.has_domain_account)
         || (before.differs_in_employee_id(now) && before.differs_in_name(now))
         || (person.colleagues.contains(&rows.address) && !before.is_repeated_by(now))
 }
@@ -458,30 +329,32 @@ fn is_another_person(person: &Person, rows: &Rows) -> bool {
 /// Whether rows resemble a person enough for a question.
 fn is_candidate(person: &Person, rows: &Rows) -> bool {
     let (before, now) = (&person.description, &rows.description);
-    if person.address == rows.address {
-        return true;
-    }
     match person.without_row {
-        WithoutRow::RemainsMissing => {
-            let is_successor = Kind::of_change(before, now) == Kind::Phone && before.differs_in_name(now);
-            !rows.are_established && !is_successor
-        }
-        WithoutRow::Leaves => !rows.are_established || before.likeness(now) > 1,
-        WithoutRow::Stays if rows.are_established => !before.differs_in_address(now) && before.likeness(now) > 1,
-        // Without names, nothing shows that the rows are a further person.
-        WithoutRow::Stays if !before.shares_name(now) && !before.differs_in_name(now) => true,
-        // A new surname often comes with new addresses, and the guard's question has no answer "same person".
-        WithoutRow::Stays if before.shares_phone(now) && before.has_similar_name(now) => true,
+        WithoutRow::CannotWait => false,
+        _ if person.address == rows.address => true,
+        _ if rows.are_established => false,
+        WithoutRow::Leaves => true,
         // Colleagues with their own addresses may share a name, a mailbox or a phone.
-        WithoutRow::Stays if before.differs_in_address(now) => before.likeness(now) > 1,
-        WithoutRow::Stays => before.has_similar_name(now) || before.shares_name(now) || before.shares_phone(now),
+        WithoutRow::Stays if before.differs_in_address(now) => {
+            before.shares_phone(now) && !before.has_entirely_other_name(now)
+        }
+        WithoutRow::Stays => before.shares_name(now) || before.shares_phone(now),
     }
 }
 
-/// Whether rows are likelier a corrected entry than a further person.
+fn is_at_stake(person: &Person, question: &Question) -> bool {
+    person.stake == Stake::Access || (person.stake == Stake::Calls && question.kind != Kind::Phone)
+}
+
+fn suggests_successor(Question { before, candidates, kind, .. }: &Question) -> bool {
+    *kind == Kind::Phone || candidates.iter().all(|(_, now)| before.has_entirely_other_name(now))
+}
+
+/// Whether rows only correct the key of a person who has nothing to inherit, and who would otherwise be listed twice.
 fn is_correction(person: &Person, rows: &Rows) -> bool {
     let (before, now) = (&person.description, &rows.description);
-    let has_name = before.shares_name(now) || before.has_similar_name(now);
-    let is_close = before.likeness(now) > 1 || (before.shares_phone(now) && !before.differs_in_mail(now));
-    person.answer.is_none() && !rows.are_established && !before.differs_in_address(now) && has_name && is_close
+    person.stake == Stake::Nothing
+        && before.shares_name(now)
+        && before.shares_phone(now)
+        && !before.differs_in_address(now)
 }

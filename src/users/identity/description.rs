@@ -1,7 +1,4 @@
-//! The facts that the user list states about a person, and when they prove who that is.
-//!
-//! A row proves a person if it has the phone and only adds or lacks facts, or if it has the name with the SIP or mail
-//! address. If the other one of these addresses differs, it also needs the phone.
+//! The facts that the user list states about a person, and the key by which a row is that person.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -13,12 +10,25 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Person};
 use serde::{Deserialize, Serialize};
 
-use crate::files::is_generated;
+use crate::files::{folded, is_generated};
 
 /// Names, mail addresses or phones in one description.
 const FACTS_MAX: usize = 32;
 /// A fact that more people share, such as a team's mail address, leads to none of them.
 const SHARING_MAX: usize = 64;
+/// A shorter name with one other letter is another name, such as Tim and Tom.
+const MISSPELT_LETTERS_MIN: usize = 4;
+
+/// The fact by which a row is a known person.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Key {
+    EmployeeId,
+    Address,
+    Mail,
+    Name,
+    /// One side states nothing else.
+    Phone,
+}
 
 /// The facts of one row, or of all rows of a person. Each list is sorted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,58 +79,45 @@ impl Description {
         }
     }
 
-    /// Whether `row` agrees with this person, or has the name with the address or the mail address.
-    ///
-    /// If all other facts differ, it may be a namesake who has got that address.
-    pub fn is_proved_by(&self, row: &Self) -> bool {
-        if self.agrees_with(row) {
-            return true;
+    /// The key by which `row` is this person. The first one that both state decides. `None`: it is another person.
+    pub fn shared_key(&self, row: &Self) -> Option<Key> {
+        if self.employee_id.is_some() && row.employee_id.is_some() {
+            return (self.employee_id == row.employee_id).then_some(Key::EmployeeId);
         }
-        if row.names.is_empty() || !self.has_names_of(row) || self.differs_in_employee_id(row) {
-            return false;
+        if self.has_entirely_other_name(row) {
+            return None;
         }
-        let has_address = row.address.is_some() && row.address == self.address;
-        if self.is_mixed() || row.is_mixed() {
-            return has_address && row.has_names_of(self) && self.mails == row.mails;
+        if self.address.is_some() && self.address == row.address {
+            return Some(Key::Address);
         }
-        let differs = self.differs_in_address(row) || self.differs_in_mail(row);
-        (has_address || overlap(&self.mails, &row.mails)) && (!differs || self.shares_phone(row))
+        if self.differs_in_address(row) {
+            // Colleagues may share a mailbox, so it outweighs their SIP addresses only together with the name.
+            return (overlap(&self.mails, &row.mails) && self.shares_name(row)).then_some(Key::Mail);
+        }
+        if self.differs_in_mail(row) {
+            return None;
+        }
+        if self.shares_mail(row) {
+            return Some(Key::Mail);
+        }
+        if self.is_only_a_phone() || row.is_only_a_phone() {
+            return self.shares_phone(row).then_some(Key::Phone);
+        }
+        self.shares_name(row).then_some(Key::Name)
     }
 
-    /// Whether the rows have several names or mail addresses, and so may be those of several people.
-    pub fn is_mixed(&self) -> bool {
-        self.mails.len() > 1 || self.names.windows(2).any(|pair| !is_same_name(&pair[0], &pair[1]))
-    }
-
-    /// Whether `row` is unchanged.
+    /// Whether `row` is this person, with no other name, at the same phone.
     pub fn is_repeated_by(&self, row: &Self) -> bool {
-        self.missing_facts() == row.missing_facts() && self.has_names_of(row) && self.agrees_with(row)
+        self.shares_phone(row) && !self.differs_in_name(row) && self.shared_key(row).is_some()
     }
 
-    /// Whether `row` has the same phone, and only adds or lacks facts.
-    pub fn agrees_with(&self, row: &Self) -> bool {
-        let has_stranger = row.is_mixed() && !self.has_names_and_mails_of(row);
-        let is_linked = self.likeness(row) > 1 || self.is_only_a_phone() || row.is_only_a_phone();
-        self.shares_phone(row) && is_linked && !has_stranger && !self.is_contradicted_by(row)
+    pub fn has_entirely_other_name(&self, row: &Self) -> bool {
+        self.differs_in_name(row) && !self.has_similar_name(row)
     }
 
-    /// Whether a disabled row is about this person, rather than about a predecessor with the same address.
-    pub(crate) fn is_meant_by(&self, row: &Self) -> bool {
-        self.may_be_meant_by(row) && !self.differs_in_name(row)
-    }
-
-    /// Whether a disabled row has this person's id or address. It may have lost its phone.
-    pub(super) fn may_be_meant_by(&self, row: &Self) -> bool {
-        if self.shares_employee_id(row) || self.is_proved_by(row) {
-            return true;
-        }
-        if self.differs_in_employee_id(row) {
-            return false;
-        }
-        if row.address.is_some() && row.address == self.address {
-            return true;
-        }
-        self.shares_mail(row) && (self.shares_phone(row) || !self.is_contradicted_by(row))
+    /// Whether the rows have entirely different names.
+    pub fn has_several_people(&self) -> bool {
+        self.names.windows(2).any(|pair| !is_similar_name(&pair[0], &pair[1]))
     }
 
     fn is_contradicted_by(&self, row: &Self) -> bool {
@@ -131,7 +128,7 @@ impl Description {
     }
 
     /// Like the other differences, it needs a value on both sides.
-    pub(super) fn differs_in_name(&self, row: &Self) -> bool {
+    pub(crate) fn differs_in_name(&self, row: &Self) -> bool {
         !self.names.is_empty() && !row.names.is_empty() && !self.shares_name(row)
     }
 
@@ -164,21 +161,8 @@ impl Description {
         Self { address, mails, ..self.clone() }
     }
 
-    pub(super) fn shares_employee_id(&self, row: &Self) -> bool {
-        self.employee_id.is_some() && self.employee_id == row.employee_id && !row.is_mixed()
-    }
-
-    /// Whether two names have a word in common, other than a title or an initial.
     pub(super) fn has_similar_name(&self, row: &Self) -> bool {
-        let own = comparable(&self.names.join(" "));
-        let other = comparable(&row.names.join(" "));
-        for word in own.split([' ', '-']) {
-            let is_name = !word.is_empty() && !word.ends_with('.') && !is_initial(word);
-            if is_name && other.split([' ', '-']).any(|another| another == word) {
-                return true;
-            }
-        }
-        false
+        row.names.iter().any(|name| self.names.iter().any(|own| is_similar_name(own, name)))
     }
 
     /// One source's SIP address may be another one's mail address.
@@ -186,13 +170,9 @@ impl Description {
         self.addresses().any(|one| other.addresses().any(|another| one == another))
     }
 
-    /// In how many of name, mail address and phone the two agree. That is a reason to ask, and never proof.
+    /// In how many of name, mail address and phone the two agree.
     pub fn likeness(&self, other: &Self) -> usize {
         [self.shares_name(other), self.shares_mail(other), self.shares_phone(other)].into_iter().map(usize::from).sum()
-    }
-
-    pub fn has_names_and_mails_of(&self, row: &Self) -> bool {
-        self.has_names_of(row) && row.mails.iter().all(|mail| self.mails.contains(mail))
     }
 
     pub fn shares_name(&self, other: &Self) -> bool {
@@ -210,20 +190,8 @@ impl Description {
         fingerprint(format!("{names:?}{:?}{phones:?}", self.mails).as_bytes())
     }
 
-    fn has_name(&self, name: &str) -> bool {
-        self.names.iter().any(|own| own == name || comparable(own) == comparable(name))
-    }
-
-    fn has_names_of(&self, row: &Self) -> bool {
-        row.names.iter().all(|name| self.has_name(name))
-    }
-
     fn is_only_a_phone(&self) -> bool {
-        self.missing_facts() == [true; 3]
-    }
-
-    fn missing_facts(&self) -> [bool; 3] {
-        [self.lacks_address(), self.names.is_empty(), self.mails.is_empty()]
+        self.lacks_address() && self.names.is_empty() && self.mails.is_empty()
     }
 
     fn lacks_address(&self) -> bool {
@@ -235,7 +203,7 @@ impl Description {
     }
 
     fn hashes(&self) -> impl Iterator<Item = u64> {
-        let names = self.names.iter().map(|name| fingerprint(comparable(name).as_bytes()));
+        let names = self.names.iter().map(|name| fingerprint(without_middle_initials(&comparable(name)).as_bytes()));
         let others = self.addresses().chain(self.phones.iter().map(String::as_str));
         // An id may have the same digits as another person's extension.
         let id = self.employee_id.iter().map(|id| !fingerprint(id.as_bytes()));
@@ -306,6 +274,24 @@ fn is_same_name(one: &str, other: &str) -> bool {
     one == other || without_middle_initials(&one) == other || without_middle_initials(&other) == one
 }
 
+/// Whether two names have a word in common, or differ in one letter.
+fn is_similar_name(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(name_words);
+    if one.iter().any(|word| other.contains(word)) {
+        return true;
+    }
+    let [one, other] = [one.concat(), other.concat()];
+    let letters = one.chars().count().max(other.chars().count());
+    letters >= MISSPELT_LETTERS_MIN && strsim::osa_distance(&one, &other) <= 1
+}
+
+/// The words of a name without accents. Titles, initials and a remark such as `(Sales)` are left out.
+fn name_words(name: &str) -> Vec<String> {
+    let name = comparable(name.split('(').next().unwrap_or_default());
+    let words = name.split([' ', '-']).filter(|word| !word.ends_with('.') && !is_initial(word));
+    words.map(folded).filter(|word| !word.is_empty()).collect()
+}
+
 fn without_middle_initials(name: &str) -> String {
     let words = Vec::from_iter(name.split(' '));
     let [first, middle @ .., last] = words.as_slice() else { return name.to_owned() };
@@ -365,8 +351,16 @@ mod tests {
     }
 
     #[test]
-    fn a_row_without_a_contradiction_or_an_unchanged_name_with_its_address_is_proof() {
+    fn a_row_with_the_same_key_is_the_same_person() {
         for (before, after) in [
+            ("Finn Berg|a@x||1", "Fynn Berg|a@x||1"),
+            ("Finn|a@x||1", "Fynn|a@x||1"),
+            ("Jose Garcia|a@x||1", "José García|a@x||1"),
+            ("Anna Berg|a@x|berg@x|1", "Anna Roth|a@x|roth@x|2"),
+            ("Anna Berg||m@x|1", "Anna Roth||m@x|2"),
+            ("Anna Berg||a@x|1", "Anna Roth|a@x||2"),
+            ("Müller|||1", "Müller|||2"),
+            ("|a@x||1", "|a@x||2"),
             ("Anna Berg|a@x||1", "BERG,  Anna|A@x||2"),
             ("Zoë Berg|a@x|m@x|1", "Zoe\u{308} Berg|b@x|M@x|1"),
             ("Anna Berg|||1", "Anna Berg|||1"),
@@ -380,26 +374,24 @@ mod tests {
             ("|a@x||1", "Anna Berg|a@x|m@x|1"),
             ("Anna Berg|a@x||1", "Berg, Anna M.|a@x||1"),
         ] {
-            assert!(row(before).is_proved_by(&row(after)), "{before} and {after}");
+            assert!(row(before).shared_key(&row(after)).is_some(), "{before} and {after}");
         }
     }
 
     #[test]
-    fn a_phone_or_a_similar_name_is_no_proof() {
+    fn a_row_with_another_key_or_an_entirely_different_name_is_another_person() {
         for (before, after) in [
-            ("Dr. Anna Miller|a@x|m@x|1", "Dr. Adam Miller|a@x|m@x|1"),
-            ("Anna K. Berg|a@x||1", "Anna M. Berg|a@x||1"),
+            ("Dr. Anna M. Berg (Sales)|a@x|m@x|1", "Dr. Bert M. Ulm (Sales)|a@x|m@x|1"),
+            ("Tim||m@x|1", "Tom||m@x|1"),
+            ("Anna Berg|a@x|team@x|1", "Vera Berg|v@x|team@x|1"),
             ("Müller|||1", "Muller|||1"),
             ("Room A|||1", "Room|||1"),
-            ("Jan Roth|a@x||1", "Jana Roth|a@x||1"),
-            ("Müller|||1", "Müller|||2"),
             ("Müller||petra@x|1", "Müller||jonas@x|1"),
             ("Anna Berg|a@x||1", "Anna Berg|b@x||1"),
             ("||anna@x|1", "||carl@x|1"),
-            ("||team@x|1", "||team@x|2"),
-            ("|a@x||1", "|a@x||2"),
+            ("|||1", "|||2"),
         ] {
-            assert!(!row(before).is_proved_by(&row(after)), "{before} and {after}");
+            assert_eq!(row(before).shared_key(&row(after)), None, "{before} and {after}");
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The kinds of changes by which questions are grouped.
 //!
-//! Mixed rows, a new mail domain, and rows that share only the phone are recognised first. Any other change is named
+//! A new mail domain and rows that share only the phone are recognised first. Any other change is named
 //! after the one fact that differs. An entirely new name counts as several changes.
 
 use serde::{Deserialize, Serialize};
@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::Description;
 
 /// The difference between a person and the closest candidate. [`Kind::title`] describes each.
+///
+/// Only older versions ask about `SharedPhone`, `Disabled`, `MixedRows` and `OtherPhone`. Stores and scripts name them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
@@ -28,9 +30,6 @@ pub enum Kind {
 
 impl Kind {
     pub fn of_change(before: &Description, now: &Description) -> Self {
-        if now.is_mixed() {
-            return Self::MixedRows;
-        }
         if before.shares_phone(now) && before.differs_only_in_domains(now) {
             return Self::MailDomain;
         }

@@ -1,12 +1,11 @@
 //! Whether the new rows of a source are the present people.
 //!
-//! `comparison` has the one rule, for imports, the users file and Active Directory. A doubt becomes a [`Question`], and
-//! [`crate::waiting`] keeps its rows out of the list until the answer.
+//! `comparison` has the one rule, for imports, the users file and Active Directory. If many people lose their keys at
+//! once, each gets a [`Question`], and [`crate::waiting`] keeps their new rows out of the list until the answer.
 
 mod comparison;
 mod description;
 mod kind;
-mod newcomers;
 mod question;
 mod view;
 
@@ -14,18 +13,19 @@ use futures_util::future::BoxFuture;
 use lyncpin_admin::NotDone;
 
 pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake, WithoutRow, compare};
-pub use self::description::{Description, Resemblances};
+pub use self::description::{Description, Key, Resemblances};
 pub use self::kind::Kind;
-pub use self::newcomers::{Newcomers, SHARERS_MAX};
 pub use self::question::{Answer, AnswerError, Answers, Question, WaitingRows};
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};
 use crate::routes::import::{Plan, Stakeholders};
 
 /// The register of people, as the sources need it.
-pub trait PeopleRegister: Stakeholders + Send + Sync {
+pub trait PeopleRegister: Send + Sync {
+    fn stakeholders(&self) -> Box<dyn Stakeholders + Send>;
+
     /// Compares the register with the sources, and notes the people who have just got an account or a call.
     fn update(&self) -> BoxFuture<'_, Result<(), NotDone>>;
 
-    /// Stores the certain rows of an import, and its questions.
+    /// Stores the rows of an import, and the questions about those that are held back.
     fn import(&self, plan: Plan) -> BoxFuture<'_, Result<(), NotDone>>;
 }

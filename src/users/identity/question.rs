@@ -18,19 +18,18 @@ use crate::files::ImportedRow;
 /// Stands for all questions that have no other answer.
 const ALL: &str = "all";
 
-/// A person whom the list no longer proves, with the rows that resemble the person.
+/// A person whose key no row has, with the new rows that resemble the person.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Question {
     pub address: Address,
     pub before: Description,
-    /// Empty: the rows at the person's own address differ, and the question is whether they are one person.
     pub candidates: Vec<(Address, Description)>,
     /// The person has entries that stay if the candidates are colleagues.
     pub is_listed: bool,
     pub kind: Kind,
-    /// It is part of a change of many people.
+    /// The rows wait for the answer, and the person keeps the former ones. Otherwise only a preview asks.
     pub is_held_back: bool,
-    /// When the doubt began. 0: it is not stored.
+    /// Only version 0.7 uses it, and cannot read a question without it.
     pub since_ms: u64,
     pub rows: WaitingRows,
 }
@@ -44,8 +43,6 @@ pub struct WaitingRows {
     pub hidden: Vec<(Source, Address)>,
     /// The former rows in the users file, which apply instead.
     pub kept: Vec<ListedUser>,
-    /// The same for domain accounts.
-    pub kept_accounts: Vec<ListedUser>,
 }
 
 /// An administrator's decision about one person.
@@ -70,42 +67,22 @@ impl Question {
         !self.rows.imported.is_empty()
     }
 
-    /// Whether the phone page is closed to the person, because new calls may be meant for a successor.
-    pub fn closes(&self) -> bool {
-        match self.kind {
-            Kind::MailDomain => false,
-            // A directory may have room for only one of the person's phones.
-            Kind::OtherPhone if self.candidates.iter().any(|(_, rows)| self.before.shares_phone(rows)) => false,
-            _ => !self.is_held_back,
-        }
-    }
-
-    /// Dates the question. If it replaces a `former` one about this person, the doubt has lasted since then.
-    pub fn continue_from(&mut self, former: Option<&Self>, now_ms: u64) {
-        self.since_ms = former.map_or(now_ms, |former| former.since_ms);
-        // A later change of many people must not open the page of a leaver.
-        self.is_held_back &= !former.is_some_and(Self::closes);
+    /// Whether the person stays in the list, and the new rows only share the phone.
+    pub(crate) fn is_about_sharer(&self) -> bool {
+        self.is_listed && self.kind == Kind::Phone
     }
 
     /// Whether this answer can be carried out. Two listed people cannot have one address.
     fn allows(&self, answer: &Answer) -> bool {
         match answer {
             Answer::Same(_) => self.kind != Kind::SharedPhone,
-            Answer::Successor => !self.candidates.is_empty(),
-            Answer::Colleague => {
-                let shares_address = self.is_listed && self.rows.hidden.iter().any(|(_, other)| *other == self.address);
-                !self.candidates.is_empty() && !shares_address
-            }
+            Answer::Successor => true,
+            Answer::Colleague => !self.is_listed || self.rows.hidden.iter().all(|(_, other)| *other != self.address),
         }
     }
 
     /// It changes with the facts, so an answer never applies to rows that the administrator has not seen.
     pub fn id(&self) -> String {
-        if self.kind == Kind::SharedPhone {
-            // An import's preview and the guard may describe the same people differently.
-            let newcomers = BTreeSet::from_iter(self.candidates.iter().map(|(address, _)| address.as_str()));
-            return short_hash(&format!("{} {}", self.address.as_str(), String::from_iter(newcomers)));
-        }
         let facts = self.candidates.iter().map(|(address, row)| format!("\n{} {row}", address.as_str()));
         let facts = format!("{} {}{}", self.address.as_str(), self.before, String::from_iter(facts));
         short_hash(&facts)
@@ -154,9 +131,9 @@ pub(super) fn clear_candidates(questions: &[Question]) -> Vec<Option<&Address>> 
         }
     }
     let mut clear = Vec::new();
-    for Question { address, before, candidates, .. } in questions {
+    for Question { before, candidates, .. } in questions {
         let Some(((first, rows), others)) = candidates.split_first() else {
-            clear.push(Some(address));
+            clear.push(None);
             continue;
         };
         let best = before.likeness(rows);
@@ -174,10 +151,9 @@ pub(super) fn clear_candidates(questions: &[Question]) -> Vec<Option<&Address>> 
 #[schema(as = QuestionAnswers)]
 pub struct Answers {
     /// The candidates or groups that are the same people, with commas between them. A group skips ambiguous questions,
-    /// and `all` also skips disabled rows and those that share only the phone.
+    /// and `all` also skips rows that share only the phone.
     pub same: String,
-    /// The questions or groups whose person has left, or `all`, which skips shared phones. The entry, account, tokens
-    /// and recent calls end.
+    /// The questions or groups whose person has left, or `all`. The entry, account, tokens and recent calls end.
     pub successor: String,
     /// The questions or groups whose person stays, and is none of the candidates, or `all`.
     pub colleague: String,
@@ -203,20 +179,9 @@ pub enum AnswerError {
     OneAddress { id: String },
 }
 
-/// Questions, each with its answer.
-type Answered = Vec<(Question, Answer)>;
-
 impl Answers {
     /// The questions that have an answer, each with it.
-    pub fn assign(&self, questions: &[Question]) -> Result<Answered, AnswerError> {
-        match self.assign_known(questions)? {
-            (answered, None) => Ok(answered),
-            (_, Some(id)) => Err(AnswerError::Unknown { id }),
-        }
-    }
-
-    /// The same if further questions may follow. It also returns an id that fits none of these.
-    pub(crate) fn assign_known(&self, questions: &[Question]) -> Result<(Answered, Option<String>), AnswerError> {
+    pub fn assign(&self, questions: &[Question]) -> Result<Vec<(Question, Answer)>, AnswerError> {
         let lists = AnswerLists::new(self);
         let mut unused = lists.clone();
         let groups = groups(questions);
@@ -238,7 +203,10 @@ impl Answers {
                 answers[at] = given.pop();
             }
         }
-        check_people_stay_apart(questions, &answers)?;
+        check_people_stay_apart(&answers)?;
+        if let Some(id) = unused.last_unknown(&groups) {
+            return Err(AnswerError::Unknown { id });
+        }
 
         let mut answered = Vec::new();
         for (question, answer) in questions.iter().zip(answers) {
@@ -246,7 +214,7 @@ impl Answers {
                 answered.push((question.clone(), answer));
             }
         }
-        Ok((answered, unused.last_unknown(&groups)))
+        Ok(answered)
     }
 }
 
@@ -289,14 +257,9 @@ impl<'a> AnswerLists<'a> {
         }
 
         let all = self.naming(ALL);
-        // A successor looks the same as these kinds do, and a disabled row removes its person.
-        let is_risky = matches!(kind, Kind::Phone | Kind::Disabled) || (kind == Kind::SimilarName && !is_only_group);
-        GroupAnswers {
-            same: all.same && !is_risky,
-            // A script that answers `all` must not remove each person who gets a colleague.
-            successor: all.successor && kind != Kind::SharedPhone,
-            colleague: all.colleague,
-        }
+        // A successor looks the same as these kinds do.
+        let is_risky = kind == Kind::Phone || (kind == Kind::SimilarName && !is_only_group);
+        GroupAnswers { same: all.same && !is_risky, successor: all.successor && kind != Kind::SharedPhone, ..all }
     }
 
     /// The last name that is neither `all`, nor a kind, nor the id of one of these groups.
@@ -352,9 +315,6 @@ fn take_own_answers(question: &Question, lists: &mut AnswerLists<'_>) -> Result<
     let AnswerLists { same, successor, colleague } = lists;
     let id = question.id();
     let mut given = Vec::new();
-    if question.candidates.is_empty() && same.remove(id.as_str()) {
-        given.push(Answer::Same(question.address.clone()));
-    }
     for (id, (address, _)) in question.candidate_ids().iter().zip(&question.candidates) {
         if same.remove(id.as_str()) {
             given.push(Answer::Same(address.clone()));
@@ -374,19 +334,13 @@ fn take_own_answers(question: &Question, lists: &mut AnswerLists<'_>) -> Result<
     }
 }
 
-fn check_people_stay_apart(questions: &[Question], answers: &[Option<Answer>]) -> Result<(), AnswerError> {
+fn check_people_stay_apart(answers: &[Option<Answer>]) -> Result<(), AnswerError> {
     let mut chosen = BTreeSet::new();
     for answer in answers {
         if let Some(Answer::Same(address)) = answer
             && !chosen.insert(address)
         {
             return Err(AnswerError::Shared);
-        }
-    }
-    // Rows that differ may include those of a second person in doubt.
-    for (question, _) in questions.iter().zip(answers).filter(|(_, answer)| answer.is_none()) {
-        if question.candidates.iter().any(|(address, rows)| rows.is_mixed() && chosen.contains(address)) {
-            return Err(AnswerError::OneAddress { id: question.id() });
         }
     }
     Ok(())

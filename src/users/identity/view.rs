@@ -53,7 +53,6 @@ pub struct QuestionView {
     pub id: String,
     /// The person's name, addresses and phones so far.
     pub before: String,
-    /// Empty: the rows of one address differ. The only answer is `same`, with the id of the question.
     pub candidates: Vec<CandidateView>,
     /// No candidate fits clearly best, so `same` for a group skips this question.
     pub is_ambiguous: bool,
@@ -61,7 +60,7 @@ pub struct QuestionView {
     #[serde(default)]
     #[schema(required)]
     pub group: String,
-    /// The phone page is closed to this person until the answer.
+    /// Without an answer, this person has no access after the change.
     #[serde(default)]
     #[schema(required)]
     pub is_closed: bool,
@@ -93,7 +92,7 @@ pub fn held_back(questions: &[Question]) -> Option<String> {
         }
     }
     let first = questions.iter().find(|question| question.is_held_back)?;
-    let change = if first.is_of_import() { "the import" } else { "a change of the user list" };
+    let change = if first.is_of_import() { "a part of the import" } else { "a change of the user list" };
     Some(format!("{change} is held back, because {}", titles.join(", and ")))
 }
 
@@ -139,14 +138,13 @@ impl QuestionsView {
                     id: question.id(),
                     before: question.before.to_string(),
                     candidates: candidates.map(|(id, (_, row))| CandidateView { id, now: row.to_string() }).collect(),
-                    is_ambiguous: clear[*at].is_none() && question.kind != Kind::SharedPhone,
+                    is_ambiguous: clear[*at].is_none(),
                     group: group.id.clone(),
-                    is_closed: question.closes(),
+                    is_closed: !question.is_held_back && !question.is_listed,
                 });
             }
             let answers: &[&str] = match group.kind {
                 Kind::SharedPhone => &["successor", "colleague"],
-                _ if group.members.iter().all(|at| questions[*at].candidates.is_empty()) => &["same"],
                 _ => &["same", "successor", "colleague"],
             };
             view.groups.push(GroupView {

@@ -2,38 +2,18 @@
 
 import { note } from "./controls.js";
 import { el, fill, set_text } from "./dom.js";
-import { count, sentence } from "./labels.js";
-
-/** @typedef {Record<string, {label: string, effect: string}>} Wording the answers that a group offers */
+import { sentence } from "./labels.js";
 
 /** The questions of a group that are shown without a click. */
 const UNFOLDED_MAX = 3;
-const LATER = "Answer later";
+const NO_ANSWER = "No answer";
 const REMOVAL = "The former person's entry, account, tokens and recent calls end.";
 
-/** @type {Wording} */
-const USUAL_WORDING = {
+/** @type {Record<string, {label: string, effect: string}>} */
+const WORDING = {
   same: { label: "Same person", effect: "The earlier sign-ins and tokens open the new row's phone and calls." },
   successor: { label: "Successor: remove the former", effect: REMOVAL },
   colleague: { label: "Colleague: keep both", effect: "Both people keep their own account and calls." },
-};
-
-/** @type {Record<string, Wording>} */
-const WORDING_BY_KIND = {
-  shared_phone: {
-    colleague: { label: "They share the phone", effect: "Both people can use the phone, and see its calls." },
-    successor: { label: "The former has left", effect: REMOVAL },
-  },
-  disabled: {
-    same: { label: "Same person: end the access", effect: "The entry is removed, because the row is disabled." },
-    colleague: { label: "Another person: keep the entry", effect: "The disabled row changes nothing." },
-    successor: USUAL_WORDING.successor,
-  },
-  other_phone: {
-    same: { label: "Same person: use the new phone", effect: "The other source replaces the imported entry." },
-    colleague: { label: "Keep the entry as an exception", effect: "The imported entry and its phone stay in use." },
-    successor: USUAL_WORDING.successor,
-  },
 };
 
 /** Each `select` is named by the id of its question or group, and has values such as `same ID`. */
@@ -83,7 +63,7 @@ export class QuestionList {
       const [for_all, ...rows] = group.querySelectorAll("select");
       for (const row of rows) {
         const is_skipped = for_all.value.startsWith("same ") && row.dataset.ambiguous !== undefined;
-        set_text(row.options[0], for_all.value && !is_skipped ? "As the group" : LATER);
+        set_text(row.options[0], for_all.value && !is_skipped ? "As the group" : NO_ANSWER);
       }
     }
   }
@@ -106,11 +86,9 @@ export class QuestionList {
 }
 
 /** @param {Api.QuestionsView} view */
-function state({ held_back, unanswered_count }) {
-  if (held_back) return note("warn", `${sentence(held_back)} It applies when you have answered.`);
-  if (unanswered_count === 0) return el("p.says", {}, "Every question has an answer.");
-  const open = count(unanswered_count, "question is", "questions are");
-  return el("p.says", {}, `${open} open. Nothing is deleted until you answer, and missed calls are kept.`);
+function state({ held_back }) {
+  if (held_back) return note("warn", `${sentence(held_back)} These people keep their entries until you answer.`);
+  return el("p.says", {}, "Without an answer, a new row is a new person, who inherits nothing.");
 }
 
 /**
@@ -122,7 +100,7 @@ function section(group, questions) {
   const unlisted = group.count - rows.length;
   const folded = rows.splice(UNFOLDED_MAX);
   if (unlisted > 0) folded.push(el("li.quiet", {}, `and ${unlisted} more, whom the group's answer covers too`));
-  const options = group.answers.map((answer) => option(group, answer, group.id, group.title));
+  const options = group.answers.map((answer) => option(answer, group.id, group.title));
   const for_all = el("label", {}, `All ${group.count} `, choice(group.id, `all: ${group.title}`, options));
   const more = el("summary", {}, `${group.count - rows.length} more`);
   return el(
@@ -139,28 +117,21 @@ function section(group, questions) {
  * @param {Api.QuestionView} question
  */
 function row(group, { id, before, candidates, is_ambiguous, is_closed }) {
-  const facts = [];
+  const facts = [["Before", before]];
   const options = [];
-  if (candidates.length === 0) {
-    const advice = "These rows have one address. If they are several people, give each an address of their own.";
-    facts.push(["Now", before], ["Why", advice]);
-    options.push(option(group, "same", id, before));
-  } else {
-    facts.push(["Before", before]);
-    for (const [at, candidate] of candidates.entries()) {
-      const number = candidates.length > 1 ? ` (${at + 1})` : "";
-      facts.push([(group.kind === "shared_phone" ? "Also" : "Now") + number, candidate.now]);
-      if (group.answers.includes("same")) options.push(option(group, "same", candidate.id, before, number));
-    }
-    for (const answer of group.answers) if (answer !== "same") options.push(option(group, answer, id, before));
+  for (const [at, candidate] of candidates.entries()) {
+    const number = candidates.length > 1 ? ` (${at + 1})` : "";
+    facts.push([`Now${number}`, candidate.now]);
+    if (group.answers.includes("same")) options.push(option("same", candidate.id, before, number));
   }
+  for (const answer of group.answers) if (answer !== "same") options.push(option(answer, id, before));
   const select = choice(id, before, options);
   select.toggleAttribute("data-ambiguous", is_ambiguous);
   return el(
     "li",
     {},
     el("dl", {}, ...facts.flatMap(([label, text]) => [el("dt", {}, label), el("dd", {}, text)])),
-    el("div", {}, select, is_closed ? el("p.quiet", {}, "No phone page until you answer") : null),
+    el("div", {}, select, is_closed ? el("p.quiet", {}, "Loses access without an answer") : null),
   );
 }
 
@@ -170,16 +141,15 @@ function row(group, { id, before, candidates, is_ambiguous, is_closed }) {
  * @param {HTMLElement[]} options
  */
 const choice = (name, subject, options) =>
-  el("select", { name, "aria-label": `Answer for ${subject}` }, el("option", { value: "" }, LATER), ...options);
+  el("select", { name, "aria-label": `Answer for ${subject}` }, el("option", { value: "" }, NO_ANSWER), ...options);
 
 /**
- * @param {Api.QuestionGroupView} group
  * @param {string} answer
  * @param {string} id
  * @param {string} subject
  * @param {string} number tells several candidates apart
  */
-function option({ kind }, answer, id, subject, number = "") {
-  const { label, effect } = (WORDING_BY_KIND[kind] ?? USUAL_WORDING)[answer];
+function option(answer, id, subject, number = "") {
+  const { label, effect } = WORDING[answer];
   return el("option", { value: `${answer} ${id}`, "data-effect": `${subject}. ${label}. ${effect}` }, label + number);
 }

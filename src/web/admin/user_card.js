@@ -258,7 +258,7 @@ export function begin(changed) {
           text: `${address(user)} can no longer control ${device} (${line_words(line)}), unless another source has the user too.`,
         },
         { text: "If this is the person's last line, their account, tokens, favourites and recent calls end too." },
-        { text: "A running session continues until the client signs in the next time." },
+        { text: "A person without a line loses call control in Lync within seconds. A call continues." },
       ];
       const path = `/api/v1/users/${encodeURIComponent(id)}?version=${version}`;
       actions.open(

@@ -158,14 +158,13 @@ async function import_users() {
   outcome("busy", "Importing …");
   try {
     /** @type {Api.ImportResult} */
-    const { changes, unanswered_count } = await send("POST", path(false), file);
+    const { changes } = await send("POST", path(false), file);
     const needs_accounts = changes.some(({ change, user }) => change === "new" && is_generated(user));
     const next = needs_accounts ? " For the phone page, they need an invitation." : "";
-    const waiting = unanswered_count ? ` ${count(unanswered_count, "question stays", "questions stay")} open.` : "";
     by("import-invite").hidden = !needs_accounts;
     questions.show();
     fill(by("import-preview"), []);
-    outcome("ok", `The ${noun}s were imported.${next}${waiting}`);
+    outcome("ok", `The ${noun}s were imported.${next}`);
     set_text(by("import-no"), "Close");
     by("import-no").focus();
     changed();

@@ -1,4 +1,4 @@
-//! A phone passes to another person while the earlier one is signed in to Lync.
+//! The user list changes while its people are signed in to Lync.
 
 use lyncpin::client::{RccUser, SignInError, Unanswered, UserOptions};
 
@@ -22,34 +22,17 @@ async fn publish(pair: &Pair, table: &str) {
     pair.until_ctl(2, &["reload"], |output| output["done"].is_string()).await;
 }
 
-async fn answer(pair: &Pair, flag: &str) {
-    let is_accepted = || pair.command(2, &["users", "--config"], &["answer", flag, "shared_phone"]).0;
-    WAIT.every_ms(100).until("the answer is accepted", is_accepted).await;
-}
-
 /// A node applies a change shortly after it is stored, so the first attempts may be refused.
 async fn until_admitted(user: &RccUser) {
     WAIT.every_ms(100).until_async(format!("{} signs in", user.name()), async || user.sign_in().await).await;
 }
 
-/// Until a node has masked a waiting row, it may refuse the sign-in for another reason.
-async fn assert_barred(pair: &Pair, user: &RccUser) {
-    let attempt = async || match user.sign_in().await {
-        Err(SignInError::Invite(Unanswered::Sip { status: 403, .. })) => {
-            let (_, refusals) = pair.ctl(2, &["refusals"]).await;
-            if refusals[0]["reason"] == "phone_has_new_person" { Ok(()) } else { Err(refusals.to_string()) }
-        }
-        other => Err(format!("{other:?}")),
-    };
-    WAIT.every_ms(100).until_async("the sign-in is refused", attempt).await;
-}
-
 #[test]
-fn lync_follows_the_questions_about_a_phone() {
+fn a_shared_phone_signs_nobody_out_but_a_missing_row_does() {
     run(async {
         let mut pair = Pair::start(3).await;
         let users = pair.users(3, 1).await;
-        let (anna, bert, carl) = (&users[0], &users[1], &users[2]);
+        let (anna, bert) = (&users[0], &users[1]);
         ctl(&pair, &["account", "add", "anna", "--role", "user", "--user", "user10001@contoso.com"]).await;
         sign_in(anna).await;
         sign_in(bert).await;
@@ -60,30 +43,22 @@ fn lync_follows_the_questions_about_a_phone() {
 
         let shared = table([10_001, 10_001, 10_003]);
         publish(&pair, &shared).await;
-        until("the question ends Anna's session", || !anna.is_signed_in()).await;
         until("Bert's session at his former phone ends", || !bert.is_signed_in()).await;
+        assert!(anna.is_signed_in() && imitation.is_signed_in());
+
+        publish(&pair, &shared.replace("user10001@", "dora@")).await;
+        until("Anna's session ends with her row", || !anna.is_signed_in()).await;
         until("the page's User-Agent exempts no outside client", || !imitation.is_signed_in()).await;
         pair.kill(1);
-        assert_barred(&pair, &imitation).await;
-        assert_barred(&pair, anna).await;
+        let is_refused =
+            async || matches!(anna.sign_in().await, Err(SignInError::Invite(Unanswered::Sip { status: 403, .. })));
+        WAIT.every_ms(100).until_async("her sign-in is refused", is_refused).await;
 
-        answer(&pair, "--colleague").await;
+        publish(&pair, &shared).await;
         until_admitted(anna).await;
         anna.until(PATIENCE, |view| view.calls().first().map(|call| call.id.clone()))
             .await
             .expect("her call continues");
-
-        publish(&pair, &shared.replace("user10001@", "dora@")).await;
-        until("a possible successor ends Anna's session", || !anna.is_signed_in()).await;
-        assert_barred(&pair, anna).await;
-        publish(&pair, &shared).await;
-        until_admitted(anna).await;
-
-        publish(&pair, &table([10_001, 10_002, 10_001])).await;
-        until("the next question ends Anna's session", || !anna.is_signed_in()).await;
-        answer(&pair, "--successor").await;
-        until_admitted(carl).await;
-        assert_barred(&pair, anna).await;
         pair.stop();
     });
 }

@@ -53,7 +53,10 @@ impl Import<'_> {
         if !self.json {
             preview(out, self.noun, &read(response.clone())?)?;
             // Contacts raise no questions, and neither does an older node.
-            preview_questions(out, &read(response.clone()).unwrap_or_default())?;
+            let questions: QuestionsView = read(response.clone()).unwrap_or_default();
+            if self.dry_run || questions.unanswered_count > 0 {
+                preview_questions(out, &questions)?;
+            }
         }
         if !self.dry_run {
             response = send(false)?;
@@ -66,7 +69,7 @@ impl Import<'_> {
         if self.json {
             print_json(out, &response)?;
         } else {
-            writeln!(out, "\n{}", self.outcome(&view, &questions))?;
+            writeln!(out, "\n{}", self.outcome(&view))?;
         }
         match self.failure(&view, questions.held_back) {
             None => Ok(()),
@@ -85,16 +88,11 @@ impl Import<'_> {
         )
     }
 
-    fn outcome(&self, view: &ImportView, questions: &QuestionsView) -> String {
-        if self.dry_run || view.new + view.changed + view.removed + questions.questions_count == 0 {
+    fn outcome(&self, view: &ImportView) -> String {
+        if self.dry_run || view.new + view.changed + view.removed == 0 {
             return "Nothing was changed.".to_owned();
         }
-        let imported = format!("The {}s were imported.", self.noun);
-        match questions.unanswered_count {
-            0 => imported,
-            1 => format!("{imported} 1 question stays open; run: lyncpin users questions"),
-            count => format!("{imported} {count} questions stay open; run: lyncpin users questions"),
-        }
+        format!("The {}s were imported.", self.noun)
     }
 
     fn failure(&self, view: &ImportView, held_back: Option<String>) -> Option<Failed> {
@@ -183,5 +181,9 @@ fn preview_questions(out: &mut impl Write, view: &QuestionsView) -> Result<(), F
         return Ok(());
     }
     writeln!(out, "\n{}: same person, or successor?", counted(view.questions_count, "question"))?;
-    Ok(print_groups(out, view, QUESTIONS_SHOWN_MAX)?)
+    print_groups(out, view, QUESTIONS_SHOWN_MAX)?;
+    if view.unanswered_count == 0 {
+        writeln!(out, "\nUnless --same names it, each of these rows is a new person, who inherits nothing.")?;
+    }
+    Ok(())
 }

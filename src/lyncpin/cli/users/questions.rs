@@ -14,7 +14,7 @@ const ANSWERED_MAX: usize = 10;
 /// A subcommand of `lyncpin users` that lists or answers questions.
 #[derive(Debug, Subcommand)]
 pub(crate) enum QuestionCommand {
-    /// List the open questions about who a person is, grouped by what has changed, and the latest answers.
+    /// List the questions of a change that is held back, grouped by what has changed, and the latest answers.
     Questions,
     /// Answer such questions. Name a question or a group by its id, or a group by its kind. `all` means the rest.
     #[command(group = ArgGroup::new("answers").args(["same", "successor", "colleague"]).required(true).multiple(true))]
@@ -93,14 +93,9 @@ pub(super) fn print_groups(out: &mut impl Write, view: &QuestionsView, shown_max
         writeln!(out, "\n{} (kind {}, group {})", group.title, group.kind, group.id)?;
         let members = view.questions.iter().filter(|question| question.group == group.id);
         print_questions(out, members.take(shown_max), group.count)?;
-        let advice = match group.kind.as_str() {
-            "shared_phone" => "--colleague if they share the phone, --successor if the earlier person has left",
-            "disabled" => "--same ends the access, --colleague keeps the person",
-            "other_phone" => "--same to use that phone, --colleague to keep the entry as an exception",
-            "phone" => "probably --successor; --same needs an id here",
-            _ => continue,
-        };
-        writeln!(out, "  -> {advice}")?;
+        if group.kind == "phone" {
+            writeln!(out, "  -> probably --successor; --same needs an id here")?;
+        }
     }
     Ok(())
 }
@@ -116,15 +111,6 @@ fn print_questions<'q>(
     let mut more = count;
     for question in shown {
         more = more.saturating_sub(1);
-        if question.candidates.is_empty() {
-            add_row([&question.id, "now", &question.before]);
-            add_row([
-                "",
-                "",
-                "These rows have one address. Answer --same, or give each person an address of their own.",
-            ]);
-            continue;
-        }
         add_row([&question.id, "before", &question.before]);
         for candidate in &question.candidates {
             let id = if candidate.id == question.id { "" } else { &candidate.id };

@@ -1,13 +1,12 @@
 //! Refused sign-ins, each with its cause or the entry of the list that was probably meant.
 //!
-//! A refusal counts as fixed if its cause has ended: the list now has the user, the phone is no longer barred, or the
+//! A refusal counts as fixed if its cause has ended: the list now has the user, or the
 //! person has since signed in to the phone page.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use lyncpin_admin::{NearestView, PageRefusal, PhoneBackend, RefusalView};
-use lyncpin_node::actor::node::barred_phones::{self, BarredPhones};
 use lyncpin_node::actor::node::refusals::RefusedSignIn;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
@@ -36,9 +35,6 @@ const NO_SIGN_IN: &str = "the request is no sign-in for remote call control. If 
     Otherwise look at the client's product and version";
 
 pub(super) fn hint_of(reason: &str) -> &'static str {
-    if reason == barred_phones::REASON {
-        return barred_phones::REMEDY;
-    }
     let refusal = Refusal::ALL.into_iter().find(|refusal| refusal.name() == reason);
     refusal.map_or(NO_SIGN_IN, Refusal::remedy)
 }
@@ -79,13 +75,6 @@ fn note_sign_ins(refusals: &mut [RefusalView], page: &dyn PhoneBackend) {
         let phone = page.load(&refusal.user).unwrap_or_default();
         let has_signed_in = phone.sign_ins(now_ms()).any(|sign_in| sign_in.began_ms > refusal.at_ms);
         refusal.is_fixed |= has_signed_in;
-    }
-}
-
-/// A refusal at a barred phone is fixed if an answer or the list has lifted the bar.
-fn note_lifted_bars(refusals: &mut [RefusalView], barred: &BarredPhones) {
-    for refusal in refusals.iter_mut().filter(|refusal| refusal.reason == barred_phones::REASON) {
-        refusal.is_fixed = barred.bar_of(&refusal.user).is_none();
     }
 }
 
@@ -176,7 +165,6 @@ impl NodeBackend {
         let entries: Arc<NearestEntries> = self.nearest.clone();
         let users: Arc<UserList> = self.features.users.list.clone();
         let mut filled = refusals.clone();
-        note_lifted_bars(&mut filled, &BarredPhones::load(&self.node));
         let page = self.features.phone_page.phones.clone();
         let filling = spawn_blocking(move || {
             entries.fill(&users, &mut filled);

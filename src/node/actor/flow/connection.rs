@@ -32,7 +32,7 @@ pub async fn accept(node: Arc<Node>, stream: Stream, peer: SocketAddr, secure: b
 
 /// Rewrites the `User-Agent` of an INVITE from a socket if it names one of the node's own clients.
 ///
-/// Those clients connect in memory, and may control a barred phone. The session's record keeps the header, so the
+/// Those clients connect in memory, and their features check the access. The session's record keeps the header, so the
 /// distinction also holds after a relay or a failover.
 fn mark_outside_client(invite: &mut Message) {
     let agent = invite.headers.get("User-Agent").unwrap_or_default();

@@ -86,21 +86,16 @@ pub(super) fn owners(
     let is_meant = |phone: &Appearance| {
         phone.system.as_deref() == numbers.system && is_same_device(&phone.device_in_partition(), device)
     };
-    let kept_phones = node.call_feed.kept_phones.load();
-    let kept = kept_phones.iter().find(|phone| is_meant(phone));
     for entry in numbers.directory.entries_of_device(device, numbers.system) {
         for phone in own_phones(numbers.directory, entry.sip, choice(&node.records, entry.sip).as_ref()) {
             if !is_meant(&phone) {
                 continue;
             }
-            let users = credited_users(node, &phone, is_watched || kept.is_some());
+            let users = credited_users(node, &phone, is_watched);
             return if users.is_empty() { None } else { Some((phone, users)) };
         }
     }
-
-    // A leaver and a placeholder may both keep the calls of a phone that the list lacks.
-    let users = kept_phones.iter().filter(|phone| is_meant(phone)).map(|phone| phone.sip.clone()).collect();
-    Some((kept?.clone(), users))
+    None
 }
 
 /// Makes the entries of one whole call.

@@ -1,6 +1,5 @@
 //! State that all actors of one node share: connections, links, sessions and counts. It changes nothing by itself.
 
-pub mod barred_phones;
 pub mod call_service;
 pub mod dialog_services;
 pub mod far_flows;

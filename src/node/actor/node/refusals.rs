@@ -1,14 +1,12 @@
 //! The latest refused sign-ins. They show an administrator why a user cannot sign in.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
 
 use lyncpin_proto::csta::{Payload, Service, decode};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::sip::Message;
 use parking_lot::Mutex;
 
-use super::barred_phones::BarredPhones;
 use super::recent_attempts::RecentAttempts;
 
 const RETAINED_MAX: usize = 256;
@@ -28,13 +26,12 @@ pub struct RefusedSignIn {
     pub agent: String,
 }
 
-/// A node's latest refused sign-ins, its recent attempts, and the phones from which users are barred.
+/// A node's latest refused sign-ins, and its recent attempts.
 #[derive(Default)]
 pub struct Refusals {
     retained: Mutex<VecDeque<RefusedSignIn>>,
     #[doc(hidden)]
     pub attempts: RecentAttempts,
-    pub(super) barred: Mutex<Arc<BarredPhones>>,
 }
 
 impl Refusals {

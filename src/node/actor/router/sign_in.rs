@@ -23,11 +23,10 @@ use lyncpin_proto::sip::{Message, reason_of};
 use tracing::{info, warn};
 
 use crate::actor::node::Node;
-use crate::actor::node::barred_phones::{self, BarredPhones};
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::node::recent_attempts::{Attempt, is_own_client};
 use crate::actor::node::refusals::{cut, line_of};
-use crate::actor::personal_phone::allowed_choice;
+use crate::actor::personal_phone::choice;
 use crate::actor::record;
 use crate::actor::record::resolve::{self, Expected};
 use crate::actor::router;
@@ -59,14 +58,11 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
     };
 
     let link_of = |system: Option<&str>| node.links.pick(system).map(|entry| entry.name.clone());
-    let choice_of = |user: &str| allowed_choice(node, user);
+    let choice_of = |user: &str| choice(&node.records, user);
     match sign_in_as_chosen(cx, id, flow.id, &invite, &open, choice_of, link_of) {
         SignIn::Refused { response, refusal, user } => {
             refused(node, refusal, &user, &invite);
             flow.outgoing.push(response.to_bytes());
-        }
-        SignIn::Welcome { session, .. } if BarredPhones::load(node).bars(&session) => {
-            refuse_phone(node, flow, &session, (&open, &invite), Refusal::LineNotAllowed, barred_phones::REASON);
         }
         SignIn::Welcome { mut session, effects } => {
             // If the phone has a monitor at a link already, the new session shares it.
@@ -265,8 +261,7 @@ fn finish_sign_in(
             }
         }
         Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, .. })) if claim.starts_with("station/") => {
-            let refusal = Refusal::StationInUseByAnotherUser;
-            refuse_phone(node, flow, session, (open, &invite), refusal, refusal.name());
+            refuse_phone_in_use(node, flow, session, open, &invite);
         }
         // A copy of this INVITE was committed first, on another flow or at another node. This copy gets the
         // recorded answer.
@@ -282,19 +277,14 @@ fn finish_sign_in(
     }
 }
 
-/// Refuses a sign-in that the user list allows. The client and the metrics get `refusal`, and administrators `reason`.
-fn refuse_phone(
-    node: &Node,
-    flow: &FlowHandle,
-    session: &Session,
-    (open, invite): (&OpenRequest, &Message),
-    refusal: Refusal,
-    reason: &'static str,
-) {
+/// Refuses a sign-in that the user list allows, because another user is signed in at the phone.
+fn refuse_phone_in_use(node: &Node, flow: &FlowHandle, session: &Session, open: &OpenRequest, invite: &Message) {
+    let refusal = Refusal::StationInUseByAnotherUser;
+    let reason = refusal.name();
     let rules = node.rules.load();
     let cx = Context { rules: &rules, now: node.clock.now() };
     let user = session.appearance.sip.clone();
-    node.counters.count("sign_in_refused", refusal.name());
+    node.counters.count("sign_in_refused", reason);
     node.refusals.add(cx.now, &user, reason, invite);
     node.record_refusal(&user, reason, invite);
     let device = masked(&session.appearance.device);

@@ -24,7 +24,7 @@ impl SessionActor {
     /// The chosen phone and a link to it. `None`: the session controls it already, or may not.
     fn chosen_phone(&self) -> Option<(Appearance, String)> {
         let present = &self.session.appearance;
-        let choice = personal_phone::allowed_choice(&self.node, &present.sip)?;
+        let choice = personal_phone::choice(&self.node.records, &present.sip)?;
         let appearance = self.node.rules.load().directory.entry_of(&present.sip, &choice)?;
         if appearance == *present {
             return None;

@@ -34,7 +34,7 @@ use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::effect::{Effect, EndReason};
-use lyncpin_proto::machine::input::{FlowId, Input, Retire};
+use lyncpin_proto::machine::input::{FlowId, Input};
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::session::{Batch, OpenQuestions, Session};
 use lyncpin_proto::sip;
@@ -45,7 +45,6 @@ use self::call_log::CallLog;
 use self::mail::Mail;
 use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::Node;
-use crate::actor::node::barred_phones::BarredPhones;
 use crate::actor::node::links::{LinkMail, TableMail};
 use crate::actor::node::live_calls::CallsOfOne;
 use crate::actor::node::phone_links::LinkUse;
@@ -477,10 +476,6 @@ impl Actor for SessionActor {
             self.execute(effect, ctx);
         }
 
-        // The phone may have been barred during the sign-in's commit, or during a failover.
-        if BarredPhones::load(&self.node).bars(&self.session) {
-            self.inputs.push_back(Input::Retire { why: Retire::Closed });
-        }
         self.work(ctx);
         router::moved(&self.node, &self.session.id);
     }

@@ -23,6 +23,7 @@ use lyncpin_admin::view::role::Role;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_users::feature::Users;
 use lyncpin_users::files::{Appearance, complete_line, unused_address};
 use lyncpin_users::identity::Description;
 use lyncpin_users::routes::list::{Invalid, dial_plan, entered, field_problems, listed, unfit};
@@ -162,7 +163,8 @@ fn checked_user(backend: &dyn Backend, entry: EnteredUser) -> Result<ListedUser,
     if faults.is_empty() { Ok(user) } else { Err(NotAdded::Invalid(faults)) }
 }
 
-/// The address of the entered person whom this entry proves, or else a new one.
+/// The address of the entered person who has the name of this entry, and its phone or mail address.
+/// Any other person gets a new one.
 fn address_for(backend: &dyn Backend, user: &ListedUser) -> String {
     let row = Description { address: None, ..user.into() };
     let mut taken = BTreeSet::new();
@@ -170,8 +172,7 @@ fn address_for(backend: &dyn Backend, user: &ListedUser) -> String {
     backend.visit_users(&mut |source, entry| {
         taken.extend(user_hash(&entry.appearance.sip));
         let before = Description::from(&entry);
-        // A further person at a phone must not join an entry that only lacks a name.
-        let is_same = before.is_repeated_by(&row) || (before.shares_name(&row) && before.is_proved_by(&row));
+        let is_same = before.shares_name(&row) && before.likeness(&row) > 1 && before.shared_key(&row).is_some();
         if source == Source::Entered && is_same {
             proved.insert(entry.appearance.sip);
         }
@@ -244,16 +245,6 @@ async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -
 
 /// A warning if another user has this phone.
 async fn shared_phone(state: &AdminState, entry: &Appearance) -> Option<String> {
-    let phone = entry.phone_hash();
-    let user = user_hash(&entry.sip);
-    let find = move |backend: &dyn Backend| {
-        let mut warning = None;
-        backend.visit_users(&mut |_, other| {
-            if other.appearance.phone_hash() == phone && user_hash(&other.appearance.sip) != user {
-                warning = Some(other.shares_phone());
-            }
-        });
-        warning
-    };
-    state.scans.run(state.backend(), find).await.ok()?
+    let (list, entry) = (state.backend().feature::<Users>().ok()?.list.clone(), entry.clone());
+    run_blocking(move || lyncpin_users::shared_phone(&list, entry)).await
 }

@@ -1,8 +1,8 @@
-//! A company that knows its true people, and the tables that it exports. This file uses no rule of the product.
+//! A company that knows its true people, and the tables that it exports. This file uses no code of the product.
 
 use lyncpin_proto::machine::user_list::Source;
 
-/// A true person. The position in [`Company::staff`] is the person's id and the name of the account.
+/// A true person. The position in [`Company::staff`] is the person's id.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Employee {
     pub given_name: String,
@@ -66,17 +66,25 @@ pub struct Row {
 }
 
 impl Row {
-    /// Whether name, address, mail address and phone are equal. `None`: one of the rows lacks that column.
-    pub fn compare(&self, other: &Self) -> [Option<bool>; 4] {
-        fn equal<T: PartialEq>(one: &Option<T>, other: &Option<T>) -> Option<bool> {
-            Some(one.as_ref()? == other.as_ref()?)
+    fn name_words(&self) -> Vec<&str> {
+        let Some((given_name, surname)) = &self.name else { return Vec::new() };
+        given_name.split(' ').chain([surname.as_str()]).filter(|word| *word != "M.").collect()
+    }
+
+    /// The rule of the manual for rows without ids. A later export never has fewer columns.
+    pub fn has_key_of(&self, earlier: &Self) -> bool {
+        let (name, earlier_name) = (self.name_words(), earlier.name_words());
+        if earlier.name.is_some() && !name.iter().any(|word| *word != "Dr." && earlier_name.contains(word)) {
+            return false;
         }
-        [
-            equal(&self.name, &other.name),
-            equal(&self.address, &other.address),
-            equal(&self.mail, &other.mail),
-            Some(self.phone == other.phone),
-        ]
+        let has_name = earlier.name.is_some() && name == earlier_name;
+        let has_mail = earlier.mail.is_some() && self.mail == earlier.mail;
+        match earlier {
+            Self { address: Some(_), .. } => self.address == earlier.address || (has_name && has_mail),
+            Self { mail: Some(_), .. } => has_mail,
+            Self { name: Some(_), .. } => has_name,
+            _ => self.phone == earlier.phone,
+        }
     }
 }
 
@@ -116,7 +124,17 @@ impl Company {
         if one.has_left || one.is_omitted { Vec::new() } else { self.describe(one) }
     }
 
-    /// The phones of those rows, sorted.
+    /// Whether the person `id` has the key that the person `known` had in an earlier export.
+    pub fn has_key(&self, id: usize, earlier: &Self, known: usize) -> bool {
+        let is_directory = |company: &Self| company.layout.source == Source::ActiveDirectory;
+        if earlier.layout.has_id && is_directory(self) == is_directory(earlier) {
+            return id == known;
+        }
+        let rows = self.describe(&self.staff[id]);
+        earlier.rows(known).iter().any(|before| rows.iter().any(|row| row.has_key_of(before)))
+    }
+
+    /// The phones in the rows of a person, sorted.
     pub fn phones(&self, id: usize) -> Vec<String> {
         self.rows(id).into_iter().map(|row| row.phone).collect()
     }
@@ -131,7 +149,7 @@ impl Company {
     pub fn describe(&self, one: &Employee) -> Vec<Row> {
         let changes = |column| self.changed_columns.iter().filter(|changed| **changed == column).count();
         let Layout { names, has_address, has_mail, .. } = self.layout;
-        let given_name = one.given_name.clone() + &" M.".repeat(changes(Column::MiddleInitial));
+        let given_name = one.given_name.clone() + &" M.".repeat(changes(Column::MiddleInitial).min(1));
         let mut desks = one.desks.clone();
         desks.sort_unstable();
         let row = |desk: usize| Row {

@@ -1,172 +1,99 @@
-//! Changes that are held back: many newcomers at once, and the removals and disabled rows of an import.
+//! Changes of many people: when they are held back, what applies meanwhile, and their answers.
 
 use std::ops::Range;
 
-use lyncpin_users::identity::Answer;
-
-use super::waiting::answer;
 use super::*;
 
-const SOURCES: [Source; 3] = [Source::Entered, Source::File, Source::ActiveDirectory];
+const HEADER: &str = "sip,line,device,name,enabled\n";
+const SOURCES: [Source; 2] = [Source::File, Source::Entered];
 
-/// The people `kim0`, `kim1` and so on, at the phones from `first` on.
-fn rows(name: &str, numbers: Range<u32>, first: u32) -> String {
-    String::from_iter(numbers.map(|n| format!("{name}{n}@x.test,tel:{0},{0},{name}{n},{name}{n}\n", first + n)))
+/// The people `kim0`, `kim1` and so on, at the phones from 5100 on.
+fn rows(name: &str, numbers: Range<u32>, domain: &str) -> String {
+    String::from_iter(numbers.map(|n| format!("{name}{n}@{domain},tel:{0},{0},{name}{n},yes\n", 5100 + n)))
 }
 
 async fn publish(people: &People, source: Source, rows: &[String]) {
-    let table = format!("sip,line,device,name,title\n{}", rows.concat());
-    match source {
-        Source::Entered => people.import_table(&table, true, &Answers::default()).await,
-        Source::File => people.read_file(&table).await,
-        Source::ActiveDirectory => people.read_domain(&table).await,
-    }
+    people.publish(source, &format!("{HEADER}{}", rows.concat())).await;
 }
 
-/// The Kims and `lee0` have accounts. Then `lee0` moves to the first Kim's phone, and new Lees get the other ones.
-async fn with_many_newcomers(source: Source, count: u32) -> People {
+/// The first twelve people have accounts.
+async fn with_staff(source: Source, count: u32) -> People {
     let people = People::in_memory().await;
-    publish(&people, source, &[rows("kim", 0..count, 5100), rows("lee", 0..1, 5200)]).await;
-    for n in 0..count {
-        people.add_account(&format!("kim{n}"), &format!("510{n}")).await;
+    publish(&people, source, &[rows("kim", 0..count, "x.test")]).await;
+    for n in 0..count.min(12) {
+        people.add_account(&format!("kim{n}"), &(5100 + n).to_string()).await;
     }
-    people.add_account("lee0", "5200").await;
-    publish(&people, source, &[rows("kim", 0..count, 5100), rows("lee", 0..count, 5100)]).await;
     people
 }
 
-#[track_caller]
-fn assert_is_held_back(people: &People, source: Source) {
-    assert_eq!([people.phones_of("kim0"), people.phones_of("lee0")], [["5100"], ["5200"]], "{source:?}");
-    assert_eq!(people.users_at("5101"), [Address::of("kim1@x.test")], "{source:?}");
-    assert!(people.list.entries().all(|entry| entry.source == source), "{source:?}");
-    assert!(people.alerts()[0].says.contains("people have a further person"), "{source:?}");
-}
-
 #[tokio::test]
-async fn many_newcomers_wait_for_the_answer_also_after_a_restart() {
+async fn only_more_than_a_fifth_and_a_handful_of_the_people_are_held_back() {
     for source in SOURCES {
-        for (word, shares) in [("successor", false), ("colleague", true)] {
-            let mut people = with_many_newcomers(source, 3).await;
-            *people.last_review.lock() = LastReview::default();
-            people.request_review();
-            people.review().await.unwrap();
-            assert_is_held_back(&people, source);
-            let call = people.miss_call("5100").unwrap();
-            assert!(!people.page_of("lee0")(&call), "{source:?}");
-
-            answer(&people, word, "shared_phone").await;
-            assert_eq!(
-                (people.phones_of("lee0").concat(), people.asked().await),
-                ("5100".into(), 0),
-                "{source:?} {word}"
-            );
-            assert_eq!(["kim0", "lee0"].map(|name| people.page_of(name)(&call)), [shares, !shares], "{source:?}");
-
-            answer(&people, "undo", &people.recent_answers()[0].id).await;
-            // Imported rows stay, so the returning Kim is also a further person at the phone of `lee0`.
-            let asked = if source == Source::Entered && !shares { 4 } else { 3 };
-            assert_eq!(people.asked().await, asked, "{source:?} {word}");
-            answer(&people, "colleague", "shared_phone").await;
-            assert_eq!([people.phones_of("kim0"), people.phones_of("lee0")], [["5100"]; 2], "{source:?} {word}");
+        for (count, changed, is_held) in
+            [(250, 10, false), (50, 10, false), (49, 10, true), (5, 5, false), (6, 6, true)]
+        {
+            let people = with_staff(source, count).await;
+            publish(&people, source, &[rows("lee", 0..changed, "x.test"), rows("kim", changed..count, "x.test")]).await;
+            let kim_works = people.phones_of("kim0") == ["5100"];
+            let lee_waits = people.user_at("5100") != Address::of("lee0@x.test");
+            let signs = [kim_works, lee_waits, people.questions_alert().is_some()];
+            assert_eq!(signs, [is_held; 3], "{source:?}, {changed} of {count}");
         }
     }
 }
 
 #[tokio::test]
-async fn one_answer_releases_no_other_newcomer_and_a_corrected_list_ends_the_questions() {
+async fn leavers_end_and_new_people_work_while_a_new_domain_is_held_back() {
     for source in SOURCES {
-        let people = with_many_newcomers(source, 5).await;
-        let colleague = people.open_questions().await.unwrap()[4].id();
-        let is_applied = people.answer(&Answers { colleague, ..Answers::default() }).await.is_ok();
-        assert_eq!([is_applied, people.users_at("5104").len() == 2], [source != Source::Entered; 2], "{source:?}");
-        assert_is_held_back(&people, source);
-        publish(&people, source, &[rows("kim", 0..5, 5100), rows("lee", 0..1, 5200)]).await;
-        assert_eq!((people.asked().await, people.alerts().len()), (0, 0), "{source:?}");
+        let people = with_staff(source, 60).await;
+        let disabled = rows("kim", 1..11, "y.test").replace("yes", "no");
+        publish(&people, source, &[rows("lee", 0..1, "y.test"), disabled, rows("kim", 11..61, "y.test")]).await;
+        let phones = || ["kim0", "kim1", "kim11"].map(|name| people.phones_of(name).concat());
+        assert_eq!(phones(), ["", "", "5111"], "{source:?}");
+        let users = ["5100", "5111", "5160"].map(|phone| people.user_at(phone));
+        assert_eq!(users, ["lee0@y.test", "kim11@x.test", "kim60@y.test"].map(Address::of), "{source:?}");
+
+        people.answer(&answers("same", "mail_domain")).await.unwrap();
+        assert_eq!(phones(), ["", "", "5111"], "{source:?}");
+        assert!(people.list.entries().all(|entry| entry.user.appearance.sip.ends_with("y.test")), "{source:?}");
+        assert_eq!((people.list.entries().count(), people.asked().await), (51, 0), "{source:?}");
     }
 }
 
 #[tokio::test]
-async fn the_guard_never_closes_a_person_whose_newcomer_an_answer_has_admitted() {
-    let people = with_many_newcomers(Source::Entered, 3).await;
-    let answered = people.open_questions().await.unwrap().into_iter().map(|question| (question, Answer::Colleague));
-    people.answer_imports(answered.collect()).await.unwrap();
-    assert_eq!([people.phones_of("kim0"), people.phones_of("lee0")], [["5100"]; 2]);
-}
-
-#[tokio::test]
-async fn many_newcomers_open_no_closed_page() {
-    let people = with_many_newcomers(Source::File, 4).await;
-    let open_pages = || ["kim0", "kim1", "kim2", "kim3"].map(|name| !people.phones_of(name).is_empty());
-    let [kims, lees] = ["kim", "lee"].map(|name| rows(name, 0..4, 5100));
-    for count in [1, 4] {
-        publish(&people, Source::File, &[kims.clone(), lees.clone(), rows("max", 0..count, 5100)]).await;
-        assert_eq!(open_pages(), [false, true, true, true], "a single successor is no part of either change");
+async fn a_corrected_list_ends_the_questions() {
+    for source in SOURCES {
+        let people = with_staff(source, 6).await;
+        for (domain, asked) in [("y.test", 6), ("y.test", 6), ("x.test", 0)] {
+            publish(&people, source, &[rows("kim", 0..6, domain)]).await;
+            assert_eq!((people.asked().await, people.phones_of("kim0").len()), (asked, 1), "{source:?}");
+        }
     }
 }
 
 #[tokio::test]
-async fn many_leavers_who_return_do_not_displace_their_successors() {
-    let people = with_many_newcomers(Source::ActiveDirectory, 3).await;
-    publish(&people, Source::ActiveDirectory, &[rows("lee", 0..3, 5100)]).await;
-    publish(&people, Source::ActiveDirectory, &[rows("lee", 0..3, 5100), rows("kim", 0..3, 5100)]).await;
-    assert!(people.phones_of("kim1").is_empty() && people.users_at("5101").len() == 2);
-}
+async fn each_answer_can_be_undone_after_a_restart_and_then_be_given_differently() {
+    for source in SOURCES {
+        for wrong in ["same", "successor", "colleague"] {
+            let case = format!("{source:?} {wrong}");
+            let mut people = with_staff(source, 6).await;
+            let call = people.miss_call("5100");
+            publish(&people, source, &[rows("kim", 0..6, "y.test")]).await;
+            let id = people.open_questions().await.unwrap()[0].id();
+            people.answer(&answers(wrong, &id)).await.unwrap();
+            assert_eq!((people.user_at("5100").as_str(), people.asked().await), ("kim0@y.test", 5), "{case}");
+            assert_eq!(people.page_of("kim0")(&call), wrong == "same", "{case}");
 
-const HEADER: &str = "Name,Extension,E-Mail,Enabled\n";
+            *people.last_review.lock() = LastReview::default();
+            people.request_review();
+            people.answer(&answers("undo", &people.recent_answers()[0].id)).await.unwrap();
+            assert_eq!((people.user_at("5100").as_str(), people.asked().await), ("kim0@x.test", 6), "{case}");
+            people.answer(&answers("same", &id)).await.unwrap();
+            assert!(people.page_of("kim0")(&call), "{case}");
 
-fn staff(numbers: Range<u32>, domain: &str, is_enabled: bool) -> String {
-    String::from_iter(numbers.map(|n| format!("Kim{n},{},m{n}@{domain},{is_enabled}\n", 5100 + n)))
-}
-
-async fn import(people: &People, rows: &str, replaces: bool) {
-    people.import_table(&format!("{HEADER}{rows}"), replaces, &Answers::default()).await;
-}
-
-/// The first and the last person have accounts.
-async fn with_staff(count: u32) -> People {
-    let people = People::in_memory().await;
-    import(&people, &staff(0..count, "x.test", true), true).await;
-    people.add_account("first", "5100").await;
-    people.add_account("last", &(5099 + count).to_string()).await;
-    people
-}
-
-#[tokio::test]
-async fn a_held_import_names_its_removals_before_and_after_the_answer() {
-    let people = with_staff(5).await;
-    import(&people, &staff(0..4, "y.test", true), true).await;
-    let reason = people.questions_view().await.unwrap().held_back.unwrap();
-    assert!(reason.ends_with("will remove entries of Kim4"), "{reason}");
-    assert!(answer(&people, "same", "all").await.ends_with("has removed entries of Kim4"));
-}
-
-#[tokio::test]
-async fn a_held_import_ends_the_access_of_disabled_people_only_if_they_are_few() {
-    for (enabled, phone) in [(23, ""), (14, "5123")] {
-        let people = with_staff(24).await;
-        import(&people, &(staff(0..enabled, "y.test", true) + &staff(enabled..24, "x.test", false)), true).await;
-        assert!(people.alerts()[0].says.contains("held back"));
-        assert_eq!(["first", "last"].map(|name| people.phones_of(name).concat()), ["5100", phone]);
+            people.clock = people.clock.ahead(2 * machine::AWAY_MS_MAX);
+            people.review().await.unwrap();
+            assert_eq!((people.recent_answers().len(), people.phones_of("kim1").len()), (0, 1), "{case}");
+        }
     }
-}
-
-#[tokio::test]
-async fn a_disabled_row_with_another_name_is_a_question() {
-    for (word, phone) in [("same", ""), ("colleague", "5100")] {
-        let people = with_staff(2).await;
-        import(&people, "Zoe Winter,5100,m0@x.test,false\n", false).await;
-        answer(&people, "same", "all").await;
-        assert_eq!((people.users_at("5100").len(), people.asked().await), (1, 1));
-        answer(&people, word, "disabled").await;
-        assert_eq!((people.phones_of("first").concat(), people.asked().await), (phone.into(), 0));
-    }
-}
-
-#[tokio::test]
-async fn all_new_extensions_of_a_held_import_are_watched() {
-    let people = with_staff(300).await;
-    import(&people, &staff(0..300, "y.test", true).replace(",5", ",6"), true).await;
-    let watched = people.register.all().flat_map(|record| record.watched_phones());
-    assert_eq!(watched.filter(|phone| phone.device.starts_with('6')).count(), 300);
 }

@@ -24,12 +24,10 @@ pub enum Event {
     People,
     /// Only a whole column is added or changed.
     Column,
-    /// A whole column changes, and a stranger gets a leaver's desk. The administrator answers "same person" for all.
+    /// A whole column changes, and a stranger gets a leaver's desk.
     ColumnAndSuccessor,
     /// A users file or a directory is connected, and the imported entries are not removed.
     SecondSource,
-    /// A stranger joins before the administrator has answered the last questions.
-    HireBeforeAnswer,
 }
 
 pub type History = Vec<(Event, Company)>;
@@ -56,7 +54,7 @@ impl Dice {
 pub fn draw(seed: u64) -> History {
     let dice = &mut Dice(seed);
     let source = draw_source(dice);
-    let mut first = Company::new(draw_layout(dice, source), if dice.one_in(10) { LARGE_COMPANY } else { 0 });
+    let mut first = Company::new(draw_layout(dice, source), if dice.one_in(4) { LARGE_COMPANY } else { 0 });
     for _ in 0..3 {
         let newcomer = draw_newcomer(dice, &first);
         first.staff.extend(newcomer);
@@ -92,18 +90,25 @@ fn draw_layout(dice: &mut Dice, source: Source) -> Layout {
     }
 }
 
+/// A layout with at least the columns of the former one.
+fn draw_wider_layout(dice: &mut Dice, former: Layout, source: Source) -> Layout {
+    let mut layout = draw_layout(dice, source);
+    if layout.names.is_empty() {
+        layout.names = former.names;
+    }
+    layout.has_address |= former.has_address;
+    layout.has_mail |= former.has_mail;
+    layout.has_id |= former.has_id;
+    layout
+}
+
 fn draw_step(dice: &mut Dice, history: &History) -> (Event, Company) {
     let before = &history[history.len() - 1].1;
     let mut next = before.clone();
     let event = match dice.below(10) {
-        0 => {
-            next.staff.push(Employee::stranger(next.staff.len()));
-            Event::HireBeforeAnswer
-        }
         1 | 2 => {
             change_column(dice, &mut next);
-            // Such a column also shows who was renamed in the meantime.
-            if has_returning_column(history, before.layout, next.layout) { Event::People } else { Event::Column }
+            Event::Column
         }
         3 => {
             next.changed_columns.push(dice.pick(&[Column::MailDomain, Column::MiddleInitial]));
@@ -112,14 +117,13 @@ fn draw_step(dice: &mut Dice, history: &History) -> (Event, Company) {
         }
         4 if before.layout.source == Source::Entered => {
             let source = dice.pick(&[Source::File, Source::ActiveDirectory]);
-            next.layout = draw_layout(dice, source);
+            next.layout = draw_wider_layout(dice, before.layout, source);
             change_people(dice, before, &mut next);
             Event::SecondSource
         }
         _ => {
             if dice.one_in(4) {
-                let source = if dice.one_in(2) { draw_source(dice) } else { before.layout.source };
-                next.layout = draw_layout(dice, source);
+                next.layout = draw_wider_layout(dice, before.layout, before.layout.source);
             }
             change_people(dice, before, &mut next);
             Event::People
@@ -135,14 +139,6 @@ fn change_column(dice: &mut Dice, company: &mut Company) {
         let columns = [Column::MailDomain, Column::SipDomain, Column::MiddleInitial, Column::Extension];
         company.changed_columns.push(dice.pick(&columns));
     }
-}
-
-/// Whether `next` adds a column that an earlier export had.
-fn has_returning_column(history: &History, before: Layout, next: Layout) -> bool {
-    let adds_names = before.names.is_empty() && !next.names.is_empty();
-    let adds_mail = !before.has_mail && next.has_mail;
-    let mut layouts = history.iter().map(|(_, company)| company.layout);
-    layouts.any(|earlier| (adds_names && !earlier.names.is_empty()) || (adds_mail && earlier.has_mail))
 }
 
 fn change_people(dice: &mut Dice, before: &Company, next: &mut Company) {
@@ -219,45 +215,30 @@ fn change_person(dice: &mut Dice, company: &mut Company) {
     }
 }
 
-/// Whether a reader can get this export right: each person can be recognised, and none looks exactly like another.
+/// Whether the keys tell the truth: no person has another one's key, or returns to a key that they have lost.
 fn is_decidable(history: &History, next: &Company) -> bool {
     let exported = Vec::from_iter((0..next.staff.len()).filter(|id| !next.rows(*id).is_empty()));
     for known in 0..next.staff.len() {
         let mut exports = Vec::from_iter(history.iter().map(|(_, company)| company));
         exports.retain(|company| known < company.staff.len() && !company.rows(known).is_empty());
         let Some(last) = exports.last().copied() else { continue };
-        if last.layout.has_id && next.layout.has_id && last.layout.source == next.layout.source {
-            continue;
-        }
         // A disabled row must show whose it is.
         if next.is_disabled(known) && next.describe(&next.staff[known]) != last.rows(known) {
             return false;
         }
-        for id in exported.iter().copied() {
-            if id == known && !comparisons(&[last], known, next, id).as_flattened().contains(&Some(true)) {
-                return false;
-            }
-            if id != known && is_identical(&comparisons(&exports, known, next, id)) {
+        // A second source cannot show whether an imported second phone was given up, so that phone stays.
+        if last.layout.source != next.layout.source && last.rows(known).len() > 1 && next.rows(known).len() == 1 {
+            return false;
+        }
+        let with_lost_key = exports.windows(2).filter(|pair| !pair[1].has_key(known, pair[0], known));
+        for earlier in with_lost_key.map(|pair| pair[0]) {
+            if exported.iter().any(|id| next.has_key(*id, earlier, known)) {
                 return false;
             }
         }
+        if exported.iter().any(|id| *id != known && next.has_key(*id, last, known)) {
+            return false;
+        }
     }
     !exported.is_empty()
-}
-
-/// Compares each earlier row of the person `known` with each new row of the person `id`.
-fn comparisons(exports: &[&Company], known: usize, next: &Company, id: usize) -> Vec<[Option<bool>; 4]> {
-    let rows = next.rows(id);
-    let mut results = Vec::new();
-    for earlier in exports.iter().flat_map(|company| company.rows(known)) {
-        results.extend(rows.iter().map(|row| row.compare(&earlier)));
-    }
-    results
-}
-
-/// Whether two rows are equal in all columns that both have, or in the name and in an address.
-fn is_identical(comparisons: &[[Option<bool>; 4]]) -> bool {
-    let is_equal = |column: usize| comparisons.iter().any(|columns| columns[column] == Some(true));
-    let [name, address, mail] = [0, 1, 2].map(is_equal);
-    (name && (address || mail)) || comparisons.iter().any(|columns| !columns.contains(&Some(false)))
 }

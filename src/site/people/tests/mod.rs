@@ -2,20 +2,17 @@
 
 mod cases;
 mod company;
-mod guarded;
 mod held;
 mod history;
 mod model;
 mod stories;
 mod unreadable;
-mod waiting;
 
 use lyncpin_admin::Role;
 use lyncpin_admin::backend::account_book::Account;
 use lyncpin_node::store::{MemoryStore, Records};
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::call_journal::PhoneCall;
-use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::FileRead;
 use lyncpin_users::files::{self, FileUsers, ImportRules};
@@ -23,6 +20,10 @@ use lyncpin_users::identity::{Answers, PeopleRegister};
 use lyncpin_users::routes::import::{Plan, PresentList, Terms};
 
 use super::*;
+
+fn answers(word: &str, ids: &str) -> Answers {
+    serde_json::from_value(serde_json::json!({ word: ids })).unwrap()
+}
 
 impl People {
     async fn in_memory() -> Self {
@@ -49,7 +50,6 @@ impl People {
             page_url: Some("https://phone.x.test".into()),
             registration: None,
             notices: AtomicU64::default(),
-            in_doubt: parking_lot::Mutex::default(),
             reviewed: tokio::sync::Mutex::default(),
             last_review: parking_lot::Mutex::default(),
             answering: tokio::sync::Mutex::default(),
@@ -58,10 +58,11 @@ impl People {
     }
 
     fn preview(&self, table: &str, replace: bool, answers: &Answers) -> Plan {
+        let people = self.stakeholders();
         let list = PresentList {
             visit: &|visit| self.list.entries().for_each(|entry| visit(entry.source, entry.user)),
             accounts: &self.accounts.load().unwrap(),
-            register: Some(self),
+            register: Some(&*people),
             unlinked_system: &|_| None,
         };
         let rules = ImportRules {
@@ -74,15 +75,6 @@ impl People {
         let plan = Plan::new(&list, ("users.csv", table.into()), &rules, terms).unwrap();
         assert_eq!(plan.view.faults, 0, "{:?}", plan.view.problems);
         plan
-    }
-
-    async fn remove_entered_users(&self) {
-        let removal = async {
-            self.list.import(Vec::new(), true).await.unwrap();
-            self.list.rebuild().await;
-            Ok(())
-        };
-        self.around(removal).await.unwrap();
     }
 
     async fn import_table(&self, table: &str, replace: bool, answers: &Answers) {
@@ -109,6 +101,15 @@ impl People {
         self.review().await.unwrap();
     }
 
+    /// Replaces all rows of a source.
+    async fn publish(&self, source: Source, table: &str) {
+        match source {
+            Source::Entered => self.import_table(table, true, &Answers::default()).await,
+            Source::File => self.read_file(table).await,
+            Source::ActiveDirectory => self.read_domain(table).await,
+        }
+    }
+
     fn users_at(&self, phone: &str) -> Vec<Address> {
         let in_use = self.list.in_use();
         in_use.directory.iter().filter(|entry| entry.device == phone).map(|entry| Address::of(entry.sip)).collect()
@@ -121,37 +122,18 @@ impl People {
         users.remove(0)
     }
 
-    /// Stands in for the writer of calls, at a site that watches a phone only if it has a page or a question.
-    /// Each account counts as signed in. `None`: the phone is not watched.
-    fn miss_call(&mut self, phone: &str) -> Option<PhoneCall> {
+    /// Stands in for the writer of calls.
+    fn miss_call(&mut self, phone: &str) -> PhoneCall {
         let started_ms = self.clock.now().0 + 1_000;
         self.clock = self.clock.ahead(2_000);
-        let mut users = self.users_at(phone);
-        if !users.iter().any(|user| self.register.address_record(user).holder.awaits_answer()) {
-            let book = self.accounts.load().unwrap();
-            let signed_in =
-                Vec::from_iter(book.accounts().iter().filter_map(|one| one.user.as_deref().map(Address::of)));
-            users.retain(|user| signed_in.contains(user));
-        }
-        let mut line =
-            self.list.in_use().directory.iter().find(|one| one.device == phone).map(|one| one.line.to_owned());
-        if line.is_none() {
-            let kept =
-                self.register.all().flat_map(|record| record.watched_phones()).find(|one| one.device == phone)?;
-            users.push(Address::of(&kept.sip));
-            line = Some(kept.line);
-        }
-        if users.is_empty() {
-            return None;
-        }
-        Some(PhoneCall {
+        let users = self.users_at(phone);
+        PhoneCall {
             id: format!("{phone}-{started_ms}"),
-            line: line?,
             users: users.iter().map(Address::sip).collect(),
             people: users.iter().filter_map(|user| self.register.address_record(user).present_person()).collect(),
             started_ms,
             ..PhoneCall::default()
-        })
+        }
     }
 
     /// Returns whether the phone page of an account shows a call.

@@ -1,30 +1,27 @@
 //! Publishes the history of a [`Company`] at two sites, and checks each [`Rule`] against its true people.
 //!
-//! One administrator answers at once, in the preview if there is one. The other one answers late. All phones miss a call
-//! after each export and each answer. `SEED=7` repeats one history, and `LYNCPIN_LONG=1` runs 200.
+//! One administrator reads the preview of an import, and the other one answers only if a change is held back. All phones
+//! miss a call after each export. `SEED=7` repeats one history, and `LYNCPIN_LONG=1` runs 200.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use lyncpin_proto::machine::call_journal::PhoneCall;
-use lyncpin_users::identity::{Kind, Question};
+use lyncpin_users::identity::Question;
+use lyncpin_users::source_rows;
 
 use super::company::Company;
-use super::history::{self, Event, History};
+use super::history::{self, Event, History, LARGE_COMPANY};
 use super::*;
-
-/// An answer can raise a further question, such as who keeps a phone.
-const ANSWER_ROUNDS_MAX: usize = 4;
 
 /// The invariants.
 #[derive(Clone, Copy, Debug)]
 enum Rule {
-    NoPersonSeesAnothersCall,
-    NoMissedCallIsLost,
+    PersonWithKeyWorksUnasked,
+    PersonWithoutRowIsClosed,
+    RowWithoutPersonWorks,
+    OnlyLargeChangeIsHeldBack,
     ColumnClosesNoPage,
-    LateAnswerEqualsEarlyAnswer,
     AnswersGiveEachPersonTheirPhones,
-    DisabledPersonHasNoAccess,
-    TruthfulAnswersSettleAllQuestions,
+    EachAccountHasExactlyItsCalls,
 }
 
 /// A broken rule, with the details.
@@ -34,277 +31,167 @@ fn require(is_true: bool, rule: Rule, details: impl FnOnce() -> String) -> Resul
     if is_true { Ok(()) } else { Err(Violation(rule, details())) }
 }
 
-/// A call as the site has stored it, with the true person.
-struct MissedCall {
-    meant_for: usize,
-    stored: PhoneCall,
-    /// The former list was still in use, so its person at this phone may see the call.
-    is_during_held_change: bool,
+/// An account for the phone page. Its position is its name. A person who loses the key gets a further one.
+struct Page {
+    person: usize,
+    /// The last export in which it has worked.
+    export: Company,
+    calls: Vec<PhoneCall>,
 }
 
 /// The product, and its administrator.
 struct Site {
     people: People,
-    answers_late: bool,
-    calls: Vec<MissedCall>,
-    /// The people who have got an account, each with the exported phones when the last question was answered.
-    settled_phones: BTreeMap<usize, Vec<String>>,
-    /// The address of each account when it was added.
-    first_addresses: BTreeMap<usize, Address>,
-    source: Option<Source>,
+    reads_previews: bool,
+    pages: Vec<Page>,
+    /// The pages that must work after the present export.
+    open: BTreeSet<usize>,
     transcript: String,
 }
 
 impl Site {
-    async fn new(answers_late: bool) -> Self {
-        Self {
-            people: People::in_memory().await,
-            answers_late,
-            calls: Vec::new(),
-            settled_phones: BTreeMap::new(),
-            first_addresses: BTreeMap::new(),
-            source: None,
-            transcript: String::new(),
+    async fn step(&mut self, event: Event, company: &Company) -> Result<(), Violation> {
+        self.transcript += &format!("\n{event:?} {:?}\n{}", company.layout, company.table());
+        let before = std::mem::take(&mut self.open);
+        for (at, Page { person, export, .. }) in self.pages.iter().enumerate() {
+            if !company.rows(*person).is_empty() && company.has_key(*person, export, *person) {
+                self.open.insert(at);
+            }
         }
+        let closing_count = before.difference(&self.open).count();
+        self.publish(company).await?;
+        self.check_open_pages(company, Rule::PersonWithKeyWorksUnasked)?;
+
+        let held = self.people.open_questions().await.unwrap();
+        if !held.is_empty() {
+            let is_large = closing_count > 5 && closing_count * 5 > before.len();
+            require(is_large, Rule::OnlyLargeChangeIsHeldBack, || format!("{closing_count} would be closed"))?;
+            let answers = self.truthful_answers(company, &held)?;
+            self.people.answer(&answers).await.unwrap();
+            self.check_open_pages(company, Rule::AnswersGiveEachPersonTheirPhones)?;
+        }
+        let has_keys = company.layout.has_address || company.layout.has_mail;
+        if event == Event::Column && before.len() >= LARGE_COMPANY && has_keys {
+            require(self.open == before, Rule::ColumnClosesNoPage, || format!("only {:?} are open", self.open))?;
+        }
+        self.check_closed_pages(company, company.layout.replaces && event != Event::SecondSource).await?;
+        self.invite_new_people(company).await?;
+        self.ring(company)
     }
 
-    /// `settles`: false if the next export comes before a late answer.
-    async fn step(&mut self, event: Event, company: &Company, settles: bool) -> Result<(), Violation> {
-        self.transcript += &format!("\n{event:?} {:?}\n{}", company.layout, company.table());
-        let former = self.source.replace(company.layout.source);
-        if former != self.source && event != Event::SecondSource {
-            self.remove_source(former).await;
-        }
-        self.publish(company).await;
-        self.note_open_questions().await;
-        if event == Event::Column {
-            self.check_pages_are_open()?;
-        }
-        if self.answers_late {
-            self.ring(company).await?;
-            if !settles {
-                return Ok(());
-            }
-            if event == Event::ColumnAndSuccessor {
-                self.answer(Answers { same: "all".into(), ..Answers::default() }).await?;
-                self.ring(company).await?;
-            }
-        }
-        self.answer_truthfully(company).await?;
-        self.add_accounts(company).await;
-        self.ring(company).await?;
-        self.check_settled(company)?;
-        if !self.answers_late {
+    async fn publish(&mut self, company: &Company) -> Result<(), Violation> {
+        let (table, layout) = (company.table(), company.layout);
+        if layout.source != Source::Entered {
+            self.people.publish(layout.source, &table).await;
             return Ok(());
         }
-        self.publish(company).await;
-        let asked = self.note_open_questions().await;
-        require(asked == 0, Rule::TruthfulAnswersSettleAllQuestions, || "an unchanged list asks again".into())
-    }
-
-    async fn remove_source(&self, source: Option<Source>) {
-        match source {
-            None => {}
-            Some(Source::Entered) => self.people.remove_entered_users().await,
-            Some(Source::File) => self.people.read_file("").await,
-            Some(Source::ActiveDirectory) => self.people.read_domain("").await,
+        let mut answers = Answers::default();
+        if self.reads_previews {
+            let questions = self.people.preview(&table, layout.replaces, &answers).questions;
+            answers = self.truthful_answers(company, &questions)?;
         }
+        self.people.import_table(&table, layout.replaces, &answers).await;
+        Ok(())
     }
 
-    async fn publish(&mut self, company: &Company) {
-        let (table, replaces) = (company.table(), company.layout.replaces);
-        match company.layout.source {
-            Source::File => self.people.read_file(&table).await,
-            Source::ActiveDirectory => self.people.read_domain(&table).await,
-            Source::Entered => {
-                let mut answers = Answers::default();
-                if !self.answers_late {
-                    let questions = self.people.preview(&table, replaces, &answers).questions;
-                    answers = self.truthful_answers(company, &questions);
-                    self.note(&questions);
-                }
-                self.people.import_table(&table, replaces, &answers).await;
-            }
-        }
+    fn address_of(&self, page: usize) -> Option<Address> {
+        self.people.address_of_account(&page.to_string())
     }
 
-    fn account_at(&self, address: &Address) -> Option<usize> {
-        let mut ids = self.settled_phones.keys().copied();
-        ids.find(|id| self.people.address_of_account(&id.to_string()).as_ref() == Some(address))
-    }
-
-    fn truthful_answers(&self, company: &Company, questions: &[Question]) -> Answers {
+    fn truthful_answers(&mut self, company: &Company, questions: &[Question]) -> Result<Answers, Violation> {
         let mut answers = Answers::default();
         for question in questions {
-            let Some(person) = self.account_at(&question.address) else { continue };
-            let phones = company.phones(person);
-            let (ids, id) = match question.candidates.iter().position(|(_, row)| row.phones == phones) {
-                // No two people share a phone here, so another answer must end this question.
-                _ if question.kind == Kind::SharedPhone && !company.staff[person].has_left => continue,
-                Some(own) => (&mut answers.same, question.candidate_ids().remove(own)),
-                None if company.staff[person].has_left => (&mut answers.successor, question.id()),
-                None => (&mut answers.colleague, question.id()),
-            };
-            *ids += &format!("{id},");
-        }
-        answers
-    }
-
-    async fn answer(&mut self, answers: Answers) -> Result<(), Violation> {
-        self.transcript += &format!("  {answers:?}\n");
-        if let Err(error) = self.people.answer(&answers).await {
-            return Err(Violation(Rule::TruthfulAnswersSettleAllQuestions, error.to_string()));
-        }
-        self.note_open_questions().await;
-        Ok(())
-    }
-
-    async fn answer_truthfully(&mut self, company: &Company) -> Result<(), Violation> {
-        for _ in 0..ANSWER_ROUNDS_MAX {
-            let questions = self.people.open_questions().await.unwrap();
-            if questions.is_empty() {
-                return Ok(());
-            }
-            let answers = self.truthful_answers(company, &questions);
-            self.answer(answers).await?;
-        }
-        Err(Violation(Rule::TruthfulAnswersSettleAllQuestions, "questions stay open".into()))
-    }
-
-    async fn add_accounts(&mut self, company: &Company) {
-        for id in 0..company.staff.len() {
-            let phones = company.phones(id);
-            if !self.settled_phones.contains_key(&id) {
-                let Some(phone) = phones.first() else { continue };
-                if self.people.users_at(phone).len() == 1 {
-                    self.people.add_account(&id.to_string(), phone).await;
-                    self.first_addresses.insert(id, self.people.user_at(phone));
+            self.transcript += &format!("  asked: {:?} {}\n", question.kind, question.before);
+            let page =
+                (0..self.pages.len()).find(|at| self.address_of(*at).as_ref() == Some(&question.address)).unwrap();
+            require(!self.open.contains(&page), Rule::PersonWithKeyWorksUnasked, || question.before.to_string())?;
+            let person = self.pages[page].person;
+            match question.candidates.iter().position(|(_, row)| row.phones == company.phones(person)) {
+                Some(own) => {
+                    answers.same += &format!("{},", question.candidate_ids()[own]);
+                    self.open.insert(page);
                 }
+                None if company.staff[person].is_omitted => answers.colleague += &format!("{},", question.id()),
+                None => answers.successor += &format!("{},", question.id()),
             }
-            self.settled_phones.insert(id, phones);
         }
+        Ok(answers)
     }
 
-    /// Each exported phone misses a call. Afterwards no account may show a call of another person.
-    async fn ring(&mut self, company: &Company) -> Result<(), Violation> {
-        let mut held = self.people.open_questions().await.unwrap();
-        held.retain(|question| question.is_held_back);
-        for id in company.present() {
-            for phone in company.phones(id) {
-                let had_phone = self.settled_phones.get(&id).is_some_and(|phones| phones.contains(&phone));
-                let is_during_held_change = !held.is_empty() && !had_phone;
-                let users = self.people.users_at(&phone);
-                // A held import does not apply its certain rows either, so their calls go to the former people.
-                if is_during_held_change
-                    && !users.is_empty()
-                    && held.iter().all(|question| !users.contains(&question.address))
-                {
-                    continue;
-                }
-                let Some(stored) = self.people.miss_call(&phone) else {
-                    // If the list lacks an exported phone, its row waits.
-                    require(!had_phone && !users.is_empty(), Rule::NoMissedCallIsLost, || {
-                        format!("the phone {phone} of {id} is not watched")
-                    })?;
-                    continue;
-                };
-                self.calls.push(MissedCall { meant_for: id, stored, is_during_held_change });
-            }
-        }
-        for id in self.settled_phones.keys() {
-            let shows = self.people.page_of(&id.to_string());
-            for MissedCall { meant_for, stored, is_during_held_change } in &self.calls {
-                if meant_for == id || *is_during_held_change {
-                    continue;
-                }
-                let details = || format!("{id} sees the call {} of {meant_for}", stored.id);
-                require(!shows(stored), Rule::NoPersonSeesAnothersCall, details)?;
-            }
+    fn check_open_pages(&self, company: &Company, rule: Rule) -> Result<(), Violation> {
+        for page in &self.open {
+            let (phones, expected) =
+                (self.people.phones_of(&page.to_string()), company.phones(self.pages[*page].person));
+            require(phones == expected, rule, || format!("page {page} has {phones:?} instead of {expected:?}"))?;
         }
         Ok(())
     }
 
-    fn check_pages_are_open(&self) -> Result<(), Violation> {
-        for (id, phones) in &self.settled_phones {
-            let is_open = !self.people.phones_of(&id.to_string()).is_empty();
-            require(is_open || phones.is_empty(), Rule::ColumnClosesNoPage, || format!("that of {id} is closed"))?;
+    /// If the export does not replace the list, the administrator removes the entries that it has left behind.
+    async fn check_closed_pages(&self, company: &Company, is_whole_list: bool) -> Result<(), Violation> {
+        for page in (0..self.pages.len()).filter(|page| !self.open.contains(page)) {
+            let is_disabled = company.layout.source == Source::Entered && company.is_disabled(self.pages[page].person);
+            if !is_whole_list && !is_disabled {
+                let entries = self.people.entries_at(self.address_of(page).into_iter().collect()).await;
+                let removals = entries.into_values().flatten().map(|entry| (entry.user.id, None)).collect();
+                source_rows::revise(&self.people.list, removals).await.unwrap();
+                self.people.review().await.unwrap();
+            }
+            let phones = self.people.phones_of(&page.to_string());
+            require(phones.is_empty(), Rule::PersonWithoutRowIsClosed, || format!("page {page} has {phones:?}"))?;
         }
         Ok(())
     }
 
-    /// The rules for a site without open questions.
-    fn check_settled(&self, company: &Company) -> Result<(), Violation> {
-        for (id, expected) in &self.settled_phones {
-            let phones = self.people.phones_of(&id.to_string());
-            let details = || format!("{id} has {phones:?} instead of {expected:?}");
-            require(phones.is_empty() || !company.is_disabled(*id), Rule::DisabledPersonHasNoAccess, details)?;
-            if expected.is_empty() {
-                continue;
+    async fn invite_new_people(&mut self, company: &Company) -> Result<(), Violation> {
+        for person in company.present() {
+            let Some(phone) = company.phones(person).pop() else { continue };
+            let users = self.people.users_at(&phone);
+            require(users.len() == 1, Rule::RowWithoutPersonWorks, || format!("{phone} has {users:?}"))?;
+            if self.open.iter().all(|page| self.pages[*page].person != person) {
+                self.transcript += &format!("  page {} is at {phone}\n", self.pages.len());
+                self.people.add_account(&self.pages.len().to_string(), &phone).await;
+                self.open.insert(self.pages.len());
+                self.pages.push(Page { person, export: company.clone(), calls: Vec::new() });
             }
-            require(phones == *expected, Rule::AnswersGiveEachPersonTheirPhones, details)?;
-            let shows = self.people.page_of(&id.to_string());
-            for MissedCall { stored, .. } in self.calls.iter().filter(|call| call.meant_for == *id) {
-                require(shows(stored), Rule::NoMissedCallIsLost, || format!("{id} lacks the call {}", stored.id))?;
+        }
+        self.check_open_pages(company, Rule::RowWithoutPersonWorks)
+    }
+
+    /// Each exported phone misses a call.
+    fn ring(&mut self, company: &Company) -> Result<(), Violation> {
+        for at in &self.open {
+            let page = &mut self.pages[*at];
+            page.export = company.clone();
+            page.calls.extend(company.phones(page.person).iter().map(|phone| self.people.miss_call(phone)));
+        }
+        for at in &self.open {
+            let shows = self.people.page_of(&at.to_string());
+            for (owner, page) in self.pages.iter().enumerate() {
+                let is_right = page.calls.iter().all(|call| shows(call) == (owner == *at));
+                require(is_right, Rule::EachAccountHasExactlyItsCalls, || format!("page {at}, calls of {owner}"))?;
             }
         }
         Ok(())
-    }
-
-    /// Each entry of the user list, with its account.
-    fn state(&self) -> BTreeSet<String> {
-        let mut state = BTreeSet::new();
-        for entry in self.people.list.entries() {
-            let ListedUser { appearance, person, .. } = &entry.user;
-            let address = Address::of(&appearance.sip);
-            let account = self.account_at(&address);
-            // A newcomer's generated address is arbitrary, but it must then stay.
-            let is_first = account.is_some_and(|id| self.first_addresses[&id] == address);
-            let sip = if is_first && files::is_generated(&appearance.sip) { "as generated" } else { address.as_str() };
-            let facts = [sip, appearance.device.as_str(), person.name.as_str(), person.mail.as_str()];
-            state.insert(format!("{:?} {facts:?} {account:?}", entry.source));
-        }
-        state
-    }
-
-    /// Adds the list and these questions to the transcript.
-    fn note(&mut self, questions: &[Question]) {
-        for entry in self.state() {
-            self.transcript += &format!("  listed: {entry}\n");
-        }
-        for question in questions {
-            let Question { before, candidates, kind, is_held_back, .. } = question;
-            let rows = Vec::from_iter(candidates.iter().map(|(_, rows)| rows.to_string()));
-            self.transcript +=
-                &format!("  asked: {} {kind:?}, held {is_held_back}: {before} {rows:?}\n", question.id());
-        }
-    }
-
-    /// Returns their number.
-    async fn note_open_questions(&mut self) -> usize {
-        let questions = self.people.open_questions().await.unwrap();
-        self.note(&questions);
-        questions.len()
-    }
-
-    fn report(&self, event: Event, Violation(rule, details): Violation) -> String {
-        let timing = if self.answers_late { "late" } else { "early" };
-        format!("{}broken: {rule:?} after {event:?}, with {timing} answers: {details}", self.transcript)
     }
 }
 
 /// Returns the report of the first violation.
 pub(super) async fn find_violation(history: &History) -> Option<String> {
-    let (mut late, mut early) = (Site::new(true).await, Site::new(false).await);
-    for (at, (event, company)) in history.iter().enumerate() {
-        let settles = history.get(at + 1).is_none_or(|(next, _)| *next != Event::HireBeforeAnswer);
-        for site in [&mut late, &mut early] {
-            if let Err(violation) = site.step(*event, company, settles).await {
-                return Some(site.report(*event, violation));
-            }
+    for reads_previews in [false, true] {
+        if reads_previews && history[0].1.layout.source != Source::Entered {
+            break;
         }
-        if settles && late.state() != early.state() {
-            let details = format!("early answers give {:?}", Vec::from_iter(early.state().difference(&late.state())));
-            return Some(late.report(*event, Violation(Rule::LateAnswerEqualsEarlyAnswer, details)));
+        let people = People::in_memory().await;
+        let mut site =
+            Site { people, reads_previews, pages: Vec::new(), open: BTreeSet::new(), transcript: String::new() };
+        for (event, company) in history {
+            if let Err(Violation(rule, details)) = site.step(*event, company).await {
+                return Some(format!(
+                    "{}broken: {rule:?} after {event:?}, previews {reads_previews}: {details}",
+                    site.transcript
+                ));
+            }
         }
     }
     None

@@ -43,20 +43,6 @@ impl Story {
 }
 
 #[tokio::test]
-async fn a_leaver_whose_entry_stays_gets_no_call_of_the_colleague_at_her_desk() {
-    let change = |company: &mut Company| {
-        company.swap_desks(0, 1);
-        company.staff[0].has_left = true;
-    };
-    Story::new(IMPORT, 3).then(Event::People, change).check().await;
-}
-
-#[tokio::test]
-async fn a_leaver_whose_entry_stays_gets_no_call_of_a_newcomer_with_an_address() {
-    Story::new(LYNC_EXPORT, 3).then(Event::People, |company| company.hire_successor(0)).check().await;
-}
-
-#[tokio::test]
 async fn a_disabled_row_ends_the_access() {
     for layout in [Layout { replaces: true, ..IMPORT }, IMPORT, LYNC_EXPORT, FILE] {
         let story = Story::new(Layout { marks_leavers: true, ..layout }, 3);
@@ -93,39 +79,7 @@ async fn names_and_mail_addresses_that_are_added_to_a_file_close_no_page() {
 #[tokio::test]
 async fn a_middle_initial_or_a_new_mail_domain_closes_no_page() {
     for (layout, column) in [(FILE, Column::MiddleInitial), (IMPORT, Column::MailDomain)] {
-        for people in [LARGE_COMPANY, 3] {
-            let story = Story::new(layout, people);
-            story.then(Event::Column, |company| company.changed_columns.push(column)).check().await;
-        }
+        let story = Story::new(layout, LARGE_COMPANY);
+        story.then(Event::Column, |company| company.changed_columns.push(column)).check().await;
     }
-}
-
-#[tokio::test]
-async fn a_call_that_is_missed_before_the_answer_reaches_the_renamed_person() {
-    for layout in [IMPORT, Layout { has_mail: false, ..IMPORT }, FILE] {
-        let story = Story::new(layout, 3);
-        story.then(Event::People, |company| company.staff[0].given_name = "Anna".into()).check().await;
-    }
-}
-
-#[tokio::test]
-async fn the_answer_for_all_skips_a_successor_who_shares_only_the_phone() {
-    // The first list has no mail addresses, so the successor is its only change.
-    for (has_mail, people) in [(false, 3), (true, 3), (true, LARGE_COMPANY)] {
-        let change = |company: &mut Company| {
-            company.changed_columns.push(Column::MailDomain);
-            company.hire_successor(people - 1);
-        };
-        let story = Story::new(Layout { has_mail, replaces: true, ..IMPORT }, people);
-        story.then(Event::ColumnAndSuccessor, change).check().await;
-    }
-}
-
-#[tokio::test]
-async fn a_person_with_a_new_surname_and_new_addresses_keeps_her_account() {
-    let change = |company: &mut Company| {
-        let one = &mut company.staff[0];
-        (one.surname, one.address, one.mail) = ("Roth".into(), "roth".into(), "roth".into());
-    };
-    Story::new(LYNC_EXPORT, 3).then(Event::People, change).check().await;
 }

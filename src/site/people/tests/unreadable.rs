@@ -1,13 +1,12 @@
 //! A record of the register that this version cannot decode.
 
-use lyncpin_node::actor::node::barred_phones::{Bar, BarredPhones};
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use serde::{Deserialize, Serialize};
 
 use super::*;
-use crate::people::lync_access::Bars;
+use crate::people::machine::AddressRecord;
 use crate::people::review::phone_records;
 
 /// An address record with any content.
@@ -30,7 +29,7 @@ async fn an_unreadable_record_closes_its_address_and_deletes_nothing() {
         people.read_domain(&domain("anna", "bert")).await;
         people.add_account("anna", "5101").await;
         people.add_account("bert", "5102").await;
-        let call = people.miss_call("5101").unwrap();
+        let call = people.miss_call("5101");
         people.read_domain(&domain("berg", "bert")).await;
         let addresses = [people.user_at("5101"), people.user_at("5102")];
         let anna = register.person_at(&addresses[0]);
@@ -54,8 +53,6 @@ async fn an_unreadable_record_closes_its_address_and_deletes_nothing() {
         let holder = register.address_record(&address).holder;
         assert!(holder.is_closed(), "{user}");
         assert!(!holder.stays(&address).any(|stay| holder.has_made(&call, &stay)), "{user}");
-        let barred = BarredPhones(Bars::default().reloaded(&register).by_key);
-        assert_eq!((barred.bar_of(user), barred.0.len()), (Some(&Bar::AllPhones), 1), "{user}");
         assert_eq!(people.phones_of("anna"), phones, "{user}");
 
         assert!(register.is_unreadable(&address) && !register.is_forgotten(&anna), "{user}");

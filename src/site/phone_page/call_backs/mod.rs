@@ -21,7 +21,7 @@ use tokio::time::sleep;
 pub(super) use self::index::CallBackIndex;
 pub(super) use self::settle::Conversations;
 use super::PhonePage;
-use crate::people::guard::PhoneGuard;
+use crate::people::older::calls::DisputedCalls;
 use crate::people::register::{self, Register};
 
 /// As often as a link reads its queues.
@@ -38,7 +38,7 @@ pub(super) struct Teams {
     own_since_ms: u64,
     /// The person's domain account, which may have brought earlier calls from another address.
     account: Option<String>,
-    guard: PhoneGuard,
+    disputed: DisputedCalls,
 }
 
 impl Teams {
@@ -57,7 +57,7 @@ impl Teams {
             return false;
         }
         let Owner::Person(person) = owner else { return true };
-        if self.guard.withholds(call_back.call.started_ms, &people_in(call_back)) {
+        if self.disputed.withholds(call_back.call.started_ms, &people_in(call_back)) {
             return false;
         }
         let is_of_own_account = self.account.as_ref().is_some_and(|id| call_back.accounts.get(id) == Some(person));
@@ -94,7 +94,7 @@ impl PhonePage {
         let record = self.record(user);
         let marks = &record.marks;
         let own_since_ms = if marks.is_of_former_holder { u64::MAX } else { marks.holder_since_ms.unwrap_or(0) };
-        Teams { owners, own_since_ms, account: record.domain_holder().map(str::to_owned), guard: holder.guard }
+        Teams { owners, own_since_ms, account: record.domain_holder().map(str::to_owned), disputed: holder.disputed }
     }
 
     /// The open call-backs of these teams, and those that were settled after the list was cleared.

@@ -165,14 +165,8 @@ impl PhoneState {
         };
         self.change(user.clone(), Box::new(change)).await?;
 
-        // A review reads the whole list. It has nothing to note about a person whose phone it guards already.
-        if let Some(people) = people
-            && !holder.is_some_and(|holder| holder.is_guarded())
-        {
-            people.note_first_sign_in(&user).await?;
-            if backend.is_in_doubt(&user) {
-                return Err(PhoneProblem::InDoubt.refused());
-            }
+        if let Some(people) = people {
+            people.note_sign_in(&user);
         }
         backend.note_sign_in(&user);
         Ok(Some(PhoneSignedInView { token, user }))

@@ -10,7 +10,7 @@ use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use super::plan::{PresentList, key};
 use crate::files::{ImportedRow, is_generated, unused_address};
 use crate::identity::{
-    Answer, Comparison, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow,
+    Answer, Comparison, Description, Extent, Key, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow,
     compare,
 };
 
@@ -21,10 +21,8 @@ pub struct Identities {
     pub moves: BTreeMap<Address, Option<String>>,
     /// The results that the register cannot read from the list. `Same` has the person's address after the import.
     pub decisions: BTreeMap<Address, Answer>,
-    /// The questions that stay open, with their rows.
+    /// The questions that are held back, with their rows.
     pub waiting: Vec<Question>,
-    /// The people who are certainly disabled, if they are few. Their access ends even if the import is held back.
-    pub disabled: BTreeSet<Address>,
     /// The hashes of the addresses whose rows may be a successor's, and so inherit no name, mail address or id.
     pub(super) replaced: BTreeSet<u64>,
 }
@@ -80,7 +78,7 @@ pub(super) struct Sides {
     groups: Vec<Rows>,
     /// For each group, the positions of its rows in the file.
     positions: Vec<Vec<usize>>,
-    extent: Extent,
+    pub extent: Extent,
 }
 
 /// An export of the list has the generated addresses, and then they count like others.
@@ -105,12 +103,10 @@ struct Groups {
     changed: Vec<Vec<usize>>,
     /// The hashes of the other addresses.
     unchanged: BTreeSet<u64>,
-    /// The people without a name whose only change is a new phone.
-    renumbered_count: usize,
 }
 
-/// Sets aside the rows that agree with the only entry at their address, so that a large list takes little memory. The
-/// phone may differ if the person has nothing to inherit.
+/// Sets aside the rows that have the key and the name of the only entry at their address, so that a large list takes
+/// little memory.
 ///
 /// If a changed row's generated address already belongs to a listed person, the row gets an unused one.
 fn changed_groups(
@@ -125,7 +121,6 @@ fn changed_groups(
 
     let mut listed = BTreeSet::new();
     let mut unchanged = BTreeSet::new();
-    let mut renumbered_count = 0;
     (list.visit)(&mut |_, entry| {
         let user = key(&entry);
         // A person with several entries is always compared.
@@ -134,15 +129,9 @@ fn changed_groups(
             return;
         }
         let Some(group) = groups.get(&(user, false)) else { return };
-        let (mut before, now) = (describe_entry(entry), describe(rows, group));
-        if let Some(address) = &now.address
-            && !before.shares_phone(&now)
-            && list.register.is_none_or(|register| register.stake(address) == Stake::Nothing)
-        {
-            before.phones.clone_from(&now.phones);
-            renumbered_count += usize::from(now.names.is_empty());
-        }
-        if before.agrees_with(&now) {
+        let (before, now) = (describe_entry(entry), describe(rows, group));
+        let has_own_key = matches!(before.shared_key(&now), Some(Key::EmployeeId | Key::Address));
+        if (has_own_key && !before.differs_in_name(&now)) || before.is_repeated_by(&now) {
             unchanged.insert(user);
         }
     });
@@ -159,7 +148,7 @@ fn changed_groups(
             }
         }
     }
-    Groups { changed: groups.into_values().collect(), unchanged, renumbered_count }
+    Groups { changed: groups.into_values().collect(), unchanged }
 }
 
 impl Sides {
@@ -181,7 +170,7 @@ impl Sides {
             }
             with_address(&entry, ids.get(&Address::of(&entry.appearance.sip)).cloned())
         };
-        let Groups { changed: groups, unchanged, renumbered_count } = changed_groups(list, rows, &describe_entry);
+        let Groups { changed: groups, unchanged } = changed_groups(list, rows, &describe_entry);
         let mut sides = Self::default();
         if groups.is_empty() {
             return sides;
@@ -205,7 +194,7 @@ impl Sides {
                 }
             }
         });
-        sides.extent = Extent { people_count: entered.len(), changed_count: renumbered_count };
+        sides.extent = Extent { people_count: entered.len(), changed_count: 0 };
 
         for (at, group) in groups.iter().enumerate() {
             let first = &rows[group[0]];
@@ -228,14 +217,18 @@ impl Sides {
 
     /// The rows are those of these questions. The other people have had their own rows in the same file.
     pub fn restrict_to(&mut self, questions: &[Question]) {
-        let asked: BTreeMap<&Address, bool> = questions.iter().map(|one| (&one.address, one.is_listed)).collect();
-        let addresses: BTreeSet<&Address> = self.groups.iter().map(|rows| &rows.address).collect();
-        self.listed.retain(|one| asked.contains_key(&one.person.address) || addresses.contains(&one.person.address));
+        let mut addresses: BTreeSet<&Address> = self.groups.iter().map(|rows| &rows.address).collect();
+        addresses.extend(questions.iter().map(|question| &question.address));
+        self.listed.retain(|one| addresses.contains(&one.person.address));
+    }
+
+    /// Continues the comparison that has raised these questions.
+    pub fn resume(&mut self, questions: &[Question]) {
+        let asked: BTreeMap<&Address, &Question> = questions.iter().map(|one| (&one.address, one)).collect();
         for Listed { person, is_only_entered, .. } in &mut self.listed {
-            person.is_asked = true;
-            if *is_only_entered && let Some(is_listed) = asked.get(&person.address) {
-                person.stake = Stake::Access;
-                person.without_row = if *is_listed { WithoutRow::Stays } else { WithoutRow::Leaves };
+            if *is_only_entered && let Some(question) = asked.get(&person.address) {
+                person.asked = question.is_held_back.then_some(question.kind);
+                person.without_row = if question.is_listed { WithoutRow::Stays } else { WithoutRow::Leaves };
             }
         }
     }
@@ -250,12 +243,17 @@ impl Sides {
             people.push(person.clone());
         }
         let mut comparison = compare(&people, &self.groups, self.extent);
-        for (at, question) in &mut comparison.questions {
-            if let MatchResult::Doubtful(groups) = &comparison.results[*at] {
-                question.rows.imported = self.rows_of(groups).map(|at| rows[at].clone()).collect();
-            }
+        let enabled = self.enabled_groups();
+        for question in comparison.questions.values_mut() {
+            let groups = Vec::from_iter(question.candidates.iter().map(|(address, _)| enabled[address]));
+            question.rows.imported = self.rows_of(&groups).map(|at| rows[at].clone()).collect();
         }
         comparison
+    }
+
+    fn enabled_groups(&self) -> BTreeMap<&Address, usize> {
+        let enabled = self.groups.iter().enumerate().filter(|(_, rows)| !rows.are_disabled);
+        enabled.map(|(at, rows)| (&rows.address, at)).collect()
     }
 
     fn rows_of(&self, groups: &[usize]) -> impl Iterator<Item = usize> {
@@ -263,19 +261,17 @@ impl Sides {
     }
 
     /// Gives the rows the addresses of their people, and takes out those that wait or are disabled.
-    pub fn apply(&self, mut comparison: Comparison, rows: &mut Vec<ImportedRow>) -> Identities {
+    pub fn apply(&self, comparison: Comparison, rows: &mut Vec<ImportedRow>) -> Identities {
         let mut is_left_out: Vec<bool> = rows.iter().map(|row| row.is_disabled).collect();
-        let stated: BTreeSet<&Address> =
-            self.groups.iter().filter(|rows| !rows.are_disabled).map(|rows| &rows.address).collect();
-        let given_away = self.settled_addresses(&mut comparison);
-        let mut identities = Identities { disabled: self.few_disabled(&comparison), ..Identities::default() };
+        let stated = self.enabled_groups();
+        let mut identities = Identities::default();
 
         for (Listed { person, sip, is_only_entered }, result) in self.listed.iter().zip(&comparison.results) {
             let groups = match result {
                 MatchResult::Same(groups) => groups.as_slice(),
                 MatchResult::Replaced(group) if *is_only_entered => std::slice::from_ref(group),
                 MatchResult::Replaced(_) => continue,
-                MatchResult::Doubtful(groups) => {
+                MatchResult::HeldBack(groups) => {
                     for at in self.rows_of(groups) {
                         is_left_out[at] = true;
                     }
@@ -283,14 +279,14 @@ impl Sides {
                 }
                 MatchResult::Disabled | MatchResult::Absent => {
                     let is_disabled = *result == MatchResult::Disabled;
-                    let is_displaced = *is_only_entered && given_away.contains(&person.address);
+                    let is_displaced = *is_only_entered && stated.contains_key(&person.address);
                     identities.note_without_row(person, is_disabled, is_displaced);
                     continue;
                 }
             };
 
             // Rows without an address get that of their person, unless other rows of the file state it.
-            let keeps_address = self.groups[groups[0]].lack_address && !stated.contains(&person.address);
+            let keeps_address = self.groups[groups[0]].lack_address && !stated.contains_key(&person.address);
             let of_rows = &rows[self.positions[groups[0]][0]].user.appearance.sip;
             let next = if keeps_address { sip.clone() } else { of_rows.clone() };
             for at in self.rows_of(groups) {
@@ -305,45 +301,8 @@ impl Sides {
 
         let mut is_left_out = is_left_out.into_iter();
         rows.retain(|_| is_left_out.next() == Some(false));
-        Identities { waiting: comparison.questions.into_values().collect(), ..identities }
-    }
-
-    fn few_disabled(&self, comparison: &Comparison) -> BTreeSet<Address> {
-        let count = comparison.results.iter().filter(|result| **result == MatchResult::Disabled).count();
-        let extent = Extent { changed_count: count, ..self.extent };
-        let mut disabled = BTreeSet::new();
-        if extent.holds_back(count) {
-            return disabled;
-        }
-        for (Listed { person, .. }, result) in self.listed.iter().zip(&comparison.results) {
-            if *result == MatchResult::Disabled
-                && self.groups.iter().any(|rows| rows.are_disabled && person.description.is_meant_by(&rows.description))
-            {
-                disabled.insert(person.address.clone());
-            }
-        }
-        disabled
-    }
-
-    /// The addresses of the rows that apply. A doubtful person cannot keep such an address, and so leaves the list.
-    /// The register then asks about that person, as about any missing one.
-    fn settled_addresses(&self, comparison: &mut Comparison) -> BTreeSet<&Address> {
-        loop {
-            let enabled = self.groups.iter().filter(|rows| !rows.are_disabled);
-            let mut settled: BTreeSet<&Address> = enabled.map(|rows| &rows.address).collect();
-            for (address, _) in comparison.questions.values().flat_map(|question| &question.candidates) {
-                settled.remove(address);
-            }
-            let mut displaced = Vec::from_iter(comparison.questions.keys().copied());
-            displaced.retain(|at| settled.contains(&self.listed[*at].person.address));
-            if displaced.is_empty() {
-                return settled;
-            }
-            for at in displaced {
-                comparison.questions.remove(&at);
-                comparison.results[at] = MatchResult::Absent;
-            }
-        }
+        identities.waiting = comparison.questions.into_values().filter(|question| question.is_held_back).collect();
+        identities
     }
 }
 
@@ -360,16 +319,14 @@ fn listed_people(
             return;
         }
         let sip = entry.appearance.sip.clone();
-        let person = Person { address: Address::of(&sip), without_row: WithoutRow::Stays, ..Person::default() };
+        let person = Person { address: Address::of(&sip), without_row: WithoutRow::CannotWait, ..Person::default() };
         let listed = people.entry(Address::of(&sip)).or_insert(Listed { person, sip, is_only_entered: true });
         listed.is_only_entered &= source == Source::Entered;
         listed.person.description.add(&describe_entry(entry));
     });
     for Listed { person, .. } in people.values_mut().filter(|listed| listed.is_only_entered) {
         person.stake = list.register.map_or(Stake::Nothing, |register| register.stake(&person.address));
-        if replaces {
-            person.without_row = WithoutRow::Leaves;
-        }
+        person.without_row = if replaces { WithoutRow::Leaves } else { WithoutRow::Stays };
     }
     people.into_values().collect()
 }

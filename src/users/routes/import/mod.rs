@@ -25,7 +25,7 @@ use utoipa_axum::router::UtoipaMethodRouterExt;
 use utoipa_axum::routes;
 
 pub use self::identities::Identities;
-pub use self::plan::{Plan, PresentList, Stakeholders, Terms};
+pub use self::plan::{Plan, PresentList, Stakeholders, Terms, is_same_line};
 use self::upload::Upload;
 use super::import_queue::ImportQueue;
 use super::list::dial_plan;
@@ -90,8 +90,8 @@ fn csv() -> String {
 /// Enter the users of a file, or show what that would change.
 ///
 /// The file has all lines of its users; other users stay. Faulty rows are left out and listed, and then no line is
-/// removed. Rows that Active Directory or the users file has too are skipped, and count as unchanged. The rows
-/// of unanswered questions wait at `/api/v1/questions`. If those are many, the whole import waits, and the status is 409.
+/// removed. Rows that Active Directory or the users file has too are skipped, and count as unchanged. If many
+/// people would lose their keys, their rows wait at `/api/v1/questions`, the other rows apply, and the status is 409.
 #[utoipa::path(
     post, path = "/api/v1/users/import", operation_id = "importUsers", tag = "Act",
     params(ImportOptions, Answers),
@@ -169,7 +169,7 @@ async fn import(
         return problem(StatusCode::CONFLICT, reason);
     }
 
-    let questions = QuestionsView::new(&plan.questions, &plan.unanswered());
+    let questions = QuestionsView::new(&plan.questions, &plan.identities.waiting);
     if dry_run {
         return Json(ImportResult { view: plan.view, questions }).into_response();
     }
@@ -177,16 +177,16 @@ async fn import(
         return problem(StatusCode::CONFLICT, reason);
     }
 
-    let is_held_back = plan.is_held_back;
     let detail = (!plan.answered.is_empty()).then(|| Extension(AuditDetail(summary(&plan.answered))));
-    match enter(&*state.backend(), plan).await {
-        Ok(_) if is_held_back => {
-            let reason = questions.held_back.as_deref().unwrap_or("the import is held back");
-            problem(StatusCode::CONFLICT, format!("{reason}; answer under Users, or run `lyncpin users questions`"))
-        }
-        Ok(view) => (detail, Json(ImportResult { view, questions })).into_response(),
-        Err(error) => answer(Err(error)),
+    let view = match enter(&*state.backend(), plan).await {
+        Ok(view) => view,
+        Err(error) => return answer(Err(error)),
+    };
+    if let Some(reason) = &questions.held_back {
+        let advice = "the other rows were imported; answer under Users, or run `lyncpin users questions`";
+        return problem(StatusCode::CONFLICT, format!("{reason}; {advice}"));
     }
+    (detail, Json(ImportResult { view, questions })).into_response()
 }
 
 fn register(backend: &dyn Backend) -> Option<Arc<dyn PeopleRegister>> {
@@ -199,7 +199,7 @@ fn plan_at(
     rules: &ImportRules<'_>,
     terms: Terms<'_>,
 ) -> Result<Plan, AnswerError> {
-    let register = register(backend);
+    let register = register(backend).map(|register| register.stakeholders());
     let list = PresentList {
         visit: &|visit| backend.visit_users(visit),
         accounts: &backend.accounts().and_then(|accounts| accounts.load()).unwrap_or_default(),
@@ -232,9 +232,9 @@ async fn enter(backend: &dyn Backend, mut plan: Plan) -> Result<ImportView, NotD
 }
 
 /// Why the users of this file are not entered.
-fn objection(Plan { view, obstacle, questions, .. }: &Plan, replace: bool) -> Option<String> {
+fn objection(Plan { view, obstacle, .. }: &Plan, replace: bool) -> Option<String> {
     // A file may have only disabled people.
-    if view.users == 0 && (replace || (view.removed == 0 && questions.is_empty())) {
+    if view.users == 0 && (replace || view.removed == 0) {
         let first = view.problems.first().map(|first| format!(": {}; {}", first.says, first.remedy));
         return Some(format!("the file has no valid user{}", first.unwrap_or_default()));
     }

@@ -13,8 +13,8 @@ use lyncpin_proto::text::plural::listed;
 use super::plan::Visit;
 use crate::files::ImportedRow;
 
-/// Accounts or people that one message names.
-pub(super) const NAMED_MAX: usize = 20;
+/// Accounts that one message names.
+const NAMED_MAX: usize = 20;
 
 /// Warns of the accounts that end if the import replaces the entered users.
 /// `staying`: the hashes of the addresses whose people have a row.

@@ -1,7 +1,7 @@
 //! Compares the rows of an import with the user list, one user at a time. The list is never in memory as a whole.
 //!
-//! A plan is made in three steps. [`Sides`] decides whose rows these are. [`Diff`] compares each person's rows with the
-//! entries. Last come the questions about phones that gain a person.
+//! A plan is made in two steps. [`Sides`] decides whose rows these are. [`Diff`] compares each person's rows with the
+//! entries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -14,13 +14,12 @@ use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
-use lyncpin_proto::text::plural::listed;
 
 use super::identities::{Identities, Sides};
 use super::phones;
 use crate::entered::EmployeeIds;
-use crate::files::{Absent, Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
-use crate::identity::{Answer, AnswerError, Answers, Kind, Newcomers, Question, Stake};
+use crate::files::{Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
+use crate::identity::{Answer, AnswerError, Answers, Extent, Question, Stake};
 use crate::machine::UserImport;
 use crate::view::{ImportChangeView, ImportColumnView, ImportView, RowProblemView};
 use crate::waiting::HeldRows;
@@ -38,9 +37,6 @@ pub type Visit<'v> = dyn Fn(&mut dyn FnMut(Source, ListedUser)) + 'v;
 pub trait Stakeholders {
     fn stake(&self, address: &Address) -> Stake;
 
-    /// The addresses whose stake is [`Stake::Access`].
-    fn with_access(&self) -> Arc<BTreeSet<Address>>;
-
     /// Reads every entry.
     fn employee_ids(&self) -> BTreeMap<Address, String>;
 }
@@ -56,10 +52,6 @@ pub struct PresentList<'l> {
 }
 
 impl PresentList<'_> {
-    fn with_access(&self) -> Arc<BTreeSet<Address>> {
-        self.register.map(|register| register.with_access()).unwrap_or_default()
-    }
-
     fn unlinked_system_of(&self, row: &ImportedRow) -> Option<Problem> {
         let system = row.user.appearance.system.as_deref()?;
         let warning = (self.unlinked_system)(system)?;
@@ -74,10 +66,6 @@ pub struct Plan {
     /// Also those that the terms answer.
     pub questions: Vec<Question>,
     pub answered: Vec<(Question, Answer)>,
-    /// Too many questions stay open, so no row and no answer applies.
-    pub is_held_back: bool,
-    /// All rows, if it is held back.
-    pub held_rows: Vec<ImportedRow>,
     pub replaces: bool,
     employee_ids: Arc<EmployeeIds>,
     /// The entries that its users have afterwards.
@@ -108,125 +96,29 @@ impl Plan {
         rules: &ImportRules<'_>,
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
-        // Shared phones show only when the rows are used up, and the file is much smaller than a copy of them.
-        let file = if list.with_access().is_empty() { Vec::new() } else { bytes.clone() };
         let (mut rows, problems, columns) = import_rows(name, bytes, rules);
 
         let mut sides = Sides::read(list, &mut rows, terms.replace);
         let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
         questions.sort_by_cached_key(|question| question.before.to_string());
-        let (answered, _) = terms.answers.assign_known(&questions)?;
+        let answered = terms.answers.assign(&questions)?;
+        // A shared phone needs no answer, but a script may state that its earlier person has left.
+        questions
+            .retain(|one| !one.is_about_sharer() || answered.iter().any(|(other, _)| other.address == one.address));
         let mut plan = Self::with_answers(list, sides, (rows, problems), &answered, terms);
         plan.view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
         plan.questions = questions;
         plan.answered = answered;
-
-        let newcomers = plan.ask_about_phones(list);
-        let all = terms.answers.assign(&plan.questions)?;
-        plan.answered.extend(all.into_iter().filter(|(question, _)| question.kind == Kind::SharedPhone));
-        if plan.hold_back_for(&newcomers) {
-            (plan.held_rows, ..) = import_rows(name, file, rules);
-        }
         Ok(plan)
     }
 
-    /// Adds the questions about phones that gain a person. They depend on the other answers.
-    fn ask_about_phones(&mut self, list: &PresentList<'_>) -> Newcomers {
-        let with_access = list.with_access();
-        if self.is_held_back || with_access.is_empty() {
-            return Newcomers::default();
-        }
-        let asked: BTreeSet<&Address> = self.questions.iter().map(|question| &question.address).collect();
-
-        // The users of each phone before the import, under the addresses that they have after it.
-        let mut before = BTreeSet::new();
-        let mut guarded = BTreeSet::new();
-        (list.visit)(&mut |source, entry| {
-            let sip = match self.identities.move_of(source, &entry) {
-                Some(Some(sip)) => sip,
-                Some(None) => return,
-                None => &entry.appearance.sip,
-            };
-            if !entry.appearance.licensed {
-                return;
-            }
-            let phone = entry.appearance.phone_hash();
-            let former = Address::of(&entry.appearance.sip);
-            before.insert((phone, user_hash(sip)));
-            if with_access.contains(&former) && !asked.contains(&former) {
-                guarded.insert((phone, Address::of(sip)));
-            }
-        });
-
-        // The list after the import has its users, and the entries that it leaves alone.
-        let mut newcomers = Newcomers::new(guarded);
-        let mut imported = BTreeMap::new();
-        for user in &self.users {
-            newcomers.add(Source::Entered, user);
-            imported.insert(key(user), user);
-        }
-        (list.visit)(&mut |source, entry| {
-            let is_replaced = imported.contains_key(&key(&entry)) || (source == Source::Entered && self.replaces);
-            if !is_replaced && self.identities.move_of(source, &entry).is_none() {
-                newcomers.add(source, &entry);
-            }
-        });
-
-        let questions = newcomers.questions(|phone, _, other| !before.contains(&(phone, user_hash(other.as_str()))));
-        for mut question in questions {
-            for (newcomer, _) in &question.candidates {
-                if let Some(hash) = user_hash(newcomer.as_str())
-                    && let Some(user) = imported.get(&hash)
-                {
-                    question.rows.imported.push(as_row(user));
-                }
-            }
-            self.questions.push(question);
-        }
-        newcomers
-    }
-
-    /// Holds the import back if many of those questions stay open. Returns whether it has done so.
-    fn hold_back_for(&mut self, newcomers: &Newcomers) -> bool {
-        if !newcomers.holds_back(self.unanswered().len() - self.identities.waiting.len()) {
-            return false;
-        }
-        for question in &mut self.questions {
-            question.is_held_back |= question.kind == Kind::SharedPhone;
-        }
-        self.is_held_back = true;
-        true
-    }
-
-    /// The questions that are open after the import.
-    pub(super) fn unanswered(&self) -> Vec<Question> {
-        let mut open = self.identities.waiting.clone();
-        let answered: BTreeSet<String> = self.answered.iter().map(|(question, _)| question.id()).collect();
-        for question in self.questions.iter().filter(|question| question.kind == Kind::SharedPhone) {
-            if !answered.contains(&question.id()) {
-                open.push(question.clone());
-            }
-        }
-        open
-    }
-
-    /// Repeats the import that is held back, with later answers.
-    pub fn of_held_rows(list: &PresentList<'_>, mut held: HeldRows, answered: &[(Question, Answer)]) -> Self {
-        let terms = Terms { replace: held.replaces, accept_loss: true, answers: &Answers::default(), voters: None };
-        let sides = Sides::read(list, &mut held.rows, held.replaces);
-        let mut about_people = answered.to_vec();
-        about_people.retain(|(question, _)| question.kind != Kind::SharedPhone);
-        let mut plan = Self::with_answers(list, sides, (held.rows, Vec::new()), &about_people, terms);
-        plan.questions = about_people.into_iter().map(|(question, _)| question).collect();
-        plan.questions.extend_from_slice(&plan.identities.waiting);
-        plan.answered = answered.to_vec();
-        let newcomers = plan.ask_about_phones(list);
-        plan.hold_back_for(&newcomers);
-        plan
-    }
-
-    /// Imports the rows that wait in these questions, with later answers.
-    pub fn of_waiting_rows(list: &PresentList<'_>, questions: &[Question], answered: &[(Question, Answer)]) -> Self {
+    /// Imports the rows that wait in these questions, or else the `whole_file`, with later answers.
+    pub fn of_waiting_rows(
+        list: &PresentList<'_>,
+        questions: &[Question],
+        whole_file: Option<HeldRows>,
+        answered: &[(Question, Answer)],
+    ) -> Self {
         let mut rows = Vec::new();
         let mut first_question = BTreeMap::new();
         for (at, question) in questions.iter().enumerate() {
@@ -236,22 +128,15 @@ impl Plan {
                 }
             }
         }
-        let terms = Terms { replace: false, accept_loss: true, answers: &Answers::default(), voters: None };
-        let mut sides = Sides::read(list, &mut rows, false);
-        sides.restrict_to(questions);
+        let is_whole_file = whole_file.is_some();
+        let HeldRows { mut rows, replaces, .. } = whole_file.unwrap_or(HeldRows { rows, ..HeldRows::default() });
+        let terms = Terms { replace: replaces, accept_loss: true, answers: &Answers::default(), voters: None };
+        let mut sides = Sides::read(list, &mut rows, replaces);
+        if !is_whole_file {
+            sides.restrict_to(questions);
+        }
+        sides.resume(questions);
         Self::with_answers(list, sides, (rows, Vec::new()), answered, terms)
-    }
-
-    /// `Anna Berg, Bert Ulm and 7 more`: the people of the entries that the import removes.
-    pub fn removals(&self) -> Option<String> {
-        let mut names = Vec::new();
-        for change in self.view.changes.iter().take(self.view.removed.min(phones::NAMED_MAX)) {
-            names.push(if change.name.is_empty() { change.user.clone() } else { change.name.clone() });
-        }
-        if self.view.removed > names.len() {
-            names.push(format!("{} more", self.view.removed - names.len()));
-        }
-        (!names.is_empty()).then(|| listed(&names))
     }
 
     /// Stores the users, and merges the list. The moves of [`Identities`] must be stored first.
@@ -269,10 +154,9 @@ impl Plan {
         terms: Terms<'_>,
     ) -> Self {
         let results = sides.compare(&rows, answered);
-        let is_held_back = results.is_held_back;
-        let held_rows = if is_held_back { rows.clone() } else { Vec::new() };
         let valid = rows.iter().filter(|row| !row.is_disabled).count();
         let identities = sides.apply(results, &mut rows);
+        let extent = sides.extent;
         drop(sides);
 
         let mut employee_ids: EmployeeIds = identities.replaced.iter().map(|user| (*user, None)).collect();
@@ -283,14 +167,13 @@ impl Plan {
         }
 
         // The rows are compared with the list as it is after the moves, without the people whose rows wait.
-        let in_doubt: BTreeSet<u64> =
-            identities.waiting.iter().filter_map(|one| user_hash(one.address.as_str())).collect();
+        let held: BTreeSet<u64> = identities.waiting.iter().filter_map(|one| user_hash(one.address.as_str())).collect();
         let after_moves = |visit: &mut dyn FnMut(Source, ListedUser)| {
             (list.visit)(&mut |source, mut entry| {
                 match identities.move_of(source, &entry) {
                     Some(Some(sip)) => entry.appearance.sip.clone_from(sip),
                     Some(None) => return,
-                    None if in_doubt.contains(&key(&entry)) => return,
+                    None if held.contains(&key(&entry)) => return,
                     None => {}
                 }
                 visit(source, entry);
@@ -298,17 +181,18 @@ impl Plan {
         };
 
         if terms.replace {
-            let staying = staying_people(&identities, &in_doubt, &rows);
+            let staying = staying_people(&identities, &held, &rows);
             problems.extend(phones::ending_accounts(list.visit, list.accounts, staying));
         }
         problems.extend(phones::shared(&after_moves, &rows, terms.replace, REPORTED_MAX));
         problems.extend(rows.iter().filter_map(|row| list.unlinked_system_of(row)).take(REPORTED_MAX));
 
         let mut diff = Diff::new(rows, problems);
-        diff.note_identities(list, &identities, &in_doubt);
+        diff.note_identities(list, &identities, &held);
+        diff.held_back_among = (!identities.waiting.is_empty()).then_some(extent);
         let mut plan = Self::compare(&after_moves, diff, terms);
         plan.view.users = valid;
-        Self { identities, is_held_back, held_rows, replaces: terms.replace, employee_ids: employee_ids.into(), ..plan }
+        Self { identities, replaces: terms.replace, employee_ids: employee_ids.into(), ..plan }
     }
 
     fn compare(visit: &Visit<'_>, mut diff: Diff, terms: Terms<'_>) -> Self {
@@ -362,13 +246,9 @@ pub(super) fn key(user: &ListedUser) -> u64 {
     user_hash(&user.appearance.sip).unwrap_or_default()
 }
 
-fn as_row(user: &ListedUser) -> ImportedRow {
-    ImportedRow { user: user.clone(), employee_id: None, is_disabled: false, absent: Absent::default(), line: None }
-}
-
 /// The hashes of the addresses whose people move to another address, wait for an answer, or have a row.
-fn staying_people(identities: &Identities, in_doubt: &BTreeSet<u64>, rows: &[ImportedRow]) -> BTreeSet<Option<u64>> {
-    let mut staying = in_doubt.clone();
+fn staying_people(identities: &Identities, held: &BTreeSet<u64>, rows: &[ImportedRow]) -> BTreeSet<Option<u64>> {
+    let mut staying = held.clone();
     for (from, to) in &identities.moves {
         if to.is_some() {
             staying.extend(user_hash(from.as_str()));
@@ -428,6 +308,8 @@ struct Diff {
     former_addresses: BTreeMap<String, String>,
     /// The users whose rows may be a successor's, and so inherit no name or mail address.
     replaced: BTreeSet<u64>,
+    /// The size of the list, if some rows are held back.
+    held_back_among: Option<Extent>,
     new: Changes,
     changed: Changes,
     removed: Changes,
@@ -444,21 +326,22 @@ impl Diff {
             overruling: Vec::new(),
             former_addresses: BTreeMap::new(),
             replaced: BTreeSet::new(),
+            held_back_among: None,
             new: Changes::default(),
             changed: Changes::default(),
             removed: Changes::default(),
         }
     }
 
-    fn note_identities(&mut self, list: &PresentList<'_>, identities: &Identities, in_doubt: &BTreeSet<u64>) {
+    fn note_identities(&mut self, list: &PresentList<'_>, identities: &Identities, held: &BTreeSet<u64>) {
         self.replaced.clone_from(&identities.replaced);
-        if identities.moves.is_empty() && in_doubt.is_empty() {
+        if identities.moves.is_empty() && held.is_empty() {
             return;
         }
         (list.visit)(&mut |source, entry| match identities.move_of(source, &entry) {
             Some(Some(_)) => _ = self.former_addresses.insert(entry.id, entry.appearance.sip),
             Some(None) => self.removed.add(|| change("removed", &entry, place(&entry))),
-            None if source == Source::Entered && in_doubt.contains(&key(&entry)) => self.retained.push(entry),
+            None if source == Source::Entered && held.contains(&key(&entry)) => self.retained.push(entry),
             None => {}
         });
     }
@@ -573,7 +456,7 @@ impl Diff {
 
     /// `before`: entered lines before the import. `others`: those that stay, of users who are not in the file.
     fn finish(self, before: usize, others: ListSize, terms: Terms<'_>) -> Plan {
-        let Self { rows, states, problems, retained, overruling, new, changed, removed, .. } = self;
+        let Self { rows, states, problems, retained, overruling, held_back_among, new, changed, removed, .. } = self;
         let valid = rows.len();
         let rows = rows.into_iter().zip(states).filter(|(_, state)| *state != RowState::Skipped);
         let mut users: Vec<ListedUser> = rows.map(|(row, _)| row.user).collect();
@@ -585,7 +468,12 @@ impl Diff {
             after.add_user(&user.appearance, &user.person);
         }
         let entered_after = after.people;
-        let loss = if terms.accept_loss { None } else { Loss::detect(before, entered_after).map(held_back) };
+        let mut loss = Loss::detect(before, entered_after);
+        // A file that changes many keys and also lacks many people is probably the wrong one.
+        if held_back_among.is_some_and(|extent| extent.are_many(removed.count)) {
+            loss = Some(Loss { before, after: before.saturating_sub(removed.count) });
+        }
+        let loss = if terms.accept_loss { None } else { loss.map(held_back) };
         let obstacle = after.too_large(new.count, changed.count, terms.voters).or(loss);
 
         let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
@@ -649,7 +537,8 @@ fn folded(text: &Option<String>) -> String {
     text.as_deref().unwrap_or_default().trim().to_lowercase()
 }
 
-fn is_same_line(one: &str, other: &str) -> bool {
+/// Whether two Line URIs are one line.
+pub fn is_same_line(one: &str, other: &str) -> bool {
     if one == other {
         return true;
     }
