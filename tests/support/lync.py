@@ -126,6 +126,7 @@ class Client:
         # The events as they have arrived.
         self.documents: list[ET.Element] = []
         self.was_out_of_service = self.is_do_not_disturb = self.is_forwarded = False
+        self.was_refused_for_link = False
         front_end.clients[self.call_id] = self
         own_line = f'<lcs:line xmlns:lcs="http://schemas.microsoft.com/Lcs/2005/04/RCCExtension">{line}</lcs:line>'
         extensions = f"<extensions><privateData><private>{own_line}</private></privateData></extensions>"
@@ -160,7 +161,9 @@ class Client:
             branch, body = token(), f'<?xml version="1.0"?><{service} xmlns="{CSTA}">{content}</{service}>'
             response = self.front_end.transact(self.message(method, branch, body), branch)
             responses.append(response)
-            if response.first.split()[1] in ("500", "503") or ">resourceOutOfService<" in response.body:
+            has_no_link = ">resourceOutOfService<" in response.body
+            self.was_refused_for_link |= has_no_link
+            if response.first.split()[1] in ("500", "503") or has_no_link:
                 raise NotYet(f"{response.first} {response.body}")
             return True
 

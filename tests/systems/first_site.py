@@ -390,3 +390,21 @@ def caller_test(office: Office) -> None:
             office.until_idle()
     view = test.result()
     assert view["is_right"] and view["shown"] == f"tel:{caller}" and view["fitting"], view
+
+
+def unplugged_at_cisco(office: Office) -> None:
+    """A user signs in while the phone is unplugged. That is no problem, and the phone works when it is back."""
+    system, phone = office.system, f"SEP00000000{B}"
+    assert isinstance(system, Cisco)
+    system.ask("unplug", phone)
+    client = office.sign_in_again(B)
+    until("the client shows its phone as out of service", lambda: client.was_out_of_service)
+    # These requests follow the refused snapshot.
+    office.lync[A].catch_up()
+    problems = office.admin("GET", "health")["problems"]
+    assert "deviceOutOfService" not in str(problems), problems
+
+    system.ask("plug", phone)
+    system.ring(B, next(office.callers))
+    answers(client)
+    hangs_up(client)

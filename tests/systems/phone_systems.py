@@ -12,6 +12,7 @@ from rig import NODES, PROGRAM, TESTS, Asterisk, Processes, control, until
 
 PHONES = A, B, C, D, E, F = "5101", "5102", "5103", "5104", "5105", "5106"
 SLOW_MS = 30
+HOSTS = "127.0.0.1", "127.0.0.2"
 # What some systems cannot do, in the words of the table in docs/phone-systems/overview.md.
 FORWARD_IF_BUSY, LAMP, ADD, LIST = (
     "forward on busy or no answer",
@@ -19,6 +20,8 @@ FORWARD_IF_BUSY, LAMP, ADD, LIST = (
     "add a party without consulting",
     "list its phones",
 )
+JARS = TESTS.parent / "target/cisco"
+JAVA = "java", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"
 HangUp = Callable[[], object]
 
 
@@ -63,6 +66,21 @@ class System(ABC):
 
     def allow_all(self) -> None:
         """Undoes these three."""
+
+
+class TwoServers(System):
+    """A system whose servers 0 and 1 have the same phones and calls."""
+
+    @abstractmethod
+    def second_address(self) -> str:
+        """Prepares a link to server 1."""
+
+    @abstractmethod
+    def fail_server(self, server: int, hangs: bool) -> None:
+        """Unless it hangs, it closes its connections and refuses new ones."""
+
+    @abstractmethod
+    def restart_server(self, server: int) -> None: ...
 
 
 class RealAsterisk(System):
@@ -113,48 +131,50 @@ class RealAsterisk(System):
         self.unloaded = ()
 
 
-class Cisco(System):
+class Cisco(TwoServers):
     """The real connector at each node. A double replaces Cisco's library and CUCM."""
 
     guide, cannot = "cisco.md", (FORWARD_IF_BUSY, LAMP, ADD, LIST)
     dial_plan: Mapping[str, object] = {"outside_line": "9"}
 
     def __init__(self, processes: Processes) -> None:
-        jars, folder = TESTS.parent / "target/cisco", processes.folder
-        java = ["java", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
+        self.processes = processes
         phones = [f"SEP00000000{phone}={phone}" for phone in PHONES]
         self.cucm = subprocess.Popen(
-            [*java, "-cp", jars / "cucm-double.jar", "lyncpin.cucm.Cucm", *phones], stdout=subprocess.PIPE
+            [*JAVA, "-cp", JARS / "cucm-double.jar", "lyncpin.cucm.Cucm", *phones], stdout=subprocess.PIPE
         )
         assert self.cucm.stdout
         self.port = int(self.cucm.stdout.readline())
-        (folder / "password").write_text("secret\n")
+        self.ctimanagers = [DamagingRelay(port, self.port) for port in (2748, 2749)]
+        (processes.folder / "password").write_text("secret\n")
+        self.link = {"address": self.start_connectors(0), "request_timeout_ms": 15000}
+
+    def start_connectors(self, server: int) -> str:
+        """Returns the address of their link."""
+        folder, name = self.processes.folder, f"cm{server + 1}"
+        java = [*JAVA, f"-Dcucm.port={self.ctimanagers[server].address[1]}", "-jar", str(JARS / "lyncpin-cisco.jar")]
         for node in NODES:
-            file = folder / f"cm{node}.conf"
+            file = folder / f"{name}-at-{node}.conf"
             keys = {
-                "ctimanager": "cucm1",
+                "ctimanager": f"cucm{server + 1}",
                 "user": "lyncpin",
                 "password_file": "password",
-                "jtapi_jar": jars / "cucm-double.jar",
+                "jtapi_jar": JARS / "cucm-double.jar",
+                "socket": folder / f"run{node}/{name}.sock",
             }
-            file.write_text(
-                "".join(
-                    f'{key} = "{value}"\n' for key, value in (keys | {"socket": folder / f"run{node}/cm1.sock"}).items()
-                )
-            )
-            processes.spawn(
-                file.stem,
-                "env",
-                "-C",
-                folder,
-                *java,
-                f"-Dcucm.port={self.port}",
-                "-jar",
-                jars / "lyncpin-cisco.jar",
-                file,
-            )
-        until("the connectors listen", lambda: all((folder / f"run{node}/cm1.sock").exists() for node in NODES))
-        self.link = {"address": f"csta+unix://{folder}/run/cm1.sock", "request_timeout_ms": 15000}
+            file.write_text("".join(f'{key} = "{value}"\n' for key, value in keys.items()))
+            self.processes.spawn(file.stem, "env", "-C", folder, *java, file)
+        until("the connectors listen", lambda: all((folder / f"run{node}/{name}.sock").exists() for node in NODES))
+        return f"csta+unix://{folder}/run/{name}.sock"
+
+    def second_address(self) -> str:
+        return self.start_connectors(1)
+
+    def fail_server(self, server: int, hangs: bool) -> None:
+        self.ctimanagers[server].fail(hangs)
+
+    def restart_server(self, server: int) -> None:
+        self.ctimanagers[server].restart()
 
     def ask(self, *command: str) -> str:
         with socket.create_connection(("127.0.0.1", self.port)) as stream, stream.makefile() as lines:
@@ -198,14 +218,27 @@ class Cisco(System):
             self.ask("far-answers", call.partition("[")[0])
 
 
-class Simulated(System):
+class Simulated(TwoServers):
     """`lyncpin lab pbx`, which has three interfaces."""
 
     server = "pbx1"
 
     def __init__(self, processes: Processes) -> None:
-        processes.spawn("pbx", PROGRAM, "lab", "pbx", "--icws", "127.0.0.1:8018")
+        servers = [word for host in HOSTS for word in ("--listen", f"{host}:8800", "--icws", f"{host}:8018")]
+        processes.spawn("pbx", PROGRAM, "lab", "pbx", *servers)
         until("the phone system runs", self.has_habits)
+
+    def second_address(self) -> str:
+        return str(self.link["address"]).replace(*HOSTS)
+
+    def fail_server(self, server: int, hangs: bool) -> None:
+        self.ask("freeze" if hangs else "refuse", link=f"pbx{server + 1}", on=True)
+        if not hangs:
+            self.ask("restart", link=f"pbx{server + 1}")
+
+    def restart_server(self, server: int) -> None:
+        self.ask("restart", link=f"pbx{server + 1}")
+        self.ask("heal", link=f"pbx{server + 1}")
 
     def ask(self, op: str, **members: object) -> Any:
         answer = control(8899, op, **members)
@@ -225,7 +258,6 @@ class Simulated(System):
 
     def close_links(self) -> None:
         self.ask("restart")
-        self.ask("switch_over")
 
     def answer_slowly(self) -> None:
         self.ask("delay", link=self.server, ms=SLOW_MS)
@@ -274,17 +306,32 @@ class Genesys(Simulated):
 
     def __init__(self, processes: Processes) -> None:
         super().__init__(processes)
-        self.relay = DamagingRelay(8028, 8018)
+        self.primary, self.backup = (DamagingRelay(8028, 8018, host) for host in HOSTS)
+
+    def switch_over(self) -> None:
+        self.ask("switch_over")
+        self.primary, self.backup = self.backup, self.primary
+
+    def close_links(self) -> None:
+        self.switch_over()
+
+    def fail_server(self, server: int, hangs: bool) -> None:
+        """Always the primary, because the backup has no sessions."""
+        self.primary.fail(hangs)
+        self.switch_over()
+
+    def restart_server(self, server: int) -> None:
+        self.backup.restart()
 
     def hold_with_unreadable_event(self, phone: str, hold: Callable[[], None]) -> str:
         """The message keeps its length, which HTTP has announced."""
-        self.relay.replacements[b'{"Eic_State":"H"}'] = b'{"Eic_State":"H"]'
+        self.primary.replacements[b'{"Eic_State":"H"}'] = b'{"Eic_State":"H"]'
         hold()
         return "a message is no JSON object"
 
     def allow_all(self) -> None:
         super().allow_all()
-        self.relay.replacements.clear()
+        self.primary.replacements.clear()
 
 
 SYSTEMS: dict[str, type[System]] = {

@@ -9,6 +9,7 @@ from signal import SIGKILL, SIGSTOP, SIGTERM
 
 import cases
 import first_site
+import two_servers
 from office import Office
 from phone_systems import SYSTEMS
 from suite import chosen, run_cases
@@ -25,6 +26,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "freeze": partial(cases.survives, SIGSTOP),
     "stop": partial(cases.survives, SIGTERM),
     "link_loss": cases.link_loss,
+    "server_loss": two_servers.server_loss,
     "link_change": cases.link_change,
     "limits": cases.limits,
     "caller_test": first_site.caller_test,
@@ -36,6 +38,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "system_statuses": first_site.system_statuses,
     "recording": first_site.recording,
     "unreadable_event": first_site.unreadable_event,
+    "unplugged_at_cisco": first_site.unplugged_at_cisco,
     "tests_need_no_login_at_cisco": first_site.tests_need_no_login_at_cisco,
     "one_monitor": first_site.one_monitor,
     "uncertain_result": first_site.uncertain_result,
@@ -57,6 +60,7 @@ BASIC = [
     "recording",
     "unreadable_event",
     "kill",
+    "server_loss",
 ]
 # After the change of the link, the nodes have standby monitors.
 LONG = [*BASIC, "from_the_page", "freeze", "stop", "link_loss", "link_change", "kill", "freeze", "stop", "limits"]
@@ -78,6 +82,7 @@ OWN = {
         "pickup_and_hunt_at_cisco",
         "parked_at_cisco",
         "unparked_at_cisco",
+        "unplugged_at_cisco",
         "tests_need_no_login_at_cisco",
     ],
     "genesys": ["transferred_numbers", "uncertain_result"],
