@@ -192,7 +192,7 @@ fn runs(pid: &u32) -> bool {
 }
 
 #[test]
-fn the_printed_pages_work_and_a_call_survives_the_printed_kill() {
+fn the_printed_pages_work_and_a_call_survives_the_printed_failures() {
     let mut up = Up::start("--users 4 --calls 1");
     let (admin, phone) = (up.until("Admin page"), up.until("Phone page"));
     assert_eq!(up.text, format!("{admin}{phone}"), "they are the first lines");
@@ -235,6 +235,16 @@ fn the_printed_pages_work_and_a_call_survives_the_printed_kill() {
         }
         is_held
     });
+
+    // The phone is followed at either server, so one of these stops moves its session.
+    for (button, action, state) in [("stop-1", "retrieve", "talking"), ("stop-2", "hold", "held")] {
+        crm.post("/simulate/start-servers", &Value::Null).unwrap();
+        crm.post(&format!("/simulate/{button}"), &Value::Null).unwrap();
+        let links = up.ask("pbx", r#"{"op":"links"}"#).expect("an answer");
+        assert_ne!(links["links"][0]["faults"]["refuses"], links["links"][1]["faults"]["refuses"]);
+        up.ask("pbx", &json!({ "op": action, "device": "100005" }).to_string()).expect("an answer");
+        assert_eq!(&phone.until(PHONE, state, is_in(state))["calls"][0]["id"], call);
+    }
     up.ask("pbx", r#"{"op":"hangup","device":"100005"}"#).expect("an answer");
     teams.until("/in-call", "her status is cleared", |people| !has_alice(people));
 }
@@ -347,6 +357,13 @@ fn a_contact_centre_keeps_the_same_promises() {
     let mut up = Up::start("--users 8 --calls 2 --drill --icws");
     assert!(up.ended().success(), "{}", up.text);
     assert_eq!(up.left_behind(), 0, "{}", up.text);
+}
+
+#[test]
+fn a_drill_keeps_every_promise_without_one_server_of_the_phone_system() {
+    let mut up = Up::start("--users 30 --calls 2 --drill --stop-server");
+    up.until("one of the phone system's two servers stops");
+    assert!(up.ended().success(), "{}", up.text);
 }
 
 #[test]

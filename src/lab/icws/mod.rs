@@ -128,8 +128,8 @@ impl Centre {
             }
             Request::Drop { link } => {
                 let is_down = &self.0.servers[server(link)?].is_down;
-                is_down.send_replace(true);
-                is_down.send_replace(false);
+                let was_down = is_down.send_replace(true);
+                is_down.send_replace(was_down);
             }
             Request::Delay { link, ms } => {
                 server(link)?;

@@ -139,6 +139,11 @@ pub enum Request {
     },
 }
 
+/// The requests that stop the server of a link until [`Request::Heal`]. Its calls continue.
+pub fn stop_server(link: &str) -> Vec<Request> {
+    vec![Request::Refuse { link: link.to_owned(), on: true }, Request::Drop { link: link.to_owned() }]
+}
+
 /// The requests that choose what kind of phone system is simulated. They are not in [`Request`], which is frozen.
 #[derive(Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]

@@ -41,7 +41,7 @@ mod walk;
 
 pub use call::{Call, Connection, Party, PartyKind};
 pub use check::Inconsistent;
-pub use control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError, StatusSeen};
+pub use control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError, StatusSeen, stop_server};
 pub use device::{Device, Forward};
 pub use fault::Faults;
 pub use history::{Did, Entry, HistoryPage, Occurrence, SessionTurn};

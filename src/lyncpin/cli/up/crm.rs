@@ -1,4 +1,5 @@
-//! A simulated CRM for `lyncpin up`: customers with links to dial them, and buttons that let things happen at Alice's phone.
+//! A simulated CRM for `lyncpin up`: customers with links to dial them, and buttons that let things happen at Alice's phone
+//! and at the phone system.
 
 use std::io;
 use std::net::SocketAddr;
@@ -9,7 +10,7 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::Html;
 use axum::routing::{get, post};
-use lyncpin_lab::pbx::Request;
+use lyncpin_lab::pbx::{Request, stop_server};
 use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::ports::free_address;
 use lyncpin_node::runtime::spawn_task;
@@ -38,37 +39,53 @@ struct Crm {
     pbx: PbxControl,
     phone_page: SocketAddr,
     buttons: Vec<Button>,
+    server_buttons: Vec<Button>,
 }
 
 struct Button {
     id: &'static str,
     label: &'static str,
-    request: Request,
+    requests: Vec<Request>,
 }
 
 /// Serves until the runtime ends, and returns its address. `phone`: Alice's. `colleague`: Carol's.
-pub async fn start(pbx: PbxControl, phone: &str, colleague: &str, phone_page: SocketAddr) -> io::Result<SocketAddr> {
+pub async fn start(
+    pbx: PbxControl,
+    servers: [&str; 2],
+    phone: &str,
+    colleague: &str,
+    phone_page: SocketAddr,
+) -> io::Result<SocketAddr> {
     let ring =
         |phone: &str, customer: &Customer| Request::Ring { device: phone.into(), from: Some(customer.number.into()) };
     let voicemail = |on| Request::Mwi { device: phone.into(), on };
     let forward = |to| Request::Forward { device: phone.into(), to, forwarding_type: None };
     let buttons = vec![
-        Button { id: "ring", label: "A customer calls", request: ring(phone, &CUSTOMERS[0]) },
+        Button { id: "ring", label: "A customer calls", requests: vec![ring(phone, &CUSTOMERS[0])] },
         Button {
             id: "ring-carol",
             label: "A customer calls Carol, who lets it ring",
-            request: ring(colleague, &CUSTOMERS[1]),
+            requests: vec![ring(colleague, &CUSTOMERS[1])],
         },
-        Button { id: "voicemail", label: "A voicemail arrives", request: voicemail(true) },
-        Button { id: "no-voicemail", label: "Alice listens to it", request: voicemail(false) },
-        Button { id: "forward", label: "Alice forwards her calls", request: forward(Some("+12065550199".into())) },
-        Button { id: "no-forward", label: "Alice ends the forwarding", request: forward(None) },
+        Button { id: "voicemail", label: "A voicemail arrives", requests: vec![voicemail(true)] },
+        Button { id: "no-voicemail", label: "Alice listens to it", requests: vec![voicemail(false)] },
+        Button {
+            id: "forward",
+            label: "Alice forwards her calls",
+            requests: vec![forward(Some("+12065550199".into()))],
+        },
+        Button { id: "no-forward", label: "Alice ends the forwarding", requests: vec![forward(None)] },
+    ];
+    let server_buttons = vec![
+        Button { id: "stop-1", label: "Stop server 1", requests: stop_server(servers[0]) },
+        Button { id: "stop-2", label: "Stop server 2", requests: stop_server(servers[1]) },
+        Button { id: "start-servers", label: "Start the servers", requests: vec![Request::Heal { link: None }] },
     ];
     let routes = Router::new()
         .route("/", get(all_customers))
         .route("/customers/{digits}", get(one_customer))
         .route("/simulate/{button}", post(simulate))
-        .with_state(Arc::new(Crm { pbx, phone_page, buttons }));
+        .with_state(Arc::new(Crm { pbx, phone_page, buttons, server_buttons }));
     let address = free_address()?;
     spawn_task(axum::serve(TcpListener::bind(address).await?, routes).into_future());
     Ok(address)
@@ -86,16 +103,24 @@ async fn one_customer(State(crm): State<Arc<Crm>>, Path(digits): Path<String>) -
 }
 
 async fn simulate(State(crm): State<Arc<Crm>>, Path(id): Path<String>) -> Result<Html<String>, StatusCode> {
-    let button = crm.buttons.iter().find(|button| button.id == id).ok_or(StatusCode::NOT_FOUND)?;
-    let result = match crm.pbx.ask(&button.request).await {
-        Ok(reply) if reply.is_ok() => format!("{}: see the phone page.", button.label),
-        Ok(_) => "The phone system has refused it. Is the phone busy?".to_owned(),
-        Err(_) => "The phone system is down. Try again.".to_owned(),
-    };
-    Ok(crm.page("Customers", &CUSTOMERS, &result))
+    let mut buttons = crm.buttons.iter().chain(&crm.server_buttons);
+    let button = buttons.find(|button| button.id == id).ok_or(StatusCode::NOT_FOUND)?;
+    Ok(crm.page("Customers", &CUSTOMERS, &crm.press(button).await))
 }
 
 impl Crm {
+    /// Returns the result as a sentence.
+    async fn press(&self, button: &Button) -> String {
+        for request in &button.requests {
+            match self.pbx.ask(request).await {
+                Ok(reply) if reply.is_ok() => {}
+                Ok(_) => return "The phone system has refused it. Is the phone busy?".to_owned(),
+                Err(_) => return "The phone system is down. Try again.".to_owned(),
+            }
+        }
+        format!("{}: see the phone page.", button.label)
+    }
+
     fn page(&self, title: &str, customers: &[Customer], result: &str) -> Html<String> {
         let row = |Customer { name, company, number }: &Customer| {
             let (phone_page, digits) = (self.phone_page, &number[1..]);
@@ -108,6 +133,14 @@ impl Crm {
             |Button { id, label, .. }: &Button| format!(r#"<button formaction="/simulate/{id}">{label}</button> "#);
         let rows: String = customers.iter().map(row).collect();
         let buttons: String = self.buttons.iter().map(button).collect();
-        Html(format!(include_str!("crm.html"), title = title, rows = rows, buttons = buttons, result = result))
+        let server_buttons: String = self.server_buttons.iter().map(button).collect();
+        Html(format!(
+            include_str!("crm.html"),
+            title = title,
+            rows = rows,
+            buttons = buttons,
+            server_buttons = server_buttons,
+            result = result
+        ))
     }
 }

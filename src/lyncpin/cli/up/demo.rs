@@ -87,10 +87,15 @@ impl Demo {
     /// Phones beside those of the Lync users.
     pub const PHONES: usize = PEOPLE.len();
 
-    pub async fn start(lync_users: Range<usize>, admin_pages: [SocketAddr; 2], pbx: PbxControl) -> io::Result<Self> {
+    pub async fn start(
+        lync_users: Range<usize>,
+        admin_pages: [SocketAddr; 2],
+        pbx: PbxControl,
+        servers: [&str; 2],
+    ) -> io::Result<Self> {
         let phone_pages = [free_address()?, free_address()?];
         let [alice, _, carol] = [0, 1, 2].map(|n| (lync_users.end + n).to_string());
-        let crm = crm::start(pbx.clone(), &alice, &carol, phone_pages[0]).await?;
+        let crm = crm::start(pbx.clone(), servers, &alice, &carol, phone_pages[0]).await?;
         let receiver = Arc::new(Receiver::start(free_address()?, SECRET).await?);
         let teams = Graph::start(free_address()?).await?;
         for extension in lync_users.clone() {
@@ -194,6 +199,8 @@ Try a failure:
   2. In another terminal, kill node1, which serves that page: kill -9 {node1_pid}
   3. The call stays on the page, and Hold still works. No user is signed out.
      The admin page shows the failover, and node1 is started again.
+  4. The phone system has two servers. In the CRM, press \"Stop server 1\" or \"Stop server 2\".
+     The call stays, and Hold still works. The admin page shows the lost link.
 A call to Dave fails, and the page shows why. Bob can sign in, too, as bob.
 Alice is the front desk: in the CRM, let a customer call Carol, and pick that call up.
 She can park a call, and log in to the queue {QUEUE}, which Bob can call.

@@ -62,6 +62,9 @@ pub struct Up {
     /// of the phone system.
     #[arg(long, value_enum, default_value_t = Fault::Kill, requires = "drill")]
     pub fault: Fault,
+    /// The drill stops one of the phone system's two servers instead.
+    #[arg(long, requires = "drill", conflicts_with = "fault")]
+    stop_server: bool,
     /// Kill the nodes alternately this many times while every other user calls; report commands that were
     /// lost or done twice, and exit.
     #[arg(long, value_name = "KILLS", group = "trial", value_parser = clap::value_parser!(u32).range(1..10_000))]
@@ -111,6 +114,15 @@ pub enum Fault {
     Switchover,
     /// Calls continue, but the phone system loses its links and monitors.
     Links,
+}
+
+/// Every fault of a drill. [`Fault`] is frozen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum DrillFault {
+    StopServer,
+    #[serde(untagged)]
+    Node(Fault),
 }
 
 impl Up {
@@ -169,7 +181,8 @@ impl Up {
         }
         let mut site = Site::start(self, screen).await?;
         let (holds, found) = if self.drill {
-            let report = drill::run(&mut site, self.fault, screen).await?;
+            let fault = if self.stop_server { DrillFault::StopServer } else { DrillFault::Node(self.fault) };
+            let report = drill::run(&mut site, fault, screen).await?;
             writeln!(screen, "{report}")?;
             (report.holds(), serde_json::to_string_pretty(&report)?)
         } else if let Some(kills) = self.kills {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::Fault;
+use super::DrillFault;
 use super::commands::Commands;
 
 /// Limit of violations that are printed.
@@ -20,7 +20,7 @@ const LEGEND: &str = "  re-INVITE    a client had to repair its session
 
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    pub fault: Fault,
+    pub(super) fault: DrillFault,
     pub users: usize,
     /// Users of the node that had the fault.
     pub users_hit: u64,
@@ -143,10 +143,11 @@ impl fmt::Display for Report {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::up::Fault;
 
     fn good() -> Report {
         Report {
-            fault: Fault::Kill,
+            fault: DrillFault::Node(Fault::Kill),
             users: 200,
             users_hit: 200,
             users_kept: 200,

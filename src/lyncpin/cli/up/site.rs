@@ -57,6 +57,8 @@ pub struct Site {
     pub pair: Pair,
     folder: RunFolder,
     pub pbx_control: PbxControl,
+    /// The names of the phone system's servers at its control port.
+    pub servers: [&'static str; 2],
     pub users: Users,
     pub users_count: usize,
     front: SocketAddr,
@@ -74,9 +76,10 @@ impl Site {
         let addresses = addresses(options.page_port)?;
         let users = options.users as usize;
         let pbx_control = PbxControl::at(free_address()?);
+        let servers = if options.icws { ["ic1", "ic2"] } else { ["pbx1", "pbx2"] };
         let demo = match addresses.admin {
             Some([one, two, _]) if !options.is_trial() => {
-                Some(Demo::start(FIRST..FIRST + users, [one, two], pbx_control.clone()).await?)
+                Some(Demo::start(FIRST..FIRST + users, [one, two], pbx_control.clone(), servers).await?)
             }
             _ => None,
         };
@@ -120,6 +123,7 @@ impl Site {
             pair: Pair::start(&voter_program, &folder, addresses)?,
             folder,
             pbx_control,
+            servers,
             users: Users::at(free_address()?),
             users_count: users,
             front: free_address()?,
