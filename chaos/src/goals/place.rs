@@ -55,6 +55,8 @@ pub struct Variant {
     pub has_asterisk: bool,
     /// Each node has one link to the simulated phone system instead of two.
     pub has_one_link: bool,
+    /// Otherwise a link sends a heartbeat after a second.
+    pub has_default_heartbeat: bool,
     /// Further people, who have the phone page instead of Lync.
     pub page_users: usize,
     /// The recommended installation: [`Machines`] with the pair's address, TLS, and keep-alives. Otherwise, loopback.
@@ -114,7 +116,10 @@ impl PhoneSystem {
         }
         options.monitors_max = usize::MAX;
         let pbx = PbxLab::start(options).await?;
-        let links = csta_links(pbx.addresses(), variant.link_keys);
+        let mut links = csta_links(pbx.addresses(), variant.link_keys);
+        if variant.has_default_heartbeat {
+            links = links.replace("heartbeat_s = 1\n", "");
+        }
         Ok((Self::Simulated(pbx), links))
     }
 }

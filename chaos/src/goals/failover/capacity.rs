@@ -1,7 +1,8 @@
 //! Faults and planned moves at a phone system of limited speed: what users notice, and how many requests it costs.
 //!
-//! All users are idle at one node, and each node has one link. From the fault on, five callers a second let a phone ring
-//! for 15 s, and one user a second dials. Each case has a new pair, and the limit begins after the sign-ins.
+//! All users are idle at one node. Each node has one link, or a link to each of two servers if one of these fails. From
+//! the fault on, five callers a second let a phone ring for 15 s, and one user a second dials. Each case has a new pair,
+//! and the limit begins after the sign-ins.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -15,7 +16,7 @@ use lyncpin::client::{Phase, RccUser};
 use lyncpin::lab::accounts::phone_of;
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::process::Process;
-use lyncpin_lab::pbx::limit_requests;
+use lyncpin_lab::pbx::{limit_requests, stop_server};
 use tokio::time::{interval, sleep, sleep_until, timeout};
 
 use super::requests::Requests;
@@ -32,6 +33,10 @@ const USERS_MIN: usize = 160;
 /// Calls and commands begin for at least this long.
 const LOAD_MIN: Duration = Duration::from_secs(5);
 const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The simulated servers. The first one fails.
+const SERVERS: [&str; 2] = ["pbx1", "pbx2"];
+const SERVER_RESTART: Duration = Duration::from_secs(5);
+const STATUS_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// A setting without an effect on sessions.
 const SETTING: &str = "[history]\ndays_max = 7\n";
 
@@ -42,14 +47,14 @@ pub struct Capacity {
     #[arg(long, default_value_t = 200, value_name = "N", value_parser = clap::value_parser!(u32).range(10..))]
     requests_per_s: u32,
     /// The faults of `capacity`.
-    #[arg(long, value_enum, value_delimiter = ',', default_value = "drain,stop,setting,kill,link")]
+    #[arg(long, value_enum, value_delimiter = ',', default_values_t = Fault::value_variants().to_vec())]
     faults: Vec<Fault>,
-    /// Run `capacity` only with or only without them [default: both for kill and link, and else without]
+    /// Run `capacity` only with or only without them [default: those cases that have a goal]
     #[arg(long, value_name = "BOOL")]
     standby_monitors: Option<bool>,
 }
 
-/// What happens to the node that serves all users.
+/// What happens to the node that serves all users, or to the phone system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Fault {
     /// `lyncpin ctl drain`
@@ -62,20 +67,50 @@ enum Fault {
     Kill,
     /// The phone system closes the links of both nodes once.
     Link,
+    /// One of two servers closes its connections, and stays away.
+    ServerCloses,
+    /// One of two servers stops answering, as in a power cut.
+    ServerSilent,
+    /// Both servers are restarted in turn, each when the status allows it.
+    ServersRestart,
 }
 
 impl Fault {
     fn is_planned(self) -> bool {
         matches!(self, Self::Drain | Self::Stop | Self::Setting)
     }
+
+    fn hits_a_server(self) -> bool {
+        matches!(self, Self::ServerCloses | Self::ServerSilent | Self::ServersRestart)
+    }
+
+    /// The time within which every call must be shown. `None`: a call may be hidden.
+    fn shown_within_ms(self, has_monitors: bool) -> Option<f64> {
+        match self {
+            Self::Drain | Self::Stop | Self::Setting => Some(500.0),
+            Self::ServerCloses | Self::ServersRestart if has_monitors => Some(1_500.0),
+            Self::ServerSilent if has_monitors => Some(6_000.0),
+            _ => None,
+        }
+    }
+}
+
+/// One user's attempts to dial.
+struct Command {
+    phone: String,
+    /// The time until a MakeCall was done.
+    done_ms: f64,
+    /// The first attempt has failed.
+    was_refused: bool,
 }
 
 /// The result of one fault at one build.
 struct Figures {
     /// For each call, the time in ms until its client showed it. `None`: the caller gave up first.
     calls: Vec<Option<f64>>,
-    /// For each user who dialled, the time in ms until a MakeCall was done, and whether the first one was refused.
-    commands: Vec<(f64, bool)>,
+    commands: Vec<Command>,
+    /// The phones whose command was sent to a silent server. It must not be sent again, so it fails.
+    unanswered: BTreeSet<String>,
     /// The duration of a planned move.
     took_s: f64,
     followed_s: f64,
@@ -93,11 +128,12 @@ impl Figures {
     }
 
     fn refused_commands(&self) -> f64 {
-        self.commands.iter().filter(|(_, was_refused)| *was_refused).count() as f64
+        let refused = self.commands.iter().filter(|command| command.was_refused);
+        refused.filter(|command| !self.unanswered.contains(&command.phone)).count() as f64
     }
 
     fn command_ms(&self, per_cent: usize) -> f64 {
-        percentile(self.commands.iter().map(|(ms, _)| *ms), per_cent)
+        percentile(self.commands.iter().map(|command| command.done_ms), per_cent)
     }
 }
 
@@ -108,7 +144,8 @@ impl Capacity {
         let mut failures = Vec::new();
         for (nth, (fault, has_monitors)) in self.cases().into_iter().enumerate() {
             let monitors = if has_monitors { ", standby monitors" } else { "" };
-            let name = format!("{users} users, {} requests/s{monitors}, {fault:?}", self.requests_per_s).to_lowercase();
+            let value = fault.to_possible_value().context("a fault has no name")?;
+            let name = format!("{users} users, {} requests/s{monitors}, {}", self.requests_per_s, value.get_name());
             let mut of_builds = Vec::new();
             for build in builds {
                 eprintln!("  {}: {name} ...", build.name);
@@ -132,6 +169,7 @@ impl Capacity {
             match self.standby_monitors {
                 Some(has_monitors) => cases.push((fault, has_monitors)),
                 None if fault.is_planned() => cases.push((fault, false)),
+                None if matches!(fault, Fault::ServerSilent | Fault::ServersRestart) => cases.push((fault, true)),
                 None => cases.extend([(fault, false), (fault, true)]),
             }
         }
@@ -144,7 +182,12 @@ impl Capacity {
     }
 
     async fn run(&self, build: &Build, users: usize, fault: Fault, has_monitors: bool) -> Result<Figures> {
-        let variant = Variant { link_keys: link_keys(has_monitors), has_one_link: true, ..Variant::default() };
+        let variant = Variant {
+            link_keys: link_keys(has_monitors),
+            has_one_link: !fault.hits_a_server(),
+            has_default_heartbeat: fault.hits_a_server(),
+            ..Variant::default()
+        };
         let mut site = Site::start(build, users, variant).await?;
         let node = site.prepare(Load::Idle).await?;
         let mut idle = Vec::from_iter(0..users);
@@ -152,13 +195,18 @@ impl Capacity {
         let dialling = site.draw(&mut idle, users / 4);
         let idle = BTreeSet::from_iter(site.draw(&mut idle, users).iter().map(phone_of));
         let mut requests = Requests::when_quiet(site.pbx()?).await?;
+        let links = site.place.ctl_json(node, &["links"]).await?;
+        let phones_hit = links[0]["sessions"].as_u64().context("the node has no link")? as usize;
+        ensure!(phones_hit >= users / 3, "the first link has only {phones_hit} sessions");
         limit_requests(site.pbx()?, self.requests_per_s);
 
         let began = Instant::now();
         let is_over = Cell::new(false);
         let patience = PATIENCE + 10 * self.least_recovery(users);
         let causing = async {
-            timeout(patience, cause(&site, build, fault, node)).await.context("the move does not end")??;
+            timeout(patience, cause(&site, build, fault, has_monitors, node))
+                .await
+                .context("the move does not end")??;
             let took_s = began.elapsed().as_secs_f64();
             sleep_until((began + self.least_recovery(users).max(LOAD_MIN)).into()).await;
             is_over.set(true);
@@ -173,19 +221,28 @@ impl Capacity {
         let calling = repeat(CALL_INTERVAL, &is_over, &called, async |user, at| call(&site, user, at).await);
         let (took_s, commands, calls) = tokio::try_join!(causing, commanding, calling)?;
         requests.read_until_quiet(patience).await?;
-        Ok(Figures {
+        let mut figures = Figures {
             calls,
             commands,
+            unanswered: BTreeSet::new(),
             took_s,
-            followed_s: requests.followed_s(users),
+            followed_s: requests.followed_s(phones_hit),
             requests_per_phone: requests.count() as f64 / users as f64,
             requests_per_idle_phone: requests.count_for(&idle) as f64 / idle.len() as f64,
-        })
+        };
+        if fault == Fault::ServerSilent {
+            // The server now reads what its old connections have received.
+            limit_requests(site.pbx()?, 0);
+            site.control(Request::Heal { link: None }).await?;
+            requests.read_until_quiet(patience).await?;
+            figures.unanswered = requests.dialled_at(SERVERS[0]);
+        }
+        Ok(figures)
     }
 }
 
-/// Returns when a planned move has ended, and otherwise at once.
-async fn cause(site: &Site, build: &Build, fault: Fault, node: u32) -> Result<()> {
+/// Returns when a planned move or the last restart has ended, and otherwise at once.
+async fn cause(site: &Site, build: &Build, fault: Fault, has_monitors: bool, node: u32) -> Result<()> {
     let pair = &site.place.pair;
     match fault {
         Fault::Drain => _ = site.place.ctl_json(node, &["drain"]).await?,
@@ -201,9 +258,37 @@ async fn cause(site: &Site, build: &Build, fault: Fault, node: u32) -> Result<()
             site.place.ctl_json(node, &["config", "apply", &file.to_string_lossy()]).await?;
         }
         Fault::Kill => pair.signal(node, "KILL")?,
-        Fault::Link => site.control(Request::Drop { link: "pbx1".to_owned() }).await?,
+        Fault::Link => site.control(Request::Drop { link: SERVERS[0].to_owned() }).await?,
+        Fault::ServerCloses => stop(site, SERVERS[0]).await?,
+        Fault::ServerSilent => site.control(Request::Freeze { link: SERVERS[0].to_owned(), on: true }).await?,
+        Fault::ServersRestart => {
+            for server in SERVERS {
+                while !may_restart_a_server(site, node, has_monitors && !build.is_reference).await {
+                    sleep(STATUS_POLL_INTERVAL).await;
+                }
+                stop(site, server).await?;
+                sleep(SERVER_RESTART).await;
+                site.control(Request::Heal { link: None }).await?;
+            }
+        }
     }
     Ok(())
+}
+
+async fn stop(site: &Site, server: &str) -> Result<()> {
+    for request in stop_server(server) {
+        site.control(request).await?;
+    }
+    Ok(())
+}
+
+/// Unless the pair `spreads_monitors` over the servers, its status only shows that all is well again.
+async fn may_restart_a_server(site: &Site, node: u32, spreads_monitors: bool) -> bool {
+    let status = site.place.ctl_json(node, &["status"]).await.unwrap_or_default();
+    if !spreads_monitors {
+        return status["health"]["level"] == "ok";
+    }
+    status["health"]["says"].as_str().is_some_and(|says| says.contains("may be restarted"))
 }
 
 async fn is_link_back(site: &Site, node: u32) -> bool {
@@ -220,12 +305,12 @@ async fn call(site: &Site, user: &RccUser, planned_at: Instant) -> Result<Option
     Ok(shown_ms)
 }
 
-async fn command(site: &Site, user: &RccUser, planned_at: Instant) -> Result<(f64, bool)> {
+async fn command(site: &Site, user: &RccUser, planned_at: Instant) -> Result<Command> {
     let refusals = Cell::new(0);
     dial(user, &refusals).await?;
     let done_ms = ms_since(planned_at);
     site.control(Request::Hangup { device: phone_of(user), call: None }).await?;
-    Ok((done_ms, refusals.get() > 0))
+    Ok(Command { phone: phone_of(user), done_ms, was_refused: refusals.get() > 0 })
 }
 
 /// Starts an action of the next user at each interval, until `is_over`. Each action gets its planned start, so a busy
@@ -264,16 +349,20 @@ fn add_rows(
         table.add(&format!("{name}: {what}"), goal, values);
     };
     let goal_if = |has_goal: bool, limit: f64| if has_goal { Goal::AtMost(limit) } else { Goal::None };
-    let is_planned = fault.is_planned();
+    let shown_within_ms = fault.shown_within_ms(has_monitors);
     let is_kill = fault == Fault::Kill;
     let standby_takes_over = is_kill && has_monitors;
 
     add("calls", Goal::None, |run| run.calls.len() as f64);
-    add("calls never shown", goal_if(is_planned, 0.0), Figures::hidden_calls);
-    add("latest call shown, ms", goal_if(is_planned, 500.0), Figures::latest_call_ms);
-    if is_planned {
+    add("calls never shown", goal_if(shown_within_ms.is_some(), 0.0), Figures::hidden_calls);
+    add("latest call shown, ms", shown_within_ms.map_or(Goal::None, Goal::AtMost), Figures::latest_call_ms);
+    if fault.is_planned() || fault == Fault::ServersRestart {
         add("the whole move, s", Goal::None, |run| run.took_s);
-    } else if !standby_takes_over {
+    } else if fault.hits_a_server() && !has_monitors {
+        // The server had half of the phones.
+        let goal = goal_if(fault == Fault::ServerCloses, least_recovery.as_secs_f64() / 2.0 + 2.0);
+        add("its phones are followed again, s", goal, |run| run.followed_s);
+    } else if !fault.hits_a_server() && !standby_takes_over {
         let a_tenth_more = (least_recovery.as_secs_f64() * 11.0).round() / 10.0;
         add("all phones are followed again, s", goal_if(!is_kill, a_tenth_more), |run| run.followed_s);
     }
@@ -282,7 +371,10 @@ fn add_rows(
         run.requests_per_idle_phone
     });
     add("commands", Goal::None, |run| run.commands.len() as f64);
+    if fault == Fault::ServerSilent {
+        add("commands sent to the silent server", Goal::None, |run| run.unanswered.len() as f64);
+    }
     add("commands refused", goal_if(!is_kill, 0.0), Figures::refused_commands);
     add("command p50, ms", Goal::None, |run| run.command_ms(50));
-    add("longest command, ms", Goal::AtMost(200.0), |run| run.command_ms(100));
+    add("longest command, ms", goal_if(!fault.hits_a_server(), 200.0), |run| run.command_ms(100));
 }

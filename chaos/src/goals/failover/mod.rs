@@ -94,7 +94,7 @@ impl Plan {
     ) -> Result<Vec<Samples>> {
         let Self { has_address, has_asterisk, .. } = *self;
         let link_keys = link_keys(has_monitors);
-        let variant = Variant { link_keys, has_asterisk, page_users: PAGE_USERS, has_address, has_one_link: false };
+        let variant = Variant { link_keys, has_asterisk, page_users: PAGE_USERS, has_address, ..Variant::default() };
         let mut running = None;
         let mut all = Vec::new();
         for &(load, fault) in cases {
