@@ -44,6 +44,8 @@ faults! {
     LinkFlaps = "one node's links flap",
     LinksFlapInTurn = "both nodes' links fail in turn",
     RestartWithoutLink = "node restarted while its links are refused",
+    ServerCloses = "one server of the PBX closes and refuses its links",
+    ServerSilent = "one server of the PBX goes silent",
     NameServerSilent = "first name server silent, links closed",
     NameServersSilent = "all name servers silent, links closed",
     Delay = "packets delayed",
@@ -120,6 +122,8 @@ impl Kind {
             Self::Intruders | Self::Slowloris | Self::Torture => Some(150),
             Self::NameServerSilent => Some(1_000),
             Self::NameServersSilent => Some(2_000),
+            Self::ServerCloses => Some(1_500),
+            Self::ServerSilent => Some(6_000),
             _ => self.handover_ms(),
         }
     }
@@ -136,7 +140,12 @@ impl Kind {
     /// Whether it tests the handover. Such a fault must last longer than most.
     pub fn tests_handover(self) -> bool {
         self.handover_ms().is_some()
+            || self.hits_a_server()
             || matches!(self, Self::LinkFlaps | Self::LinksFlapInTurn | Self::RestartWithoutLink)
+    }
+
+    pub fn hits_a_server(self) -> bool {
+        matches!(self, Self::ServerCloses | Self::ServerSilent)
     }
 
     pub fn silences_names(self) -> bool {

@@ -3,7 +3,7 @@
 //! | module | content |
 //! |---|---|
 //! | [`history`] | the recorded observations of a run, sealed |
-//! | [`check`] | the invariants I1 to I32: pure functions over a history |
+//! | [`check`] | the invariants I1 to I33: pure functions over a history |
 //! | [`live`] | a pair on this machine, broken while users make calls |
 //! | `sim` (feature `sim`) | consensus, records and sessions on simulated time, network and disks; a seed is a run |
 //! | `goals` | speed and size, beside a released version |

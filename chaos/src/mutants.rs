@@ -87,6 +87,8 @@ const ALL: &[Planted] = &[
     Planted { profile: Profile::Churn, ..planted(Mutant::EndForgotten, &["I7"], 200, 25) },
     Planted { profile: Profile::Links, ..planted(Mutant::LinkLossIgnored, &["I21"], 50, 2) },
     Planted { profile: Profile::Links, ..planted(Mutant::HoldDownIgnored, &["I21"], 100, 14) },
+    Planted { profile: Profile::Servers, ..planted(Mutant::LinkLossIgnored, &["I33"], 16, 1) },
+    Planted { profile: Profile::Servers, ..planted(Mutant::HoldDownIgnored, &["I21"], 32, 12) },
     alone(Mutant::NeverAlone, &["I22"], 40, 15),
     alone(Mutant::HeartbeatsSuffice, &["I22"], 40, 6),
     alone(Mutant::AlonePassesHealthCheck, &["I23"], 100, 1),

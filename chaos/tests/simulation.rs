@@ -47,3 +47,11 @@ fn a_planned_move_at_a_slow_pbx_hides_no_call() {
     let findings = lyncpin_chaos::check::all(&outcome.history.unwrap());
     assert!(findings.iter().any(|finding| finding.id == "I31" && finding.observed > 0), "no phone has rung");
 }
+
+#[test]
+fn the_phones_of_a_lost_server_are_followed_at_the_other_one() {
+    let outcome = run_seed(1, Profile::Servers, true);
+    assert_eq!(outcome.violations, Vec::new());
+    let findings = lyncpin_chaos::check::all(&outcome.history.unwrap());
+    assert!(findings.iter().any(|finding| finding.id == "I33" && finding.observed > 0), "no phone has rung");
+}

@@ -21,6 +21,7 @@ pub(crate) mod presence;
 mod questions;
 mod recovery;
 mod repeats;
+mod servers;
 mod sessions;
 mod slow_disks;
 pub(crate) mod trunk;
@@ -40,7 +41,7 @@ use crate::history::{History, What};
 /// The result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// `I1` to `I32`.
+    /// `I1` to `I33`.
     pub id: String,
     pub title: String,
     /// Number of observations checked; 0: this run does not test the invariant.
@@ -99,6 +100,7 @@ const CHECKS: &[Check] = &[
     ("I30", "a call in which nothing has changed causes no event, whatever node or link fails", unchanged::check),
     ("I31", "a planned move hides no call: each is shown within 0.5 s, however slow the PBX is", planned_moves::check),
     ("I32", "every signed-in phone is monitored, or its node reports it as not monitored", monitors::check),
+    ("I33", "if another server of the PBX answers, every phone is followed again in time", servers::check),
 ];
 
 /// How long the machine itself was stalled between these two times. A stall is recorded at its end.

@@ -9,7 +9,7 @@ use super::{Breach, Checked};
 use crate::fault::Kind;
 use crate::history::{History, What};
 
-const SHOWN_WITHIN_US: u64 = 500_000;
+pub(super) const SHOWN_WITHIN_US: u64 = 500_000;
 
 pub fn check(history: &History) -> Checked {
     let mut moved_us = u64::MAX;
@@ -21,7 +21,11 @@ pub fn check(history: &History) -> Checked {
             _ => failed_us = failed_us.min(fault.began_us),
         }
     }
+    calls_are_shown(history, |at_us| moved_us <= at_us && at_us + SHOWN_WITHIN_US < failed_us, "nothing has failed")
+}
 
+/// Checks the calls that begin to ring at a promised time. `reason`: why they must be shown.
+pub(super) fn calls_are_shown(history: &History, is_promised: impl Fn(u64) -> bool, reason: &str) -> Checked {
     let mut signed_in = BTreeSet::new();
     let mut calls = BTreeSet::new();
     let mut rings = Vec::new();
@@ -33,8 +37,7 @@ pub fn check(history: &History) -> Checked {
             What::PbxEvent { user, event, call, .. } => {
                 // An outgoing call has other events before this one.
                 let is_ring = calls.insert((user, call)) && event == "DeliveredEvent";
-                let is_promised = moved_us <= entry.at_us && entry.at_us + SHOWN_WITHIN_US < failed_us;
-                if is_ring && is_promised && signed_in.contains(user) {
+                if is_ring && is_promised(entry.at_us) && signed_in.contains(user) {
                     rings.push((entry.at_us, user, call));
                 }
             }
@@ -50,7 +53,7 @@ pub fn check(history: &History) -> Checked {
             Some(&at_us) => format!("was shown after {} ms", (at_us - rang_us) / 1000),
             None => "was never shown".to_owned(),
         };
-        breaches.push(Breach::at(rang_us, format!("user {user}: call {call} {result}, although nothing has failed")));
+        breaches.push(Breach::at(rang_us, format!("user {user}: call {call} {result}, although {reason}")));
     }
     (rings.len(), breaches)
 }

@@ -53,6 +53,9 @@ pub struct Run {
     pub ease: u32,
     /// On simulated time. Only users and PBX observed the run, and the network between nodes delays packets.
     pub is_simulated: bool,
+    pub has_standby_monitors: bool,
+    /// The time that a simulated PBX needs for the requests which follow all phones again (I33).
+    pub monitoring_ms: u64,
     pub bounds: Bounds,
     /// Entries that were lost because a buffer was full. If not 0, the run proves nothing.
     pub lost: u64,

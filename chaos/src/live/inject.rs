@@ -245,6 +245,9 @@ impl Injection {
             Kind::PbxSlow | Kind::PbxDrops | Kind::PbxTwice | Kind::PbxFreeze | Kind::PbxRestart => {
                 (self.proof, self.undo) = pbx_faults::inject(site, self.kind, rng).await?;
             }
+            Kind::ServerCloses | Kind::ServerSilent => {
+                (self.proof, self.undo) = link_faults::fail_server(site, self.kind).await?;
+            }
             Kind::CentreSwitchover | Kind::PoolRestart | Kind::PoolLoss | Kind::PoolCut => {
                 self.proof = presence_faults::inject(site, self.kind).await?;
             }

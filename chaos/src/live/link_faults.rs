@@ -1,9 +1,10 @@
-//! Faults of one node's links to the PBX, while the other node's links work.
+//! Faults of the links of one node, or to one server of the PBX, while the other links work.
 
 use std::time::Duration;
 
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::pbx_control::PbxControl;
+use lyncpin_lab::pbx::stop_server;
 use tokio::time::sleep;
 
 use super::LiveError;
@@ -30,6 +31,23 @@ pub async fn inject(site: &mut Site, kind: Kind, node: u32, rng: &mut Rng) -> Re
         site.start_node(node)?;
     }
     Ok((proof, undo))
+}
+
+/// Fails the links of both nodes to one server. The second server goes silent, because the first one's sessions move there.
+pub async fn fail_server(site: &Site, kind: Kind) -> Result<(Proof, Undo), LiveError> {
+    let proof = Proof::Rises(links_lost, links_lost(site), "times a node has logged that a link is down");
+    for node in [1, 2] {
+        let requests = match kind {
+            Kind::ServerCloses => stop_server(&format!("n{node}cm1")),
+            _ => vec![Request::Freeze { link: format!("n{node}cm2"), on: true }],
+        };
+        for request in requests {
+            if !site.pbx.control(request).await.is_ok() {
+                return Err(LiveError::Unavailable("a fault of the PBX: it refused"));
+            }
+        }
+    }
+    Ok((proof, Undo::Pbx(vec![Request::Heal { link: None }])))
 }
 
 /// Closes the links of both nodes once, so that each must look up the PBX again and no handover hides a failure.

@@ -107,6 +107,7 @@ scenarios! {
     "balancer", "the balancer is frozen, later killed", [(BalancerPause, NoNode), (BalancerKill, NoNode)];
     "pbx", "the PBX answers late, drops answers, answers twice, freezes, restarts", [
         (PbxSlow, NoNode), (PbxDrops, NoNode), (PbxTwice, NoNode), (PbxFreeze, NoNode), (PbxRestart, NoNode)];
+    "servers", "one server of the PBX closes its links, and later the other one goes silent", [(ServerCloses, NoNode), (ServerSilent, NoNode)];
     "flood", "OPTIONS as fast as four connections take them", [(Flood, NoNode)];
     "slow-reader", "one front end reads slowly, another one only after it has written 10 MB", [(SlowReader, NoNode)];
     "phone-page", "six people dial on the phone page, behind the example HAProxy; the owner is killed, frozen and stopped", [
@@ -202,7 +203,7 @@ impl Scenario {
     /// users are served again.
     pub fn length_min_ms(&self) -> u64 {
         let share_ms = |(kind, _): &(Kind, Target)| match kind {
-            Kind::LinkSilent => 36_000,
+            Kind::LinkSilent | Kind::ServerSilent => 36_000,
             kind if kind.leaves_a_node_alone() => 36_000,
             Kind::PbxFreeze if self.name == "long-outage" => 52_000,
             Kind::NameServerSilent => 30_000,

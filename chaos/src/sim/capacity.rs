@@ -18,7 +18,7 @@ pub const DIALLING_USERS: u64 = 3;
 /// By then all users have signed in, and the limit begins.
 const CALM_AT_MS: u64 = 2_500;
 /// Each fault is given the time for this many requests for each phone.
-const REQUESTS_PER_PHONE: u64 = 3;
+pub const REQUESTS_PER_PHONE: u64 = 3;
 const CALLS_PER_S: u64 = 4;
 /// The rate of every sixth run, at which some calls begin within the short pause of a moving session.
 const RUSH_CALLS_PER_S: u64 = 40;

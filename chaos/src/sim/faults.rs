@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use super::host::voter;
 use super::pbx::Way;
-use super::plan::{ALL, DATA, Fault, Planned};
+use super::plan::{ALL, DATA, Fault, Planned, nodes};
 use super::random;
 use super::run::{CONVERGENCE_MS, World};
 use super::run_log::log_line;
@@ -43,6 +43,8 @@ impl Fault {
             Self::LinkSilent { node } => (Kind::LinkSilent, vec![node]),
             Self::LinkFlaps { node } => (Kind::LinkFlaps, vec![node]),
             Self::LinksFlapInTurn { .. } => (Kind::LinksFlapInTurn, DATA.to_vec()),
+            Self::ServerCloses { only, .. } => (Kind::ServerCloses, nodes(only)),
+            Self::ServerSilent { only, .. } => (Kind::ServerSilent, nodes(only)),
             Self::PbxLimit { .. } => (Kind::PbxSlow, DATA.to_vec()),
             Self::PbxRestart { .. } => (Kind::PbxRestart, DATA.to_vec()),
             Self::CutLog { .. } | Self::Import { .. } | Self::LeaderMoves => return None,
@@ -132,6 +134,8 @@ impl World {
             Fault::LinkSilent { node } => return self.break_link(node, Way::Silent, lasts).await,
             Fault::LinkFlaps { node } => return self.flap(Kind::LinkFlaps, node, lasts).await,
             Fault::LinksFlapInTurn { node } => return self.flap(Kind::LinksFlapInTurn, node, lasts).await,
+            Fault::ServerCloses { server, only } => return self.break_server(server, only, Way::Refused, lasts).await,
+            Fault::ServerSilent { server, only } => return self.break_server(server, only, Way::Silent, lasts).await,
             Fault::PbxLimit { requests_per_s } => self.pbx.limit_requests(requests_per_s),
             Fault::PbxRestart { notice } => return self.pbx.restart(notice, lasts).await,
             Fault::Import { records } => return self.import(records).await,

@@ -34,7 +34,7 @@ use super::clocks::Clocks;
 use super::host::{Running, voter};
 use super::link;
 use super::net::{Answer, Net, Question, machine_of};
-use super::pbx::{Origin, Pbx};
+use super::pbx::{Origin, Pbx, Route};
 use super::plan::{DATA, Plan};
 use super::trunk::Trunks;
 use super::users::Hub;
@@ -42,7 +42,8 @@ use super::users::Hub;
 /// The data nodes of one run.
 pub struct Gateways {
     rules: Arc<Rules>,
-    link: Cti,
+    /// One for each server of the PBX, in their order.
+    links: Vec<Cti>,
     pub clocks: Rc<Clocks>,
     net: Net,
     pbx: Pbx,
@@ -58,7 +59,7 @@ pub struct Gateways {
 impl Gateways {
     pub fn new(plan: &Plan, rules: Arc<Rules>, net: Net, pbx: Pbx, hub: Hub) -> Self {
         Self {
-            link: link::config(plan, rules.request_timeout_ms),
+            links: plan.servers().iter().map(|server| link::config(plan, *server, rules.request_timeout_ms)).collect(),
             rules,
             clocks: Rc::new(Clocks::new(plan.seed, net.clone())),
             net,
@@ -89,13 +90,16 @@ impl Gateways {
     /// Serves on the machine's task set, from the node's join until its process must exit.
     pub async fn run(&self, running: &Running, mode: Mode, records: Records, notices: Watch) -> Stopped {
         let machine = running.machine;
-        let origin = Origin { machine, incarnation: records.incarnation().0 };
+        let incarnation = records.incarnation().0;
         let peers = Arc::new(SimulatedPeers { local: running.local.clone(), net: self.net.clone() });
-        let links = Links::new([(link::NAME.to_owned(), None)]).expect("one link is allowed");
+        let links = Links::new(self.links.iter().map(|link| (link.name.clone(), None))).expect("two links are allowed");
         let alone =
             Node::new(self.rules.clone(), self.clocks.at(machine).clock(), records, links, self.connect(machine, mode));
         let node = Arc::new(alone::in_mode(mode, Node { peers: Some(peers.clone()), ..alone }));
-        link::start(&node, self.pbx.port.clone(), origin, self.link.clone());
+        for (server, config) in (1..).zip(&self.links) {
+            let origin = Origin { route: Route { machine, server }, incarnation };
+            link::start(&node, self.pbx.port.clone(), origin, config.clone());
+        }
         if mode == Mode::Paired {
             spawn_local(handover::run(node.clone()));
         }

@@ -22,22 +22,19 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::pbx::{Caller, Connection, Origin, Port, ToPbx};
-use super::plan::{Plan, Profile};
+use super::plan::Plan;
 
-pub const NAME: &str = "cm1";
-
-/// The settings of both nodes' links. The heartbeat is the default; the other times are those of a run.
-pub fn config(plan: &Plan, request_timeout_ms: u64) -> Cti {
+/// The settings of both nodes' links to a server. The heartbeat is the default; the other times are those of a run.
+pub fn config(plan: &Plan, server: u64, request_timeout_ms: u64) -> Cti {
     Cti {
-        name: NAME.to_owned(),
+        name: format!("cm{server}"),
         request_timeout_ms,
         connect_timeout_ms: request_timeout_ms,
         backoff_min_ms: 200,
         backoff_max_ms: 400,
         // A takeover follows phones ahead of their sessions only if there are more than this.
         recovery_window: if plan.seed % 3 == 2 { 2 } else { Cti::default().recovery_window },
-        // The other profiles' faults begin before a standby has its monitors.
-        standby_monitors: plan.profile == Profile::Capacity && plan.seed % 5 < 2,
+        standby_monitors: plan.has_standby_monitors(),
         ..Cti::default()
     }
 }
@@ -66,7 +63,7 @@ pub fn start(node: &Arc<Node>, port: Port, origin: Origin, config: Cti) {
             }
         }
     };
-    let entry = node.links.by_name(NAME).expect("the node has this link").clone();
+    let entry = node.links.by_name(&config.name).expect("the node has this link").clone();
     let link = LinkActor::new(config, Box::new(wire), Arc::new(connector)).on_sent(Box::new(name_caller));
     link.start_in(node, entry, Actor::start);
 }

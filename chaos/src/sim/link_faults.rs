@@ -5,8 +5,8 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 use super::net::Conditions;
-use super::pbx::Way;
-use super::plan::{DATA, Fault, Plan, Planned, Profile};
+use super::pbx::{Route, Way};
+use super::plan::{DATA, Fault, Plan, Planned, Profile, SERVERS, nodes};
 use super::random::{self, Random};
 use super::run::World;
 use crate::fault::Kind;
@@ -51,11 +51,22 @@ impl Plan {
 }
 
 impl World {
-    /// The way from `node` to the PBX is like this for a time.
+    /// The way from `node` to a PBX with one server is like this for a time.
     pub(super) async fn break_link(&self, node: u64, way: Way, lasts: Duration) {
-        self.pbx.set_way(node, way);
+        self.break_server(SERVERS[0], Some(node), way, lasts).await;
+    }
+
+    /// The way to `server` is like this for a time, from `only` this node or from both.
+    pub(super) async fn break_server(&self, server: u64, only: Option<u64>, way: Way, lasts: Duration) {
+        self.set_ways(server, only, way);
         sleep(lasts).await;
-        self.pbx.set_way(node, Way::Open);
+        self.set_ways(server, only, Way::Open);
+    }
+
+    fn set_ways(&self, server: u64, only: Option<u64>, way: Way) {
+        for machine in nodes(only) {
+            self.pbx.set_way(Route { machine, server }, way);
+        }
     }
 
     pub(super) async fn flap(&self, kind: Kind, first: u64, lasts: Duration) {
@@ -72,6 +83,6 @@ impl World {
         };
         // Err: always, at the end of the fault.
         let _: Result<(), _> = timeout(lasts, flapping).await;
-        DATA.into_iter().for_each(|node| self.pbx.set_way(node, Way::Open));
+        self.set_ways(SERVERS[0], None, Way::Open);
     }
 }

@@ -33,6 +33,7 @@ mod reverts;
 mod run;
 pub mod run_log;
 mod serve;
+mod servers;
 mod shrink;
 mod stalls;
 mod trunk;

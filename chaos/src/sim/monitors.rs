@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use lyncpin::actor::node::Node;
@@ -11,7 +10,6 @@ use lyncpin::id::SessionId;
 use lyncpin::machine::session::Session;
 use tokio::time::sleep;
 
-use super::link;
 use super::plan::DATA;
 use super::run::World;
 use super::users::{Machines, device};
@@ -34,13 +32,12 @@ impl World {
                 let mut reported = 0;
                 // A node that is not ready, or whose link is down, reports that instead.
                 if let Some(node) = self.gateways.node(machine)
-                    && let Some(link) = node.links.by_name(link::NAME)
                     && self.is_healthy(machine)
-                    && link.is_up()
+                    && node.links.iter().all(|link| link.is_up())
                 {
                     add_dialogs(&node, &mut dialogs);
                     users = self.unmonitored(machine, &node, &dialogs);
-                    reported = link.unmonitored_phones.load(Ordering::Relaxed);
+                    reported = node.links.unmonitored_phones();
                 }
                 self.notes.add(What::Unmonitored { node: machine as u32, users, reported });
             }

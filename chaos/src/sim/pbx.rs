@@ -16,15 +16,22 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::notes::Notes;
-use super::plan::DATA;
+use super::plan::{DATA, SERVERS};
 use super::random;
 use super::run_log::{RunLog, log_line};
 use crate::history::{Asked, What};
 
+/// The two ends of a link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Route {
+    pub machine: u64,
+    pub server: u64,
+}
+
 /// The sender of a service. A PBX sees only the machine's address; the incarnation is for the checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Origin {
-    pub machine: u64,
+    pub route: Route,
     /// The incarnation that sends.
     pub incarnation: u64,
 }
@@ -46,7 +53,7 @@ pub struct Caller {
     pub device: String,
 }
 
-/// The network between one machine and the PBX.
+/// The network between one machine and one server of the PBX.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Way {
     #[default]
@@ -76,7 +83,7 @@ enum Post {
     Open { origin: Origin, port: Port, opened: oneshot::Sender<Connection> },
     Send(Sent),
     Close { link: u64 },
-    SetWay { machine: u64, way: Way },
+    SetWay { route: Route, way: Way },
     Ring { device: String },
     HangUp { device: String },
     SwitchStops(RestartNotice),
@@ -117,8 +124,7 @@ struct State {
     /// By cross-reference id.
     monitors: BTreeMap<String, Monitor>,
     links: BTreeMap<u64, Link>,
-    /// By machine.
-    ways: BTreeMap<u64, Way>,
+    ways: BTreeMap<Route, Way>,
     /// Attempts to connect over a silent way.
     unanswered: Vec<oneshot::Sender<Connection>>,
     next_xref: u64,
@@ -140,7 +146,7 @@ struct Monitor {
 
 /// The PBX's end of one CTI link, with the messages that a fault holds back.
 struct Link {
-    machine: u64,
+    route: Route,
     back: mpsc::UnboundedSender<Received>,
     /// A stream keeps its order.
     last_in: Instant,
@@ -221,8 +227,8 @@ impl Pbx {
         (Self { port: Port(post), state: state.clone() }, work(state, posted))
     }
 
-    pub fn set_way(&self, machine: u64, way: Way) {
-        self.port.post(Post::SetWay { machine, way });
+    pub fn set_way(&self, route: Route, way: Way) {
+        self.port.post(Post::SetWay { route, way });
     }
 
     /// A call from outside, which rings until [`Pbx::hang_up`].
@@ -251,7 +257,7 @@ impl Pbx {
         let state = self.state.borrow();
         let mut devices = BTreeSet::new();
         for monitor in state.monitors.values() {
-            if state.links.get(&monitor.link).is_some_and(|link| link.machine == machine) {
+            if state.links.get(&monitor.link).is_some_and(|link| link.route.machine == machine) {
                 devices.insert(monitor.device.clone());
             }
         }
@@ -260,7 +266,9 @@ impl Pbx {
 
     pub fn stop_faults(&self) {
         for machine in DATA {
-            self.set_way(machine, Way::Open);
+            for server in SERVERS {
+                self.set_way(Route { machine, server }, Way::Open);
+            }
         }
         self.state.borrow_mut().takes_ms = 1..5;
     }
@@ -312,13 +320,13 @@ impl State {
         Duration::from_millis(random::within(self.takes_ms.clone()))
     }
 
-    fn way(&self, machine: u64) -> Way {
-        self.ways.get(&machine).copied().unwrap_or_default()
+    fn way(&self, route: Route) -> Way {
+        self.ways.get(&route).copied().unwrap_or_default()
     }
 
     fn take(&mut self, post: Post, agenda: &mut Agenda) {
         match post {
-            Post::Open { origin, port, opened } => match self.way(origin.machine) {
+            Post::Open { origin, port, opened } => match self.way(origin.route) {
                 // Err: the node no longer waits, and the connection closes.
                 Way::Open => drop(opened.send(self.open(origin, port))),
                 Way::Refused => {}
@@ -344,11 +352,11 @@ impl State {
                 }
             }
             Post::Close { link } => drop(self.links.remove(&link)),
-            Post::SetWay { machine, way } => {
-                self.ways.insert(machine, way);
+            Post::SetWay { route, way } => {
+                self.ways.insert(route, way);
                 match way {
-                    Way::Open => self.release(machine, agenda),
-                    Way::Refused => self.cut(machine, agenda),
+                    Way::Open => self.release(route, agenda),
+                    Way::Refused => self.cut(route, agenda),
                     Way::Silent => {}
                 }
             }
@@ -387,14 +395,8 @@ impl State {
     fn open(&mut self, origin: Origin, port: Port) -> Connection {
         let (back, received) = mpsc::unbounded_channel();
         let now = Instant::now();
-        let link = Link {
-            machine: origin.machine,
-            back,
-            last_in: now,
-            last_out: now,
-            held_in: Vec::new(),
-            held_out: Vec::new(),
-        };
+        let link =
+            Link { route: origin.route, back, last_in: now, last_out: now, held_in: Vec::new(), held_out: Vec::new() };
         self.next_link += 1;
         self.links.insert(self.next_link, link);
         Connection { port, link: self.next_link, origin, received }
@@ -403,7 +405,7 @@ impl State {
     /// Only services take the PBX's time.
     fn forward(&mut self, sent: Sent, agenda: &mut Agenda) {
         let takes = if matches!(sent.message, ToPbx::Own(_)) { Duration::from_millis(1) } else { self.delay() };
-        let way = self.way(sent.origin.machine);
+        let way = self.way(sent.origin.route);
         let Some(end) = self.links.get_mut(&sent.link) else { return };
         if way == Way::Silent {
             return end.held_in.push(sent);
@@ -412,9 +414,9 @@ impl State {
         agenda.add(end.last_in, Scheduled::Arrives(sent));
     }
 
-    fn release(&mut self, machine: u64, agenda: &mut Agenda) {
+    fn release(&mut self, route: Route, agenda: &mut Agenda) {
         let mut held = Vec::new();
-        for link in self.links.values_mut().filter(|link| link.machine == machine) {
+        for link in self.links.values_mut().filter(|link| link.route == route) {
             // Err: the node has just closed the link.
             for what in link.held_out.drain(..) {
                 drop(link.back.send(what));
@@ -426,9 +428,9 @@ impl State {
         }
     }
 
-    fn cut(&mut self, machine: u64, agenda: &mut Agenda) {
-        let cut: Vec<u64> = self.links.iter().filter(|(_, link)| link.machine == machine).map(|(id, _)| *id).collect();
-        self.links.retain(|_, link| link.machine != machine);
+    fn cut(&mut self, route: Route, agenda: &mut Agenda) {
+        let cut: Vec<u64> = self.links.iter().filter(|(_, link)| link.route == route).map(|(id, _)| *id).collect();
+        self.links.retain(|_, link| link.route != route);
         agenda.steps.retain(|_, happens| match happens {
             Scheduled::Arrives(sent) => !cut.contains(&sent.link) || random::happens(500),
             Scheduled::IsServed(_) | Scheduled::Returns { .. } | Scheduled::Due(_) => true,
@@ -451,7 +453,7 @@ impl State {
             }
             Scheduled::Returns { link, what } => {
                 let Some(link) = self.links.get_mut(&link) else { return };
-                match self.ways.get(&link.machine) {
+                match self.ways.get(&link.route) {
                     Some(Way::Silent) => link.held_out.push(what),
                     // Err: the node has just closed the link.
                     _ => drop(link.back.send(what)),
@@ -484,10 +486,10 @@ impl State {
                 let (session, device) = caller.map(|Caller { session, device }| (session, device)).unzip();
                 let (outcome, events) = self.serve(link, device.as_deref(), &service, agenda);
                 let is_done = !matches!(outcome, Outcome::Failed(_));
-                let Origin { machine, incarnation } = origin;
+                let Origin { route: Route { machine, server }, incarnation } = origin;
                 log_line!(
                     self.run_log,
-                    "PBX   {} of {} by node {machine} incarnation {incarnation}: done {is_done}",
+                    "PBX   {} of {} by node {machine} incarnation {incarnation} at server {server}: done {is_done}",
                     describe(&service),
                     session.as_deref().unwrap_or("the link")
                 );

@@ -38,10 +38,12 @@ pub enum Profile {
     Lines,
     /// Many phones at a PBX with a limit of requests a second, which also restarts. Shows whether calls are hidden.
     Capacity,
+    /// One of the PBX's two servers closes, hangs or flaps. Shows whether its phones are followed at the other one.
+    Servers,
 }
 
 impl Profile {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Mixed,
         Self::Fence,
         Self::Stores,
@@ -54,6 +56,7 @@ impl Profile {
         Self::Reverts,
         Self::Lines,
         Self::Capacity,
+        Self::Servers,
     ];
 
     /// The name on the command line.
@@ -71,6 +74,7 @@ impl Profile {
             Self::Reverts => "reverts",
             Self::Lines => "lines",
             Self::Capacity => "capacity",
+            Self::Servers => "servers",
         }
     }
 }
@@ -127,6 +131,10 @@ pub enum Fault {
     LinkFlaps { node: u64 },
     /// The PBX closes and refuses the links of this node and of the other one in turn.
     LinksFlapInTurn { node: u64 },
+    /// One server of the PBX closes and refuses the links of `only` this node, or of both.
+    ServerCloses { server: u64, only: Option<u64> },
+    /// Packets are lost between one server of the PBX and `only` this node, or both.
+    ServerSilent { server: u64, only: Option<u64> },
     /// The PBX serves only this many requests a second, for both nodes together.
     PbxLimit { requests_per_s: u32 },
     /// The switch behind the PBX's CTI server restarts, and loses all monitors. Calls and links remain.
@@ -177,6 +185,8 @@ impl fmt::Display for Fault {
             Self::LinksFlapInTurn { node } => {
                 write!(f, "the links of both nodes fail in turn, first that of node {node}")
             }
+            Self::ServerCloses { server, only } => write!(f, "server {server} closes for nodes {:?}", nodes(*only)),
+            Self::ServerSilent { server, only } => write!(f, "server {server} is silent for nodes {:?}", nodes(*only)),
             Self::PbxLimit { requests_per_s } => write!(f, "the PBX serves {requests_per_s} requests a second"),
             Self::PbxRestart { notice } => write!(f, "the PBX restarts ({notice:?})"),
             Self::LeaderMoves => write!(f, "the leadership moves"),
@@ -223,8 +233,24 @@ pub struct Plan {
 
 pub const DATA: [u64; 2] = [1, 2];
 pub const ALL: [u64; 3] = [1, 2, 3];
+/// The servers of the PBX. Most profiles use only the first one.
+pub const SERVERS: [u64; 2] = [1, 2];
+
+/// Returns `only` this data node, or both.
+pub(super) fn nodes(only: Option<u64>) -> Vec<u64> {
+    only.map_or(DATA.to_vec(), |node| vec![node])
+}
 
 impl Plan {
+    pub(super) fn has_standby_monitors(&self) -> bool {
+        match self.profile {
+            Profile::Capacity => self.seed % 5 < 2,
+            Profile::Servers => self.seed % 2 == 1,
+            // The other profiles' faults begin before a standby has its monitors.
+            _ => false,
+        }
+    }
+
     pub fn of(seed: u64, profile: Profile) -> Self {
         if profile == Profile::Lease {
             return Self::within_a_lease(seed);
@@ -237,6 +263,7 @@ impl Plan {
             Profile::Reverts => return Self::with_a_revert(seed),
             Profile::Lines => return Self::between_sites(seed),
             Profile::Capacity => return Self::at_a_limited_pbx(seed),
+            Profile::Servers => return Self::with_two_servers(seed),
             Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,

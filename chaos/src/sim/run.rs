@@ -209,6 +209,9 @@ impl World {
         if plan.profile == Profile::Lines {
             spawn_local(self.clone().check_survival());
         }
+        if plan.profile == Profile::Servers {
+            spawn_local(self.clone().count_moves());
+        }
         if let Some(at_ms) = plan.raises_at_ms {
             spawn_local(self.clone().raise_feature_level(at_ms));
         }
@@ -228,7 +231,7 @@ impl World {
         for person in &self.people {
             workloads.push(match plan.profile {
                 Profile::Alone => spawn_local(self.clone().live_with_lost_dialogs(person.clone())),
-                Profile::Capacity if person.number > DIALLING_USERS => {
+                Profile::Capacity | Profile::Servers if person.number > DIALLING_USERS => {
                     spawn_local(self.clone().get_calls(person.clone()))
                 }
                 _ => spawn_local(person.clone().live(plan.idle_from_ms(), plan.pace_ms)),
@@ -376,7 +379,15 @@ impl World {
     fn history(&self) -> History {
         let Plan { seed, profile, .. } = *self.plan;
         let replay = format!("chaos story {seed} --profile {}", profile.name());
-        let run = Run { seed, scenario: profile.name().to_owned(), replay, is_simulated: true, ..Run::default() };
+        let run = Run {
+            seed,
+            scenario: profile.name().to_owned(),
+            replay,
+            is_simulated: true,
+            has_standby_monitors: self.plan.has_standby_monitors(),
+            monitoring_ms: self.plan.monitoring_ms(),
+            ..Run::default()
+        };
         History::new(run, self.notes.take())
     }
 }
