@@ -164,7 +164,7 @@ impl World {
                 }
             }
             Fault::Hold { from, to } => self.net.release(from, to),
-            Fault::PbxLimit { .. } => self.pbx.limit_requests(0),
+            Fault::PbxLimit { .. } => self.pbx.end_limit(),
             Fault::Blackout => {
                 for machine in &self.machines {
                     machine.borrow_mut().start();

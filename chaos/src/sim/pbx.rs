@@ -88,6 +88,7 @@ enum Post {
     HangUp { device: String },
     SwitchStops(RestartNotice),
     SwitchReturns,
+    LimitEnds,
 }
 
 /// A node's message to the PBX, with its origin and time.
@@ -241,9 +242,13 @@ impl Pbx {
         self.port.post(Post::HangUp { device });
     }
 
-    /// 0 removes the limit.
     pub fn limit_requests(&self, requests_per_s: u32) {
         self.state.borrow_mut().limit.set(requests_per_s);
+    }
+
+    /// The requests that wait are served at once, so an overload does not outlast its fault.
+    pub fn end_limit(&self) {
+        self.port.post(Post::LimitEnds);
     }
 
     pub async fn restart(&self, notice: RestartNotice, lasts: Duration) {
@@ -349,6 +354,13 @@ impl State {
             Post::SwitchReturns => {
                 if self.restart.take() != Some(RestartNotice::OnlyStops) {
                     self.report_status(agenda);
+                }
+            }
+            Post::LimitEnds => {
+                self.limit = RequestLimit::default();
+                for ((at, _), step) in std::mem::take(&mut agenda.steps) {
+                    let is_waiting = matches!(step, Scheduled::IsServed(_));
+                    agenda.add(if is_waiting { Instant::now() } else { at }, step);
                 }
             }
             Post::Close { link } => drop(self.links.remove(&link)),
