@@ -84,11 +84,11 @@ impl Fault {
         matches!(self, Self::ServerCloses | Self::ServerSilent | Self::ServersRestart)
     }
 
-    /// The time within which every call must be shown. `None`: a call may be hidden.
+    /// The time within which every call must be shown. `None`: there is no such goal.
     fn shown_within_ms(self, has_monitors: bool) -> Option<f64> {
         match self {
             Self::Drain | Self::Stop | Self::Setting => Some(500.0),
-            Self::ServerCloses | Self::ServersRestart if has_monitors => Some(1_500.0),
+            Self::ServerCloses if has_monitors => Some(1_500.0),
             Self::ServerSilent if has_monitors => Some(6_000.0),
             _ => None,
         }
@@ -350,13 +350,14 @@ fn add_rows(
     };
     let goal_if = |has_goal: bool, limit: f64| if has_goal { Goal::AtMost(limit) } else { Goal::None };
     let shown_within_ms = fault.shown_within_ms(has_monitors);
+    let is_restart = fault == Fault::ServersRestart;
     let is_kill = fault == Fault::Kill;
     let standby_takes_over = is_kill && has_monitors;
 
     add("calls", Goal::None, |run| run.calls.len() as f64);
-    add("calls never shown", goal_if(shown_within_ms.is_some(), 0.0), Figures::hidden_calls);
+    add("calls never shown", goal_if(shown_within_ms.is_some() || is_restart, 0.0), Figures::hidden_calls);
     add("latest call shown, ms", shown_within_ms.map_or(Goal::None, Goal::AtMost), Figures::latest_call_ms);
-    if fault.is_planned() || fault == Fault::ServersRestart {
+    if fault.is_planned() || is_restart {
         add("the whole move, s", Goal::None, |run| run.took_s);
     } else if fault.hits_a_server() && !has_monitors {
         // The server had half of the phones.
