@@ -47,13 +47,10 @@ impl Plan {
             ],
             5 => flapping(at_ms, closes.fault, None, &mut random),
             6 => flapping(at_ms, closes.fault, Some(other_closes), &mut random),
-            _ => Vec::new(),
+            _ => overloads(at_ms, &mut random),
         };
-        let (requests_per_s, end_ms) = match faults.iter().map(|planned| planned.at_ms + planned.lasts_ms).max() {
-            Some(end_ms) => (REQUESTS_PER_S, end_ms),
-            None => (OVERLOADED_REQUESTS_PER_S, at_ms + 20_000),
-        };
-        let limit = Fault::PbxLimit { requests_per_s };
+        let end_ms = faults.iter().map(|planned| planned.at_ms + planned.lasts_ms).max().unwrap_or(at_ms);
+        let limit = Fault::PbxLimit { requests_per_s: REQUESTS_PER_S };
         faults.push(Planned { at_ms: CALM_AT_MS, lasts_ms: end_ms - CALM_AT_MS, fault: limit });
         Self {
             profile: Profile::Servers,
@@ -75,11 +72,12 @@ impl Plan {
         self.users * REQUESTS_PER_PHONE * 1_000 / u64::from(REQUESTS_PER_S)
     }
 
-    /// A fault may move a session once, however often it is repeated. A slow PBX may move none.
+    /// A fault may move a session once, however often it is repeated. That includes an overload, because an idle link
+    /// looks silent then, while events arrive at the other one.
     fn moves_max(&self) -> usize {
         let mut distinct = Vec::new();
         for Planned { fault, .. } in &self.faults {
-            if !matches!(fault, Fault::PbxLimit { .. }) && !distinct.contains(fault) {
+            if !matches!(fault, Fault::PbxLimit { requests_per_s: REQUESTS_PER_S }) && !distinct.contains(fault) {
                 distinct.push(*fault);
             }
         }
@@ -91,6 +89,13 @@ fn node_fault(at_ms: std::ops::Range<u64>, random: &mut Random) -> Planned {
     let node = *random.pick(&DATA);
     let faults = [Fault::Kill { node }, Fault::PowerCut { node }, Fault::Pause { node }, Fault::Switchover];
     Planned { at_ms: random.within(at_ms), lasts_ms: random.within(100..6_000), fault: *random.pick(&faults) }
+}
+
+/// In each of two overloads, the delay grows to several seconds. A hold-down may end between them.
+fn overloads(at_ms: u64, random: &mut Random) -> Vec<Planned> {
+    let fault = Fault::PbxLimit { requests_per_s: OVERLOADED_REQUESTS_PER_S };
+    let first = Planned { at_ms, lasts_ms: 10_000, fault };
+    vec![first, Planned { at_ms: at_ms + first.lasts_ms + random.within(500..5_000), ..first }]
 }
 
 /// Repeats `fault`. In each pause between two of them, `in_turn` occurs.
