@@ -6,6 +6,7 @@
 //! | shows the command's result | the positive outcome |
 //! | does not show it, but the command may still be on its way | no response until another snapshot |
 //! | does not show it after that time | a CSTA failure |
+//! | does not show it, and is from another server | 504, because a server that hangs may still carry it out |
 //! | looks the same either way, or is not available | 504, because the result is not known |
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
@@ -169,10 +170,13 @@ impl Session {
                 self.settle_unverified(cx, pending, snapshot, effects);
                 continue;
             }
-            let verdict = self.verdict(&pending, snapshot);
+            let mut verdict = self.verdict(&pending, snapshot);
             if verdict == Verdict::NotDone && self.may_be_in_flight(cx, &mut pending) {
                 self.asked.push(pending);
                 continue;
+            }
+            if verdict == Verdict::NotDone && self.pbx.at_former_link.contains(&pending.ask) {
+                verdict = Verdict::Undecided;
             }
 
             effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: verdict.label() }));

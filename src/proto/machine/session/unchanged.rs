@@ -42,6 +42,7 @@ impl Session {
     /// The session moves to another link of its phone system. The next step that is about this link is recorded.
     pub fn move_to(&mut self, link: String) {
         self.link = link;
+        self.pbx.at_former_link = self.asked.iter().map(|pending| pending.ask).collect();
         self.is_written = false;
     }
 

@@ -96,6 +96,8 @@ pub struct Pbx {
     pub(super) timed_out: Vec<ServiceId>,
     /// The last call that the PBX has answered with an uncertain failure.
     pub(super) failed_without_reason: Option<ServiceId>,
+    /// The commands that were open when the session left a link. If that server only hangs, it may still carry them out.
+    pub(super) at_former_link: Vec<ServiceId>,
     /// The PBX answers no heartbeats either. So its silence shows nothing about a call.
     pub(super) is_link_silent: bool,
     /// The calls in the record that this session has resumed, until its first synchronisation ends.
