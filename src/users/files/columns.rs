@@ -35,6 +35,7 @@ pub(super) const COLUMNS: [Column; STATUS + 1] = [
     column(&[
         "Extension", "Ext", "Extension Number", "Directory Number", "ipPhone", "Durchwahl", "Nebenstelle", "Poste",
         "Interno", "内線", "内線番号", "Work Extension", "Phone Extension", "Work Ext", "Extn",
+        "Work Phone Extension", "Office Extension", "Telephone Extension", "Desk Extension", "Phone Ext",
     ]),
     column(&["Directory Number 1", "Primary Extension 1", "Primary Extension"]),
     column(&["Route Partition 1"]),

@@ -36,7 +36,7 @@ const ENABLED_STATES: &str = "active enabled current employed onleave fulltime p
 /// Unknown states that the warning names.
 const STATES_NAMED_MAX: usize = 10;
 /// The cells with which a list states that a person has no phone, in lower case.
-const NO_PHONE: [&str; 8] = ["", "-", "--", "–", "—", "n/a", "none", "keine"];
+const NO_PHONE: [&str; 10] = ["", "-", "--", "–", "—", "n/a", "none", "null", "nan", "keine"];
 
 /// Returns the enabled rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
 pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {

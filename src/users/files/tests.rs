@@ -185,7 +185,7 @@ fn the_users_file_and_its_copy_have_ids_and_no_disabled_people() {
 
 #[test]
 fn a_row_without_a_phone_is_skipped() {
-    for driver in ["Dave,", "Dave", "Dave,-", "Dave,N/A"] {
+    for driver in ["Dave,", "Dave", "Dave,-", "Dave,N/A", "Dave,NULL"] {
         assert_eq!(imported(format!("Name,Extension\n{driver}\nAnna,5101\n"), ""), ["Anna||5101|", "2 no_phone"]);
     }
 }
@@ -199,4 +199,11 @@ fn the_users_file_counts_skipped_rows_and_names_unknown_states() {
     warnings.sort_unstable();
     assert_eq!(warnings, [("no_phone", "1 row"), ("rows_disabled", "2 rows"), ("status_unknown", "\"Garden leave\"")]);
     assert_eq!(loaded.users.directory.len(), 2);
+}
+
+#[test]
+fn the_extension_of_an_hr_export_is_found() {
+    for heading in ["Work Phone Extension", "Office extension", "Phone Ext."] {
+        assert_eq!(imported(format!("Name,{heading}\nAnna,5101\n"), ""), ["Anna||5101|"]);
+    }
 }
