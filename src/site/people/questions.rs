@@ -8,7 +8,7 @@ use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::text::plural::counted;
-use lyncpin_users::identity::{Answer, Answers, Question, QuestionsView, summary};
+use lyncpin_users::identity::{Answer, Answers, Kind, Question, QuestionsView, WaitingRows, summary};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::{not_done, waiting};
 use tokio::time::sleep;
@@ -32,6 +32,8 @@ pub(super) fn candidate_addresses(questions: &[Question]) -> impl Iterator<Item 
 /// The open questions. A person has one at a time.
 fn all_questions(register: &Register) -> Vec<Question> {
     let mut questions = waiting::questions(&register.0);
+    // A node of version 0.7 also asks about rows that already apply.
+    questions.retain(|question| question.kind != Kind::SharedPhone && question.rows != WaitingRows::default());
     let mut asked = BTreeSet::new();
     questions.retain(|question| asked.insert(question.address.clone()));
     questions.sort_by_cached_key(|question| question.before.to_string());

@@ -15,7 +15,7 @@ use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
-use lyncpin_users::identity::{Answer, AnsweredView, Kind, Question, WaitingRows, summary};
+use lyncpin_users::identity::{Answer, AnsweredView, Question, summary};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::{not_done, waiting};
 use serde::{Deserialize, Serialize};
@@ -96,10 +96,8 @@ impl People {
     pub(super) async fn keep_answers(&self, saved: Vec<Answered>, asked: &BTreeSet<PersonId>) -> Result<(), NotDone> {
         let mut records: BTreeMap<Arc<str>, Option<Answered>> = BTreeMap::new();
         for (number, mut one) in saved.into_iter().enumerate() {
-            if one.question.kind != Kind::SharedPhone && one.question.rows != WaitingRows::default() {
-                let people = one.question.candidates.iter().map(|(address, _)| self.register.person_at(address));
-                one.newcomers = people.filter(|person| !asked.contains(person)).collect();
-            }
+            let people = one.question.candidates.iter().map(|(address, _)| self.register.person_at(address));
+            one.newcomers = people.filter(|person| !asked.contains(person)).collect();
             records.insert(format!("{PREFIX}{}/{number}", one.request.id).into(), Some(one));
         }
         self.write_answers(records).await

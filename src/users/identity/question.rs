@@ -72,13 +72,9 @@ impl Question {
         self.is_listed && self.kind == Kind::Phone
     }
 
-    /// Whether this answer can be carried out. Two listed people cannot have one address.
-    fn allows(&self, answer: &Answer) -> bool {
-        match answer {
-            Answer::Same(_) => self.kind != Kind::SharedPhone,
-            Answer::Successor => true,
-            Answer::Colleague => !self.is_listed || self.rows.hidden.iter().all(|(_, other)| *other != self.address),
-        }
+    /// Two listed people cannot have one address.
+    fn allows_colleague(&self) -> bool {
+        !self.is_listed || self.rows.hidden.iter().all(|(_, other)| *other != self.address)
     }
 
     /// It changes with the facts, so an answer never applies to rows that the administrator has not seen.
@@ -179,171 +175,110 @@ pub enum AnswerError {
     OneAddress { id: String },
 }
 
+/// One of the lists of [`Answers`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Choice {
+    Same,
+    Successor,
+    Colleague,
+}
+
+/// Each name in a request, with the lists that have it.
+type Choices<'a> = BTreeMap<&'a str, BTreeSet<Choice>>;
+
 impl Answers {
     /// The questions that have an answer, each with it.
     pub fn assign(&self, questions: &[Question]) -> Result<Vec<(Question, Answer)>, AnswerError> {
-        let lists = AnswerLists::new(self);
-        let mut unused = lists.clone();
+        let mut choices = self.choices();
         let groups = groups(questions);
-        let is_only_group = groups.len() == 1;
-        let clear = clear_candidates(questions);
-
-        let mut answers = vec![None; questions.len()];
+        let mut of_groups = BTreeMap::new();
         for group in &groups {
-            let of_group = lists.for_group(group, is_only_group);
-            for &at in &group.members {
-                let question = &questions[at];
-                let mut given = take_own_answers(question, &mut unused)?;
-                if given.is_empty() {
-                    given = of_group.for_question(question, clear[at]);
-                }
-                if given.len() > 1 {
-                    return Err(AnswerError::Contradictory { id: question.id() });
-                }
-                answers[at] = given.pop();
-            }
-        }
-        check_people_stay_apart(&answers)?;
-        if let Some(id) = unused.last_unknown(&groups) {
-            return Err(AnswerError::Unknown { id });
+            of_groups.insert(group.kind, take_for_group(&mut choices, group, groups.len() == 1));
         }
 
         let mut answered = Vec::new();
-        for (question, answer) in questions.iter().zip(answers) {
-            if let Some(answer) = answer {
-                answered.push((question.clone(), answer));
+        let mut chosen = BTreeSet::new();
+        for (question, clear_candidate) in questions.iter().zip(clear_candidates(questions)) {
+            let mut given = take_own_answers(&mut choices, question)?;
+            if given.is_empty() {
+                for choice in &of_groups[&question.kind] {
+                    given.extend(choice.answer(question, clear_candidate));
+                }
+            }
+            let Some(answer) = given.pop() else { continue };
+            if !given.is_empty() {
+                return Err(AnswerError::Contradictory { id: question.id() });
+            }
+            if let Answer::Same(address) = &answer
+                && !chosen.insert(address.clone())
+            {
+                return Err(AnswerError::Shared);
+            }
+            answered.push((question.clone(), answer));
+        }
+
+        match choices.into_keys().rfind(|name| *name != ALL && Kind::from_word(name).is_none()) {
+            Some(id) => Err(AnswerError::Unknown { id: id.to_owned() }),
+            None => Ok(answered),
+        }
+    }
+
+    fn choices(&self) -> Choices<'_> {
+        let lists =
+            [(Choice::Same, &self.same), (Choice::Successor, &self.successor), (Choice::Colleague, &self.colleague)];
+        let mut choices = Choices::new();
+        for (choice, list) in lists {
+            for name in list.split(',').map(str::trim).filter(|name| !name.is_empty()) {
+                choices.entry(name).or_default().insert(choice);
             }
         }
-        Ok(answered)
+        choices
     }
 }
 
-/// The names in each list of [`Answers`].
-#[derive(Clone)]
-struct AnswerLists<'a> {
-    same: BTreeSet<&'a str>,
-    successor: BTreeSet<&'a str>,
-    colleague: BTreeSet<&'a str>,
-}
-
-impl<'a> AnswerLists<'a> {
-    fn new(answers: &'a Answers) -> Self {
-        Self {
-            same: names_in(&answers.same),
-            successor: names_in(&answers.successor),
-            colleague: names_in(&answers.colleague),
+impl Choice {
+    /// `None`: the question does not allow it. "Same person" needs a candidate.
+    fn answer(self, question: &Question, candidate: Option<&Address>) -> Option<Answer> {
+        match self {
+            Self::Same => candidate.cloned().map(Answer::Same),
+            Self::Successor => Some(Answer::Successor),
+            Self::Colleague => question.allows_colleague().then_some(Answer::Colleague),
         }
-    }
-
-    fn naming(&self, name: &str) -> GroupAnswers {
-        GroupAnswers {
-            same: self.same.contains(name),
-            successor: self.successor.contains(name),
-            colleague: self.colleague.contains(name),
-        }
-    }
-
-    /// The answers for those questions of a group that have none of their own.
-    fn for_group(&self, group: &Group, is_only_group: bool) -> GroupAnswers {
-        let by_id = self.naming(&group.id);
-        if !by_id.is_empty() {
-            return by_id;
-        }
-
-        let kind = group.kind;
-        let by_kind = self.naming(&kind.word());
-        if !by_kind.is_empty() {
-            return GroupAnswers { same: by_kind.same && kind != Kind::Phone, ..by_kind };
-        }
-
-        let all = self.naming(ALL);
-        // A successor looks the same as these kinds do.
-        let is_risky = kind == Kind::Phone || (kind == Kind::SimilarName && !is_only_group);
-        GroupAnswers { same: all.same && !is_risky, successor: all.successor && kind != Kind::SharedPhone, ..all }
-    }
-
-    /// The last name that is neither `all`, nor a kind, nor the id of one of these groups.
-    fn last_unknown(&self, groups: &[Group]) -> Option<String> {
-        let mut unknown = None;
-        for &name in self.same.iter().chain(&self.successor).chain(&self.colleague) {
-            if name != ALL && Kind::from_word(name).is_none() && groups.iter().all(|group| group.id != name) {
-                unknown = Some(name.to_owned());
-            }
-        }
-        unknown
     }
 }
 
-fn names_in(list: &str) -> BTreeSet<&str> {
-    list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect()
-}
-
-/// The answers that a request gives to a whole group.
-#[derive(Clone, Copy)]
-struct GroupAnswers {
-    same: bool,
-    successor: bool,
-    colleague: bool,
-}
-
-impl GroupAnswers {
-    fn is_empty(self) -> bool {
-        !(self.same || self.successor || self.colleague)
+/// The choices for those questions of a group that have none of their own. The group's id is removed.
+fn take_for_group(choices: &mut Choices<'_>, group: &Group, is_only_group: bool) -> BTreeSet<Choice> {
+    if let Some(by_id) = choices.remove(group.id.as_str()) {
+        return by_id;
     }
-
-    /// Those that one question of the group allows. "Same person" needs a clear candidate.
-    fn for_question(self, question: &Question, clear_candidate: Option<&Address>) -> Vec<Answer> {
-        let mut given = Vec::new();
-        if self.same
-            && let Some(address) = clear_candidate
-        {
-            given.push(Answer::Same(address.clone()));
-        }
-        if self.successor {
-            given.push(Answer::Successor);
-        }
-        if self.colleague {
-            given.push(Answer::Colleague);
-        }
-        given.retain(|answer| question.allows(answer));
-        given
+    let by_kind = choices.get(group.kind.word().as_str());
+    let mut given = by_kind.or(choices.get(ALL)).cloned().unwrap_or_default();
+    // A successor looks the same as these kinds do.
+    if group.kind == Kind::Phone || (group.kind == Kind::SimilarName && by_kind.is_none() && !is_only_group) {
+        given.remove(&Choice::Same);
     }
+    given
 }
 
-/// The answers that name this question or one of its candidates. Their ids are removed from the lists.
-fn take_own_answers(question: &Question, lists: &mut AnswerLists<'_>) -> Result<Vec<Answer>, AnswerError> {
-    let AnswerLists { same, successor, colleague } = lists;
-    let id = question.id();
+/// The answers that name this question or one of its candidates. Their ids are removed.
+fn take_own_answers(choices: &mut Choices<'_>, question: &Question) -> Result<Vec<Answer>, AnswerError> {
+    let own_id = question.id();
+    let candidates = question.candidates.iter().map(|(address, _)| Some(address));
+    let mut named = Vec::from_iter(question.candidate_ids().into_iter().zip(candidates));
+    named.push((own_id.clone(), None));
+
     let mut given = Vec::new();
-    for (id, (address, _)) in question.candidate_ids().iter().zip(&question.candidates) {
-        if same.remove(id.as_str()) {
-            given.push(Answer::Same(address.clone()));
+    for (id, candidate) in named {
+        for choice in choices.remove(id.as_str()).unwrap_or_default() {
+            match choice.answer(question, candidate) {
+                Some(answer) if choice == Choice::Same || id == own_id => given.push(answer),
+                None if choice == Choice::Colleague => return Err(AnswerError::OneAddress { id }),
+                _ => return Err(AnswerError::Unknown { id }),
+            }
         }
     }
-    if successor.remove(id.as_str()) {
-        given.push(Answer::Successor);
-    }
-    if colleague.remove(id.as_str()) {
-        given.push(Answer::Colleague);
-    }
-
-    match given.iter().find(|answer| !question.allows(answer)) {
-        Some(Answer::Same(_)) => Err(AnswerError::Unknown { id }),
-        Some(_) => Err(AnswerError::OneAddress { id }),
-        None => Ok(given),
-    }
-}
-
-fn check_people_stay_apart(answers: &[Option<Answer>]) -> Result<(), AnswerError> {
-    let mut chosen = BTreeSet::new();
-    for answer in answers {
-        if let Some(Answer::Same(address)) = answer
-            && !chosen.insert(address)
-        {
-            return Err(AnswerError::Shared);
-        }
-    }
-    Ok(())
+    Ok(given)
 }
 
 #[cfg(test)]

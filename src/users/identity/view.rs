@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::question::{clear_candidates, groups};
-use super::{Answer, Kind, Question};
+use super::{Answer, Question};
 
 /// Questions of one group in one response.
 const QUESTIONS_SHOWN_MAX: usize = 200;
@@ -143,16 +143,12 @@ impl QuestionsView {
                     is_closed: !question.is_held_back && !question.is_listed,
                 });
             }
-            let answers: &[&str] = match group.kind {
-                Kind::SharedPhone => &["successor", "colleague"],
-                _ => &["same", "successor", "colleague"],
-            };
             view.groups.push(GroupView {
                 id: group.id,
                 kind: group.kind.word(),
                 title: group.kind.title(group.members.len()),
                 count: group.members.len(),
-                answers: answers.iter().map(|word| (*word).to_owned()).collect(),
+                answers: ["same", "successor", "colleague"].map(str::to_owned).into(),
             });
         }
         view
