@@ -78,18 +78,6 @@ impl People {
         let is_release = !answered.is_empty();
         stored.retain(|question| is_release || !question.is_held_back);
         let (questions, records) = (stored.clone(), self.register.0.clone());
-        let planning = self.plan(move |list| {
-            let whole_file = if is_release { waiting::held_import(&records) } else { None };
-            Plan::of_waiting_rows(list, &questions, whole_file, &answered)
-        });
-        self.write_plan(planning.await?, &stored).await?;
-        if is_release {
-            waiting::hold_import(&self.list, &[], false).await.map_err(not_done)?;
-        }
-        Ok(())
-    }
-
-    async fn plan(&self, make: impl FnOnce(&PresentList<'_>) -> Plan + Send + 'static) -> Result<Plan, NotDone> {
         let (list, people) = (self.list.clone(), self.stakeholders());
         let book = self.accounts.load()?;
         let planning = run_blocking(move || {
@@ -103,9 +91,14 @@ impl People {
                 register: Some(&*people),
                 unlinked_system: &|_| None,
             };
-            make(&present)
+            let whole_file = if is_release { waiting::held_import(&records) } else { None };
+            Plan::of_waiting_rows(&present, &questions, whole_file, &answered)
         });
-        Ok(planning.await)
+        self.write_plan(planning.await, &stored).await?;
+        if is_release {
+            waiting::hold_import(&self.list, &[], false).await.map_err(not_done)?;
+        }
+        Ok(())
     }
 
     /// Leavers lose their entries and their access before any row is written, so an interruption grants nothing.
@@ -113,6 +106,9 @@ impl People {
         let identities = std::mem::take(&mut plan.identities);
         let mut leavers = BTreeMap::new();
         let mut others = BTreeMap::new();
+        for (address, namesakes) in identities.namesakes {
+            leavers.insert(self.register.person_at(&address), Decision::IsNoneOf(namesakes));
+        }
         for (address, answer) in identities.decisions {
             let holder = self.register.address_record(&address).holder;
             if holder.state == State::Vacant {

@@ -72,7 +72,16 @@ impl Draft {
 
     /// The present addresses of the people who are known not to be this holder.
     pub fn colleagues_of(&self, holder: &Holder) -> Vec<Address> {
-        holder.colleagues.iter().filter_map(|person| address_of(&self.records, person)).collect()
+        let mut addresses = Vec::new();
+        for person in &holder.colleagues {
+            if self.records.contains_key(&person.first_address) {
+                addresses.extend(address_of(&self.records, person));
+            } else {
+                // An address without a record has its first holder.
+                addresses.push(person.first_address.clone());
+            }
+        }
+        addresses
     }
 
     /// Carries out the part of a decision that needs no rows.

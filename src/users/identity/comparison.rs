@@ -115,6 +115,8 @@ impl Extent {
 pub struct Comparison {
     /// In the order of the people.
     pub results: Vec<MatchResult>,
+    /// For each person, the rows that share a fact.
+    pub similar: Vec<Vec<usize>>,
     /// By the person's position. Those that are not held back are only for a preview.
     pub questions: BTreeMap<usize, Question>,
 }
@@ -135,7 +137,7 @@ pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
     let questions = matching.ask(extent);
     matching.pair(is_correction);
     matching.replace();
-    Comparison { results: matching.results, questions }
+    Comparison { results: matching.results, similar: matching.similar, questions }
 }
 
 /// A comparison in progress.

@@ -8,9 +8,11 @@
 
 pub(crate) mod calls;
 
+use std::collections::BTreeMap;
+
 use lyncpin_admin::NotDone;
 use lyncpin_node::store::job;
-use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_users::identity::{Description, Question};
 
 use super::People;
@@ -59,20 +61,28 @@ pub(super) fn convert(draft: &mut Draft, questions: &[Question]) {
         calls::withhold_calls_of_others(holder, draft.now_ms);
         candidates.extend(holder.candidates.drain(..).map(|candidate| (address.clone(), candidate)));
     }
-    for (address, candidate) in candidates {
-        if let Some(other) = address_of(&draft.records, &candidate) {
-            join_candidate(draft, &address, &other);
-        }
-    }
+    join_candidates(draft, candidates);
 }
 
-/// Moves a missing person to the address of a candidate who has the same key.
-fn join_candidate(draft: &mut Draft, address: &Address, other: &Address) {
-    let (person, candidate) = (&draft.records[address].holder, &draft.records[other].holder);
-    let is_same = describe(person).shared_key(&describe(candidate)).is_some();
-    if is_same && person.state == State::Away && candidate.state == State::Listed {
-        draft.holder(other).state = State::Unchecked;
-        draft.move_person(address, other);
+/// Moves each missing person to the candidate with the same key, unless a namesake of either has that key too.
+fn join_candidates(draft: &mut Draft, candidates: Vec<(Address, PersonId)>) {
+    let mut pairs = Vec::new();
+    let mut claims: BTreeMap<Address, usize> = BTreeMap::new();
+    for (address, candidate) in candidates {
+        let Some(other) = address_of(&draft.records, &candidate) else { continue };
+        let (person, candidate) = (&draft.records[&address].holder, &draft.records[&other].holder);
+        let is_same = describe(person).shared_key(&describe(candidate)).is_some();
+        if is_same && person.state == State::Away && candidate.state == State::Listed {
+            *claims.entry(address.clone()).or_default() += 1;
+            *claims.entry(other.clone()).or_default() += 1;
+            pairs.push((address, other));
+        }
+    }
+    for (address, other) in pairs {
+        if claims[&address] == 1 && claims[&other] == 1 {
+            draft.holder(&other).state = State::Unchecked;
+            draft.move_person(&address, &other);
+        }
     }
 }
 

@@ -219,6 +219,26 @@ async fn namesakes_without_addresses_stay_apart() {
 }
 
 #[tokio::test]
+async fn a_leaver_does_not_get_the_new_phone_of_a_namesake_without_an_account() {
+    let people = imported("Name,Extension\nMüller,5101\nMüller,5102\n").await;
+    people.publish(Source::Entered, "Name,Extension\nMüller,5103\n").await;
+    assert_eq!(people.phones_of("anna"), NO_PHONE);
+    people.publish(Source::Entered, "Name,Extension\nMüller,5101\nMüller,5103\n").await;
+    assert_eq!(people.phones_of("anna"), ["5101"]);
+}
+
+#[tokio::test]
+async fn a_partial_import_warns_if_only_the_name_moves_a_person() {
+    let people = imported("Name,Extension\nMüller,5101\n").await;
+    for (rows, replace, warns) in
+        [("Müller,5102", false, true), ("Müller,5102", true, false), ("Müller,5101\nMüller,5102", false, false)]
+    {
+        let plan = people.preview(&format!("Name,Extension\n{rows}\n"), replace, &Answers::default());
+        assert_eq!(plan.view.problems.iter().any(|one| one.says.contains("moves to this phone")), warns, "{rows}");
+    }
+}
+
+#[tokio::test]
 async fn a_partial_import_shares_a_phone_unless_a_script_names_a_successor() {
     for (successor, phone) in [("", "5101"), ("all", "")] {
         let people = imported("Name,Extension\nAnna Berg,5101\n").await;

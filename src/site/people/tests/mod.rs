@@ -5,6 +5,7 @@ mod company;
 mod held;
 mod history;
 mod model;
+mod older;
 mod stories;
 mod unreadable;
 

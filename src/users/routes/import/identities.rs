@@ -3,6 +3,7 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
@@ -21,6 +22,9 @@ pub struct Identities {
     pub moves: BTreeMap<Address, Option<String>>,
     /// The results that the register cannot read from the list. `Same` has the person's address after the import.
     pub decisions: BTreeMap<Address, Answer>,
+    /// For each removed person, the addresses of other rows with the same key. The register would take them for a
+    /// return, because it lacks the people who have nothing to lose.
+    pub namesakes: BTreeMap<Address, Vec<Address>>,
     /// The questions that are held back, with their rows.
     pub waiting: Vec<Question>,
     /// The hashes of the addresses whose rows may be a successor's, and so inherit no name, mail address or id.
@@ -251,6 +255,24 @@ impl Sides {
         comparison
     }
 
+    /// Warns of each move that only a name supports. In a part of the list, a new namesake looks the same.
+    pub fn moves_by_name(&self, comparison: &Comparison, rows: &[ImportedRow]) -> Vec<Problem> {
+        let mut warnings = Vec::new();
+        for (Listed { person, .. }, result) in self.listed.iter().zip(&comparison.results) {
+            let MatchResult::Same(groups) = result else { continue };
+            let (before, now) = (&person.description, &self.groups[groups[0]].description);
+            let is_move_by_name = !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
+            if is_move_by_name && person.without_row == WithoutRow::Stays && person.stake != Stake::Nothing {
+                let warning = Problem::warning("moved_by_name", "name")
+                    .at(rows[self.positions[groups[0]][0]].line)
+                    .allowed(format!("a listed person has this name, and moves to this phone: {before}"))
+                    .remedy("if they are two people, import the earlier person's row alone, and then both rows");
+                warnings.push(warning);
+            }
+        }
+        warnings
+    }
+
     fn enabled_groups(&self) -> BTreeMap<&Address, usize> {
         let enabled = self.groups.iter().enumerate().filter(|(_, rows)| !rows.are_disabled);
         enabled.map(|(at, rows)| (&rows.address, at)).collect()
@@ -296,6 +318,18 @@ impl Sides {
             }
             if *is_only_entered {
                 identities.note_with_rows(person, next, matches!(result, MatchResult::Replaced(_)));
+            }
+        }
+
+        for (Listed { person, .. }, similar) in self.listed.iter().zip(&comparison.similar) {
+            if identities.moves.get(&person.address) != Some(&None) {
+                continue;
+            }
+            for at in self.rows_of(similar) {
+                if !is_left_out[at] && person.description.shared_key(&describe(rows, &[at])).is_some() {
+                    let namesakes = identities.namesakes.entry(person.address.clone()).or_default();
+                    namesakes.push(Address::of(&rows[at].user.appearance.sip));
+                }
             }
         }
 

@@ -155,6 +155,7 @@ impl Plan {
     ) -> Self {
         let results = sides.compare(&rows, answered);
         let valid = rows.iter().filter(|row| !row.is_disabled).count();
+        problems.extend(sides.moves_by_name(&results, &rows));
         let identities = sides.apply(results, &mut rows);
         let extent = sides.extent;
         drop(sides);
@@ -295,6 +296,7 @@ impl Changes {
 }
 
 /// The changes of the entries, once it is known whose rows these are.
+#[derive(Default)]
 struct Diff {
     rows: Vec<ImportedRow>,
     states: Vec<RowState>,
@@ -322,14 +324,7 @@ impl Diff {
             rows,
             has_faults: problems.iter().any(Problem::is_fault),
             problems,
-            retained: Vec::new(),
-            overruling: Vec::new(),
-            former_addresses: BTreeMap::new(),
-            replaced: BTreeSet::new(),
-            held_back_among: None,
-            new: Changes::default(),
-            changed: Changes::default(),
-            removed: Changes::default(),
+            ..Self::default()
         }
     }
 
