@@ -60,14 +60,14 @@ pub(crate) struct Follow {
 pub(crate) struct AskPhones(pub Vec<Arc<str>>);
 
 /// A phone in the table of a link.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct PhoneState {
     /// It has a monitor and a snapshot.
     pub is_followed: bool,
     /// The phone system has refused its monitor, and was not merely busy.
     pub is_refused: bool,
-    /// A session of this node uses it.
-    pub is_served: bool,
+    /// The sessions of this node that use it.
+    pub sessions: Vec<SessionId>,
     pub has_calls: bool,
 }
 

@@ -1,12 +1,12 @@
 //! One of two servers of a phone system is lost at both nodes.
 
 use futures_util::future::join_all;
-use lyncpin::client::{Phase, RccUser};
+use lyncpin::client::{FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
 use lyncpin::csta::Service;
 use lyncpin::lab::pbx::{Occurrence, Request};
 
 use super::{all_sign_in, identities};
-use crate::support::pair::{PATIENCE, Pair, device, run};
+use crate::support::pair::{PATIENCE, Pair, account, device, run, until};
 use crate::support::voters::Phones;
 
 const USERS: usize = 8;
@@ -131,5 +131,28 @@ fn without_standby_monitors_the_sessions_change_their_link() {
         let site = Site::start(false).await;
         site.commands_wait_for_the_move().await;
         site.calls_are_shown().await;
+    });
+}
+
+#[test]
+fn the_monitors_of_a_phone_with_sessions_at_both_nodes_spread_too() {
+    run(async {
+        let site = Site::start(true).await;
+        site.commands_wait_for_the_move().await;
+        let mut clients = Vec::new();
+        for id in [1, 2] {
+            let front_end = FrontEnd::new(FrontEndOptions::front_end(&format!("fe1{id}.contoso.com")));
+            front_end.keep_connected(vec![site.pair.sip[&id].to_string()], 1);
+            until("it is connected", || front_end.flows().len() == 1).await;
+            let user = front_end.user(UserOptions { epid: format!("b00000000{id}"), ..account(0) });
+            all_sign_in(std::slice::from_ref(&user)).await;
+            clients.push((front_end, user));
+        }
+        site.control(Request::Heal { link: None }).await;
+        site.until_spread().await;
+        site.calls_are_shown().await;
+        for (_, user) in clients {
+            assert!(user.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.is_some());
+        }
     });
 }

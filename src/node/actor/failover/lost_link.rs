@@ -68,8 +68,11 @@ async fn leave(node: &Arc<Node>, link: &LinkEntry) {
         return;
     }
     warn!(link = %link.name, sessions = sessions.len(), "the link is lost: its sessions move to another server");
-    if let Some(successor) = standby_node(node, link).await {
-        move_to_standby(node, &successor, &sessions).await;
+    if link.spreads_standby()
+        && let Some(successor) = standby_node(node).await
+    {
+        let switchover = move_followed(node, &successor, &sessions).await;
+        record_later(node, switchover, &successor);
     }
 
     // Sessions that have moved to the other node have no route here any more.
@@ -91,18 +94,18 @@ async fn sessions_of(node: &Node, link: &LinkEntry) -> Vec<SessionId> {
     sessions
 }
 
-/// The node that may have standby monitors for the phones of this link, if it takes their sessions.
-async fn standby_node(node: &Node, link: &LinkEntry) -> Option<String> {
+/// The other node, if sessions can move there now.
+pub(super) async fn standby_node(node: &Node) -> Option<String> {
     // A drain can last for minutes, and these sessions cannot wait for its end.
-    if !link.spreads_standby() || node.routes.switchover.try_lock().is_err() {
+    if node.routes.switchover.try_lock().is_err() {
         return None;
     }
-    let (name, _) = reports::of_others(node).await.into_iter().find(|(_, report)| report.serves(&link.system))?;
+    let (name, _) = reports::of_others(node).await.into_iter().find(|(_, report)| report.takes_users)?;
     Some(name)
 }
 
 /// Moves the sessions whose phones the successor follows.
-async fn move_to_standby(node: &Arc<Node>, successor: &str, sessions: &[SessionId]) {
+pub(super) async fn move_followed(node: &Arc<Node>, successor: &str, sessions: &[SessionId]) -> Switchover {
     let mut followed = Vec::new();
     let mut with_calls = BTreeSet::new();
     for group in sessions.chunks(ASKED_MAX) {
@@ -123,5 +126,5 @@ async fn move_to_standby(node: &Arc<Node>, successor: &str, sessions: &[SessionI
     if switchover.move_at_once(|| urgent, &is_wanted).await {
         switchover.move_at_once(|| idle, &is_wanted).await;
     }
-    record_later(node, switchover, successor);
+    switchover
 }

@@ -3,16 +3,20 @@
 //!
 //! If a phone system has several servers, a standby monitor is at another one than its session. So one monitor survives
 //! the loss of a node or of a server. To change its server, a standby monitor is no longer renewed, and starts again
-//! when it has stopped. So no phone needs a third monitor.
+//! when it has stopped. So no phone needs a third monitor. If sessions of both nodes use a phone at the same server, they
+//! first gather at one node, which leaves the other one with a standby monitor.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_proto::id::SessionId;
 use tokio::sync::mpsc;
 
+use super::lost_link;
 use super::summaries::SharedSummaries;
+use super::switchover::ASKED_MAX;
 use crate::actor::messages::{Follow, Phone, PhoneState, Purpose};
 use crate::actor::node::Node;
 use crate::runtime;
@@ -65,11 +69,24 @@ async fn renew(node: &Arc<Node>, summaries: &SharedSummaries) -> Option<usize> {
     follow(node, Purpose::Standby, round.followed.iter(), None);
 
     node.links.spreading().next()?;
+    gather(node, &round.to_gather).await;
     tokio::time::sleep(COUNT_DELAY).await;
     let states = states_of(node, &round.spread).await;
     // A refusal has an alert of its own, and waiting does not help.
     let settled = states.values().filter(|state| state.is_followed || state.is_refused).count();
     Some(round.unspread + round.spread.len() - settled)
+}
+
+/// Moves some of these sessions to the other node. Both nodes find the same phones, so only the second by name does it.
+async fn gather(node: &Arc<Node>, sessions: &[SessionId]) {
+    // A longer move would delay the next renewal.
+    let Some(group) = sessions.chunks(ASKED_MAX).next() else { return };
+    if let Some(peers) = &node.peers
+        && let Some(other) = lost_link::standby_node(node).await
+        && other < peers.own_name()
+    {
+        lost_link::move_followed(node, &other, group).await;
+    }
 }
 
 /// One renewal of the standby monitors.
@@ -82,6 +99,8 @@ struct Round {
     /// The phones for which that is still to come.
     unspread: usize,
     moving: Vec<Move>,
+    /// Idle sessions of this node whose phones the other node uses at the same server.
+    to_gather: Vec<SessionId>,
 }
 
 /// A phone whose standby monitor must change its link.
@@ -117,27 +136,30 @@ impl Round {
         let former = Vec::from_iter(former);
         let states = states_of(node, &former).await;
         for Move { sessions, from, to } in std::mem::take(&mut self.moving) {
-            match states.get(&sessions[0].hash) {
-                None => self.place(node, &sessions, to),
-                // A session of this node keeps that monitor, so waiting does not help.
-                Some(state) if state.is_served => self.follow_at(node, &sessions, from),
-                Some(_) => self.unspread += 1,
+            let Some(state) = states.get(&sessions[0].hash) else {
+                self.place(node, &sessions, to);
+                continue;
+            };
+            if state.sessions.is_empty() {
+                self.unspread += 1;
+                continue;
+            }
+            // Sessions of this node keep that monitor running.
+            self.place(node, &sessions, from);
+            if from == sessions[0].link && !state.has_calls {
+                self.to_gather.extend_from_slice(&state.sessions);
             }
         }
     }
 
     fn place(&mut self, node: &Node, sessions: &[Phone], link: usize) {
-        self.follow_at(node, sessions, link);
+        node.links.phones.add_standby(sessions[0].hash, link);
+        self.followed.extend(sessions.iter().map(|phone| Phone { link, ..phone.clone() }));
         if link == sessions[0].link {
             self.unspread += 1;
         } else {
             self.spread.push(Phone { link, ..sessions[0].clone() });
         }
-    }
-
-    fn follow_at(&mut self, node: &Node, sessions: &[Phone], link: usize) {
-        node.links.phones.add_standby(sessions[0].hash, link);
-        self.followed.extend(sessions.iter().map(|phone| Phone { link, ..phone.clone() }));
     }
 }
 

@@ -355,10 +355,11 @@ impl Phones {
 
     pub fn state(&self, device: &str, now: Moment) -> Option<PhoneState> {
         let phone = self.all.get(device)?;
+        let running = phone.subscribers.iter().filter(|subscriber| subscriber.purpose().is_none());
         Some(PhoneState {
             is_followed: phone.is_followed(),
             is_refused: phone.retry_at > Some(now.after_ms(RETRY_MS)),
-            is_served: phone.subscribers.iter().any(|subscriber| subscriber.purpose().is_none()),
+            sessions: running.map(|subscriber| subscriber.session.clone()).collect(),
             has_calls: !phone.picture.calls.is_empty(),
         })
     }
