@@ -22,8 +22,8 @@ def append_to_all_texts(site: Company, suffix: str) -> str:
 def foreign_texts_stay_text(site: Company, page: Page) -> None:
     card = append_to_all_texts(site, MARKUP)
     for view, parts in {
-        "overview": ["#sessions"],
-        card: ["#users", "#sources", "#card-title", "#card-body"],
+        "systems": ["#systems"],
+        card: ["#users", "#sources", "#refused-rows", "#card-title", "#card-body"],
         "directory": ["#phone-book"],
         "history": ["#entries", "#graphs"],
     }.items():
@@ -39,18 +39,8 @@ def foreign_texts_stay_text(site: Company, page: Page) -> None:
     page.go("overview")
     for link in ("pbx1", "pbx2"):
         cut_link(link)
-    page.shows("#links", "down")
-    for part in (
-        "verdict-title",
-        "verdict-problems",
-        "nodes",
-        "links",
-        "takeover",
-        "refusals",
-        "happened",
-        "place",
-        "pair-says",
-    ):
+    page.shows("#nodes", "0 of 2 up")
+    for part in ("verdict-title", "verdict-problems", "nodes", "takeover", "place", "pair-says"):
         page.shows(f"#{part}", "onerror=")
     site.interceptor.redirects["/api/v1/switchover"] = "/api/v1/nodes/node9/switchover"
     page.activate("#node-menu", "#switchover")
@@ -69,7 +59,7 @@ def long_texts_fit_a_mobile_phone(site: Company, page: Page) -> None:
         site.interceptor.suffix = suffix
         page.open("about:blank")
         site.open()
-        page.shows("#sessions", f"alice@contoso.com{suffix}")
+        page.shows("#nodes", f"node1{suffix}")
         page.shows("#nodes", "witness")
         page.fits(320, 360, 768)
         page.activate("#node-menu", "#drain")
@@ -83,14 +73,8 @@ def long_texts_fit_a_mobile_phone(site: Company, page: Page) -> None:
 
 
 def overview_follows_the_preferences(site: Company, page: Page) -> None:
-    site.refuse_sign_in("dave")
-    site.begin_calls()
     site.open()
     page.has_verdict()
-    page.shows("#sessions", "talking")
-    page.shows(
-        "#refusals", "Closest match: Dave Ager has the line tel:+14255555104;ext=5104 on phone 5104 (users file)."
-    )
     background = "getComputedStyle(document.body).backgroundColor"
     light = page.run(f"return {background}")
     page.has_contrast(texts_min=60)
@@ -98,12 +82,10 @@ def overview_follows_the_preferences(site: Company, page: Page) -> None:
     page.prefer("color-scheme", "dark")
     assert page.run(f"return {background}") != light
 
-    moves = (
-        "[...document.querySelectorAll('*')].some((one) => parseFloat(getComputedStyle(one).transitionDuration) > 0)"
-    )
+    page.run("document.body.append((await import('/page/controls.js')).note('busy', 'Saving'))")
     for preference, has_motion in [("reduce", False), ("no-preference", True)]:
         page.prefer("reduced-motion", preference)
-        page.has(moves, has_motion)
+        page.has("document.getAnimations().length > 0", has_motion)
     page.has_clean_console()
 
 

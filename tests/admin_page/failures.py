@@ -16,7 +16,7 @@ def starting_node_shows_the_missing_voters(site: Company, page: Page) -> None:
     has_no_users(page)
     site.prepare()
     page.has_verdict()
-    page.shows("#sessions", "alice")
+    page.shows("#verdict-says", "3 sessions")
     page.has_clean_console(404)
 
 
@@ -26,8 +26,10 @@ def lost_pbx_is_one_problem(site: Company, page: Page) -> None:
     page.has_verdict()
     cut_link("pbx2")
     page.has_verdict("cm2 is down")
-    page.shows("#links", "down")
-    page.has("/next attempt in/i.test(document.getElementById('links').innerText)")
+    page.go("systems")
+    page.shows("#systems", "down")
+    page.has("/next attempt in/i.test(document.getElementById('systems').innerText)")
+    page.go("overview")
     cut_link("pbx1")
     page.has_verdict("node1 and node2 reach no phone system")
     page.shows("#verdict-says", "node1 serves 3 sessions.")
@@ -78,7 +80,6 @@ def failover_is_shown(site: Company, page: Page) -> None:
     page.go("overview")
     page.has_verdict("node2 does not answer")
     page.shows("#takeover", "node2 was lost, node1 took over")
-    page.shows("#happened", "node2 does not answer")
     page.has_count("[data-node=node2][data-level=bad]", 1)
     assert page.text("#takeover .gap b").endswith((" ms", " s"))
     cut_link("pbx2")
@@ -88,7 +89,7 @@ def failover_is_shown(site: Company, page: Page) -> None:
     site.start(2)
     page.has_verdict()
     page.go("history")
-    page.shows("#entries", "node1 took over 3 sessions")
+    page.shows_all("#entries", "node2 does not answer", "node1 took over 3 sessions")
     page.has_clean_console()
 
     # node2 keeps the last switchover of node1 once it has requested the pair's status.
@@ -113,7 +114,7 @@ def failover_is_shown(site: Company, page: Page) -> None:
     )
     page.reload()
     page.has_verdict()
-    page.shows("#happened", "node1 gave")
+    page.shows("#takeover", "node1 gave")
 
 
 def other_node_is_reloaded_and_drained(site: Company, page: Page) -> None:

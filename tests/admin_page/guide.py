@@ -80,18 +80,14 @@ def guide_leads_to_a_first_call_and_a_pair(site: NewSite, page: CheckedPage) -> 
     page.shows("#balancer-text", "server node2")
 
 
-def unfold_front_desk(page: CheckedPage, is_open: bool) -> None:
-    page.run(f"document.querySelector('{LINK}-front_desk').open = arguments[0]", is_open)
-
-
 def connect_the_pbx(site: NewSite, page: CheckedPage) -> None:
     page.activate(f"{LINK}-test")
     page.shows(f"{LINK}-host-problems", "Enter a host name")
-    unfold_front_desk(page, True)
+    page.activate(f"{LINK}-advanced > summary")
     # Only Asterisk has this key.
-    page.enter(f"{LINK}-queue_pause_code", "*46")
+    page.enter(f"{LINK}-dial_context", "office")
     page.enter(f"{LINK}-kind", "csta")
-    page.has_count(f"{LINK}-queue_pause_code", 0)
+    page.has_count(f"{LINK}-dial_context", 0)
     for key, value in {"host": "127.0.0.1", "port": "8801", "test-phone": "5101"}.items():
         page.enter(f"{LINK}-{key}", value)
     page.activate(f"{LINK}-test")
@@ -112,21 +108,27 @@ def guide_prepares_freepbx_for_outside_calls(site: NewSite, page: CheckedPage) -
         call(page, "+49 40 555099")
         until("Asterisk dials with the outside line", lambda: asterisk.ask("dialled") == {"0040555099": 1})
         page.lacks("#guide-no-country")
+        set_up_the_front_desk(site, page)
 
 
 def fill_in_the_codes_of_freepbx(site: NewSite, page: CheckedPage, host: str) -> None:
     for key, value in {"host": host, "user": "lyncpin", "password_file": "wrong"}.items():
         page.enter(f"{LINK}-{key}", value)
-    unfold_front_desk(page, True)
-    page.enter(f"{LINK}-park_number", "700")
-    unfold_front_desk(page, False)
     page.activate(f"{LINK}-freepbx")
     page.shows(f"{LINK}-freepbx-result", "are not accepted")
 
     page.enter(f"{LINK}-password_file", "lab")
+    page.enter(f"{LINK}-test-phone", "5101")
+    page.activate(f"{LINK}-test")
+    page.shows(f"{LINK}-test-result", "Phone 5101 can be used")
     page.activate(f"{LINK}-freepbx", f"{LINK}-freepbx-queue-0")
     assert page.text(f"{LINK}-freepbx-result .choices") == "600\nq5101"
+    page.has_value(f"{LINK}-test-phone", "5101")
+    page.shows(f"{LINK}-test-result", "Phone 5101 can be used")
     page.is_legible("guide-freepbx")
+    # The test does not vouch for other values.
+    page.enter(f"{LINK}-user", "lyncpin")
+    page.lacks(f"{LINK}-test-result .note")
     page.activate("#guide-cti-save")
     page.shows("#guide-step-system[data-done]")
     page.shows("#guide-people")
@@ -137,8 +139,7 @@ def fill_in_the_codes_of_freepbx(site: NewSite, page: CheckedPage, host: str) ->
         "name": "pbx1",
         "address": f"ami://{host}",
         "user": "lyncpin",
-        # A code that was typed stays.
-        "park_number": "700",
+        "park_number": "70",
         "pickup_code": "**",
         "mailbox_code": "*",
         "own_mailbox_number": "*97",
@@ -174,6 +175,28 @@ def choose_country_and_outside_line(site: NewSite, page: CheckedPage) -> None:
         "outside_line": "0",
         "program_numbers": "without_outside_line",
     }
+
+
+def set_up_the_front_desk(site: NewSite, page: CheckedPage) -> None:
+    [link], phone_page = site.stored("cti"), site.stored("phone_page")
+    page.go("settings/phone_page")
+    page.shows("#set-phone_page-listen")
+    page.has_count("[id$=callers_shown_to], [id$=park_number]", 0)
+    page.activate("#topic-front_desk", "#desk-calls-watch")
+    page.enter("#desk-phone_page-front_desk_numbers", "+4930123456")
+    page.enter("#desk-cti-0-park_number", "no code")
+    page.activate("#desk-front_desk-save")
+    page.has_focus("#desk-cti-0-park_number[aria-invalid]")
+    # FreePBX's codes only fill the empty fields.
+    page.enter("#desk-cti-0-park_number", "700")
+    page.enter("#desk-cti-0-pickup_code", "")
+    page.activate("#desk-cti-0-freepbx", "#desk-cti-0-freepbx-queue-1")
+    page.is_legible("front-desk")
+    page.activate("#desk-front_desk-save")
+    page.shows("#desk-front_desk-outcome", "In use on node1")
+    assert site.stored("cti") == [link | {"park_number": "700", "queues": ["600", "q5101"]}]
+    assert site.stored("phone_page") == phone_page | {"front_desk_numbers": ["+4930123456"]}
+    assert site.stored("calls") == {"list": "full", "watch": True}
 
 
 def main() -> None:

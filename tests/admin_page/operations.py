@@ -1,10 +1,10 @@
-"""An operator's daily work: sessions, traces, the log, backups, the test of a phone, and a drain."""
+"""An operator's daily work: refused sign-ins, traces, the log, backups, the test of a phone, and a drain."""
 
 from typing import Any
 
 from browser import ENTER, ESCAPE, TAB
 from company import Company, Page
-from lab_pair import ADMIN, end_calls, pbx
+from lab_pair import ADMIN, end_calls, line_of, pbx
 from rig import until
 
 TABS_MAX = 20
@@ -16,34 +16,16 @@ def has_asked_only_its_node(page: Page) -> None:
     page.has_clean_console()
 
 
-def sessions_are_sorted_filtered_and_followed(site: Company, page: Page) -> None:
+def overview_has_the_machines_and_users_has_the_people(site: Company, page: Page) -> None:
     page.open(ADMIN[1])
     page.has_verdict()
     page.shows_all("#nodes", "leader", "node1", "node2", "Witness")
-    page.shows("#sessions-says", "3 sessions")
-    page.shows("#links", "heartbeat")
-    phones = "[...document.querySelectorAll('#sessions td:nth-child(2)')].map((cell) => cell.textContent)"
-    unsorted = [session["device"] for session in site.admin("GET", "sessions")["sessions"]]
-    for order in (["5101", "5102", "5103"], ["5103", "5102", "5101"], unsorted):
-        page.activate(".sessions [data-sort=device]")
-        page.has(phones, order)
-    for search, found in [("5103", 1), ("", 3)]:
-        page.enter("#search", search)
-        page.has_count("#sessions tr", found)
+    headings = "[...document.querySelectorAll('#view-overview h2')].map((heading) => heading.textContent)"
+    page.has(headings, ["The pair", "Last failover", "Failover test"])
 
-    site.lync["alice"].do("call", number=site.lync["bob"].line)
-    page.shows("#sessions", "ringing")
-    pbx("answer", device="5102")
-    page.shows("#sessions", "talking")
-    page.activate("#only-calls")
-    page.has_count("#sessions tr", 2)
-    end_calls()
-    page.has_count("#sessions tr", 0)
-    page.activate("#only-calls")
-    page.has_count("#sessions tr", 3)
-
-    site.refuse_sign_in("mallory")
-    page.shows_all("#refusals li:first-child", "mallory", "not in the user list", "Add the user", "onerror=")
+    page.go("users")
+    site.refuse_sign_in("mallory", line_of("5104"))
+    page.shows_all("#refused-rows tr:first-child", "mallory", "not in the user list", "Closest match: Dave Ager")
     page.has_run_no_markup()
     has_asked_only_its_node(page)
 
@@ -179,7 +161,7 @@ def node_is_drained_with_the_keyboard(site: Company, page: Page) -> None:
 
 
 CASES = [
-    sessions_are_sorted_filtered_and_followed,
+    overview_has_the_machines_and_users_has_the_people,
     call_is_traced_and_found_in_the_history,
     log_level_is_changed_and_restored,
     certificates_and_backups_are_shown,

@@ -91,6 +91,7 @@ def forms_keep_their_input_until_it_is_in_use(site: Company, page: Page) -> None
     rollback_is_reported(page)
     version_is_restored(site, page)
     receiver_gets_a_generated_secret(page)
+    front_desk_is_saved_beside_links_in_a_file(site, page)
     last_link_is_only_removed_on_purpose(site, page)
     input_survives_the_loss_of_its_node(site, page)
 
@@ -108,12 +109,12 @@ def every_section_has_a_form(site: Company, page: Page) -> None:
     for section in site.admin("GET", "settings/schema"):
         name = section["name"]
         topic, prefix = ("machines", "way") if name == "pair_address" else (name, "set")
-        page.activate(f"#topic-{topic}")
+        page.go(f"settings/{topic}")
         page.has(f"Boolean(document.querySelector('#{prefix}-{name}-form:not([data-changed]) button'))")
 
 
 def remedy_names_the_label_of_its_field(page: Page) -> None:
-    page.activate("#topic-active_directory")
+    page.go("settings/active_directory")
     # No server listens in the job's own network.
     page.enter("#set-active_directory-servers", "ldaps://127.0.0.1:6360")
     page.enter("#set-active_directory-user", "reader@contoso.test")
@@ -184,7 +185,7 @@ def version_is_restored(site: Company, page: Page) -> None:
 
 def receiver_gets_a_generated_secret(page: Page) -> None:
     crm, fields = Crm(), "#set-webhooks-receivers-0"
-    page.activate("#topic-webhooks", "#set-webhooks-receivers-add")
+    page.activate("#webhooks-link", "#set-webhooks-receivers-add")
     for key, value in {"name": "crm", "url": f"http://127.0.0.1:{PORT}/hook", "password_file": "too short"}.items():
         page.enter(f"{fields}-{key}", value)
     save(page, "webhooks", "Correct the marked fields")
@@ -193,7 +194,6 @@ def receiver_gets_a_generated_secret(page: Page) -> None:
     save(page, "webhooks", IN_USE)
     assert "whsec_" not in page.text("#set-webhooks-form")
 
-    page.go("webhooks")
     page.shows("#receivers", "Working")
     for is_down, result in [(True, "answered 503"), (False, "has accepted")]:
         crm.is_down = is_down
@@ -201,12 +201,21 @@ def receiver_gets_a_generated_secret(page: Page) -> None:
         page.shows("#receivers .test-result", result)
     content, signature = crm.last_signed
     assert signature == "v1," + base64.b64encode(hmac.digest(secret, content, "sha256")).decode()
-    page.go("settings")
+
+
+def front_desk_is_saved_beside_links_in_a_file(site: Company, page: Page) -> None:
+    page.go("settings/front_desk")
+    page.shows("#desk-front_desk-form", "Some of these settings are read-only")
+    page.has_count("#desk-cti-1-park_number:disabled", 1)
+    page.enter("#desk-phone_page-callers_shown_to", "alice@contoso.com")
+    page.activate("#desk-front_desk-save")
+    page.shows("#desk-front_desk-outcome", IN_USE)
+    assert stored(site, "phone_page") == {"callers_shown_to": ["alice@contoso.com"]}
 
 
 def last_link_is_only_removed_on_purpose(site: Company, page: Page) -> None:
     links = stored(site, "cti")
-    page.activate("#topic-cti")
+    page.activate("#systems-link")
     page.shows("#set-cti-adopt", "lyncpin ctl config adopt")
     page.has_count("#set-cti-0-host:disabled", 1)
     page.has_count("#set-cti-save", 0)
@@ -216,6 +225,7 @@ def last_link_is_only_removed_on_purpose(site: Company, page: Page) -> None:
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
     page.reload()
     page.has_count("#guide-step-system[data-done]", 1)
+    page.activate("#cti-settings > summary")
     for _ in links:
         page.activate("#set-cti-0-remove")
     save(page, "cti", "this change would stop the service")
@@ -226,7 +236,8 @@ def last_link_is_only_removed_on_purpose(site: Company, page: Page) -> None:
 
 
 def input_survives_the_loss_of_its_node(site: Company, page: Page) -> None:
-    page.activate("#topic-history")
+    page.go("history")
+    page.activate("#history-settings > summary")
     page.enter("#set-history-days_max", "7")
     site.kill("voter1")
     save(page, "history", "Saved as version")

@@ -37,7 +37,7 @@ def is_at(page: Page, view: str) -> None:
 
 
 def has_no_users(page: Page) -> None:
-    for part in ("#node-menu", "#node-menu-there", "#links-title", "#sessions-title", "#refusals-title"):
+    for part in ("#node-menu", "#node-menu-there", "#rehearsal"):
         page.lacks(part)
 
 
@@ -66,6 +66,45 @@ def address_selects_the_view(site: Company, page: Page) -> None:
     page.has_clean_console()
 
 
+def view_has_its_own_settings(site: Company, page: Page) -> None:
+    for section, view, state in [
+        ("cti", "systems", "#systems"),
+        ("webhooks", "webhooks", "#receivers"),
+        ("history", "history", "#graphs"),
+    ]:
+        page.open("about:blank")
+        # This address is released.
+        site.open(f"settings/{section}")
+        page.has("location.hash", f"#{view}")
+        page.shows(state)
+        page.shows(f"#set-{section}-form button")
+        page.has_count(f"#topic-{section}", 0)
+        page.is_legible(f"{view}-settings")
+    page.has_clean_console()
+
+
+def lync_and_pureconnect_appear_when_used_or_wanted(site: Company, page: Page) -> None:
+    site.open("settings/calls")
+    page.shows("#set-calls-watch")
+    for part in ("#topic-sip", "#topic-trunk", "#set-calls-watch_contact_centre"):
+        page.lacks(part)
+    page.has("document.getElementById('topic-lync').getBoundingClientRect().bottom < 720")
+    page.activate("#topic-lync")
+    page.shows("#set-sip-trusted_peers")
+    page.activate("#topic-trunk", "#topic-calls")
+
+    used = {"sip": {"trusted_peers": ["127.0.0.9"]}, "cti": [{"name": "ic", "address": "icws://127.0.0.1"}]}
+    site.interceptor.edits["settings"] = lambda settings: settings["sections"].update(used)
+    page.reload()
+    page.shows("#set-calls-watch_contact_centre")
+    page.shows("#topic-presence")
+    page.lacks("#topic-lync")
+    page.has(
+        "(({ scrollHeight, clientHeight }) => scrollHeight - clientHeight)(document.getElementById('settings-topics'))",
+        0,
+    )
+
+
 def narrow_screen_has_a_menu(site: Company, page: Page) -> None:
     page.resize(375)
     site.open()
@@ -77,13 +116,15 @@ def narrow_screen_has_a_menu(site: Company, page: Page) -> None:
 
 
 def witness_shows_the_pair_and_no_users(site: Company, page: Page) -> None:
-    """A witness has no sessions to show. This does not mean that no users are signed in."""
     page.open(ADMIN[WITNESS])
     page.has_verdict()
     page.shows("#place", "seen from node3")
     page.shows("#main", "This is the witness")
-    assert "No user is signed in" not in page.text("#main")
     has_no_users(page)
+    assert page.text("#views").split() == ["Overview", "History", "Settings", "Help", "API"]
+    page.go("settings/history")
+    is_at(page, "history")
+    page.lacks("#history-settings")
     page.has_clean_console()
 
 
@@ -122,6 +163,8 @@ def help_shows_every_guide_and_route(site: Company, page: Page) -> None:
 
 CASES = [
     address_selects_the_view,
+    view_has_its_own_settings,
+    lync_and_pureconnect_appear_when_used_or_wanted,
     narrow_screen_has_a_menu,
     witness_shows_the_pair_and_no_users,
     phone_book_is_searched_as_one_types,

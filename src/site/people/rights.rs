@@ -56,7 +56,7 @@ impl Rights {
         Some(TroubleView {
             what: AlertName::PersonUnknown.into(),
             says: format!("in [phone_page] callers_shown_to, {first}"),
-            remedy: "under Settings > Phone page, replace it with the person's present mail address or SIP address"
+            remedy: "under Settings > Front desk, replace it with the person's present mail address or SIP address"
                 .to_owned(),
         })
     }

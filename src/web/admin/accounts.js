@@ -160,7 +160,9 @@ function remove() {
 }
 
 export function begin() {
-  views.on_open("settings", () => void read());
+  views.on_open("settings", (topic) => {
+    if (topic === "accounts") read();
+  });
   by("add-account").addEventListener("click", () => open(null));
   by("accounts").addEventListener("click", (event) => {
     const account = event.target instanceof HTMLElement && listed.get(event.target.dataset.account);

@@ -46,8 +46,8 @@ async function add() {
 }
 
 export function begin() {
-  views.on_open("settings", () => {
-    if (document.body.dataset.role === "administrator") update(async () => ABOUT);
+  views.on_open("settings", (topic) => {
+    if (topic === "accounts" && document.body.dataset.role === "administrator") update(async () => ABOUT);
   });
   by("crm-token-form").addEventListener("submit", (event) => {
     event.preventDefault();

@@ -78,7 +78,7 @@ async function read() {
     systems = await fetch_json("/api/v1/systems");
     const [names, selected] = [systems.flatMap((system) => system.links), links.value];
     links.replaceChildren(...names.map((name) => new Option(name, name, false, name === selected)));
-    if (names.length === 0) return outcome("bad", "There is no phone system yet. Add one under Settings.");
+    if (names.length === 0) return outcome("bad", "There is no phone system yet. Add one under Phone systems.");
     // Without a time-out: a large phone system takes a while.
     listed = await send("GET", `/api/v1/links/${encodeURIComponent(links.value)}/extensions`);
     chosen = new Set(listed.filter(is_free));

@@ -1,8 +1,9 @@
-// Fills FreePBX's standard codes into the form of a link, and offers the queues that its Asterisk lists.
+// Fills FreePBX's standard codes into the draft of a link, and offers the queues that its Asterisk lists.
 
 import { button, note } from "./controls.js";
 import { el, fill } from "./dom.js";
 import { list } from "./labels.js";
+import { address_of } from "./link_address.js";
 import { checkbox } from "./setting_fields.js";
 import { post } from "./site_settings.js";
 
@@ -28,7 +29,10 @@ const listed = new WeakMap();
 /** @param {Table} link */
 function codes_note(link) {
   const codes = CODES.filter(([key]) => link[key]).map(([key, , name]) => `${name} \`${link[key]}\``);
-  return note("info", `The codes are now: ${list(codes)}. If your FreePBX has others, change them under Front desk.`);
+  return note(
+    "info",
+    `The codes are now: ${list(codes)}. If your FreePBX has others, change them under Settings > Front desk.`,
+  );
 }
 
 /** @type {(form: TestedForm, id: string, link: Table, queues: string[]) => HTMLElement} */
@@ -54,9 +58,10 @@ function queue_choices(form, id, link, queues) {
 
 /**
  * A code that is set already stays. Nothing is stored before the form is saved.
- * @type {(form: TestedForm, key: string, link: Table) => HTMLElement}
+ * @type {(form: TestedForm, key: string, link: Table) => HTMLElement | null}
  */
 export function standard_codes(form, key, link) {
+  if (address_of(link)?.kind !== "ami" || form.is_in_file(key)) return null;
   const id = form.id_of(`${key}.freepbx`);
   /** @param {HTMLElement} queues */
   function report(queues) {

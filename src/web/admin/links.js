@@ -79,12 +79,11 @@ function row(reports, columns) {
 
 /**
  * Every link that any node has.
- * @param {"links" | "systems"} table
  * @param {Api.LinkView[]} own_links
  * @param {Cluster} cluster
  * @param {string} own
  */
-export function show(table, own_links, cluster, own) {
+export function show(own_links, cluster, own) {
   const columns = cluster.nodes
     .filter((node) => node.role === "data")
     .map(({ name, says }) => ({
@@ -95,11 +94,11 @@ export function show(table, own_links, cluster, own) {
   const all = columns.flatMap((column) => column.links ?? []);
   const rows = [...new Set(all.map((link) => link.name))].map((name) => all.filter((link) => link.name === name));
   const heads = ["Link", ...columns.map((column) => column.name), "Sessions"];
-  fill(by(`${table}-head`), [el("tr", {}, ...heads.map((name) => el("th", { scope: "col" }, name)))]);
+  fill(by("systems-head"), [el("tr", {}, ...heads.map((name) => el("th", { scope: "col" }, name)))]);
   fill(
-    by(table),
+    by("systems"),
     rows.map((reports) => row(reports, columns)),
   );
   const up = rows.filter((reports) => reports.some((link) => state_of(link) === "up"));
-  set_text(by(`${table}-says`), rows.length ? `${up.length} of ${rows.length} up` : "None is configured");
+  set_text(by("systems-says"), rows.length ? `${up.length} of ${rows.length} up` : "None is configured");
 }

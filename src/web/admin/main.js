@@ -5,17 +5,15 @@ import * as crm_tokens from "./crm_tokens.js";
 import * as actions from "./actions.js";
 import { Unauthorized, fetch_json, follow } from "./api.js";
 import * as phone_book from "./phone_book.js";
-import { by, fill, set_text } from "./dom.js";
+import { by, set_text } from "./dom.js";
 import * as guide from "./guide.js";
 import * as help from "./help.js";
 import * as icons from "./icons.js";
 import { Refused } from "./http.js";
 import * as history from "./history.js";
-import * as links from "./links.js";
 import * as machines from "./machines.js";
 import * as own_password from "./own_password.js";
 import * as pair from "./pair.js";
-import * as sessions from "./sessions.js";
 import * as setting_topics from "./setting_topics.js";
 import * as settings from "./settings.js";
 import * as signed_in from "./signed_in.js";
@@ -35,6 +33,15 @@ import { duration, moment } from "./labels.js";
 /** Figures that are no event are read this often, and changes are gathered for the same time. */
 const READ_MS = 3000;
 const GATHER_MS = 150;
+const NOT_AT_WITNESS = /** @type {const} */ ([
+  "users-link",
+  "phone-book-link",
+  "systems-link",
+  "webhooks-link",
+  "guide-link",
+  "settings-topics",
+  "history-settings",
+]);
 
 /** @typedef {{ node: Api.NodeView, cluster: Cluster, health: Api.Verdict, links: Api.LinkView[], refusals: Api.RefusalView[], at_ms: number }} Seen */
 
@@ -100,16 +107,11 @@ function show_verdict(seen) {
   document.title = `${sign} ${view}${cluster.name ? ` – ${cluster.name}` : ""} – Lyncpin`;
 }
 
-/**
- * @param {Element} inside
- * @param {boolean} is_hidden
- */
-const hide_section = (inside, is_hidden) => inside.closest("section")?.toggleAttribute("hidden", is_hidden);
-
 /** @param {Seen} seen */
 function show(seen) {
   const { cluster, node } = seen;
-  for (const part of [by("guide-link"), by("settings-topics")]) part.hidden = node.service === null;
+  const is_witness = node.service === null;
+  for (const id of NOT_AT_WITNESS) by(id).hidden = is_witness;
   guide.show(node, cluster, seen.links);
   if (by("main").hidden) {
     by("main").hidden = false;
@@ -120,20 +122,14 @@ function show(seen) {
   set_text(by("place"), cluster.is_alone ? node.name : `${cluster.name}, seen from ${node.name}`);
   show_verdict(seen);
   pair.show(cluster, node.name, seen.health);
-  by("witness-says").hidden = node.service !== null;
-  const has_users = node.service?.is_starting === false;
-  if (has_users && by("sessions").closest("section")?.hidden) sessions.read(true);
-  for (const link of [by("users-link"), by("phone-book-link"), by("systems-link")]) link.hidden = node.service === null;
-  if (node.service === null && ["users", "directory", "systems"].includes(views.current())) location.hash = "overview";
-  for (const part of [by("links"), by("sessions"), by("refusals")]) hide_section(part, !has_users);
-  hide_section(by("takeover"), node.service?.is_starting ?? false);
-  links.show("links", seen.links, cluster, node.name);
+  by("witness-says").hidden = !is_witness;
+  if (is_witness && ["users", "directory", "systems", "webhooks"].includes(views.current())) location.hash = "overview";
+  by("takeover-part").hidden = node.service?.is_starting ?? false;
   refused.show(seen.refusals);
   systems.show(seen.links, cluster, node.name);
   settings.show(cluster);
   recent.show(cluster);
   rehearsal.show(node, cluster);
-  fill(by("refusals"), recent.refusals(refused.by_user(seen.refusals)));
   setting_topics.show(cluster);
   machines.show(cluster);
   webhooks.refresh();
@@ -146,10 +142,7 @@ function connected(state) {
   by("connection").dataset.state = state;
   show_connection();
   if (is_new && seen) show_verdict(seen);
-  if (is_new && state === "live") {
-    read_soon(0);
-    sessions.read(true);
-  }
+  if (is_new && state === "live") read_soon(0);
 }
 
 function show_connection() {
@@ -169,9 +162,6 @@ function on_event(event) {
   users.on_event(event);
   phone_book.on_event(event);
   history.on_event(event);
-  recent.on_event(event);
-  if (["session", "calls", "session_ended", "sessions"].includes(event.kind)) sessions.on_event(event);
-  else if (event.kind === "gap") sessions.read(true);
   if (!["calls", "session", "session_ended", "hello"].includes(event.kind)) read_soon();
 }
 
@@ -206,7 +196,6 @@ own_password.begin();
 sign_in.begin(begin, () => prompt_sign_in(""));
 actions.begin(() => read_soon(0));
 rehearsal.begin(() => read_soon(0));
-sessions.begin();
 users.begin();
 phone_book.begin();
 systems.begin();

@@ -2,7 +2,7 @@
 
 import { fetch_json } from "./api.js";
 import { by, el, fill, set_text, with_code } from "./dom.js";
-import { address, count, error_text, moment, refusal_words, sentence } from "./labels.js";
+import { address, count, error_text, moment, refusal_words, sentence, source_word } from "./labels.js";
 import { addPerson } from "./person.js";
 import * as edit from "./user_edit.js";
 
@@ -33,17 +33,25 @@ const key = ({ user }) => address(user).toLowerCase();
 const entry_of = (refusal) => (refusal.nearest && key(refusal.nearest) === key(refusal) ? refusal.nearest : null);
 
 /** @param {Api.RefusalView} refusal */
-export const refused_name = (refusal) => entry_of(refusal)?.name || address(refusal.user) || "Unknown name";
+const refused_name = (refusal) => entry_of(refusal)?.name || address(refusal.user) || "Unknown name";
 
 /**
  * Each user's newest refusal, unless it is fixed.
  * @param {Api.RefusalView[]} refusals newest first
  */
-export function by_user(refusals) {
+function by_user(refusals) {
   /** @type {Map<string, Api.RefusalView>} */
   const newest = new Map();
   for (const refusal of refusals) if (!newest.has(key(refusal))) newest.set(key(refusal), refusal);
   return [...newest.values()].filter((refusal) => !refusal.is_fixed);
+}
+
+/**
+ * The entry that was probably meant.
+ * @param {Api.NearestView} nearest
+ */
+export function nearest_words({ user, name, line, device, source }) {
+  return `Closest match: ${name || address(user)} has the line ${line} on phone ${device} (${source_word(source)}).`;
 }
 
 /** @param {Api.RefusalView} refusal */
@@ -54,6 +62,7 @@ function row(refusal) {
   const lines = line
     ? ` Lync sent ${line}${entry && entry.line !== line ? `, and the line here is ${entry.line}` : ""}.`
     : "";
+  const nearest = refusal.nearest && !entry ? el("span.quiet", {}, nearest_words(refusal.nearest)) : null;
   const verb = entry ? "Correct" : "Add";
   const button = el("button", { type: "button", "data-user": key(refusal), "aria-label": `${verb} ${name}` }, verb);
   const origin = client.startsWith("Lyncpin-phone-page")
@@ -65,7 +74,7 @@ function row(refusal) {
     "tr",
     {},
     el("th", { scope: "row" }, name),
-    el("td", {}, refusal_words(refusal), lines, el("span.remedy", {}, ...with_code(sentence(remedy)))),
+    el("td", {}, refusal_words(refusal), lines, nearest, el("span.remedy", {}, ...with_code(sentence(remedy)))),
     el("td", {}, moment(at_ms), el("span.quiet", {}, `${origin}, ${node}`)),
     el("td", { "data-least": "operator" }, user && OF_LIST.includes(reason) ? button : null),
   );

@@ -1,4 +1,4 @@
-// The form for one section of the site's settings. It keeps what was typed until that is in use or discarded.
+// The form for one topic of the site's settings. It keeps what was typed until that is in use or discarded.
 
 import { operator, set_operator } from "./api.js";
 import { button, copyable, note } from "./controls.js";
@@ -28,23 +28,26 @@ import {
  * @property {string} prefix begins the ids of its controls: `PREFIX-cti-0-host`, `PREFIX-cti-save`
  * @property {unknown} [preset] shown while the section is not set
  * @property {string[]} [only] the keys that are shown; the others keep their values
+ * @property {string[]} [sections] those that it changes; by default, the one with the form's name
+ * @property {(schema: Field[], draft: Table) => HTMLElement} [draw] replaces the usual layout of one section
  * @property {() => void} [next] called when a change is in use
  */
 
 export class SectionForm {
-  /** @type {Field | undefined} */
-  #field;
+  /** @type {Field[]} */
+  #schema = [];
   /**
    * The version on which the draft is based.
    * @type {Settings | undefined}
    */
   #base;
   /**
-   * Has the section under its name.
+   * All sections by their names, with what was typed.
    * @type {Table}
    */
   #draft = {};
   #name;
+  #sections;
   #options;
   #fields = el("fieldset.stack");
   #buttons = el("fieldset.save-row");
@@ -59,6 +62,7 @@ export class SectionForm {
    */
   constructor(name, options) {
     this.#name = name;
+    this.#sections = options.sections ?? [name];
     this.#options = options;
     this.#outcome = el("div.save-outcome", { id: this.#id("outcome"), role: "status", tabindex: "-1" });
     const bar = el("div.save-bar", {}, this.#outcome, this.#buttons);
@@ -74,10 +78,13 @@ export class SectionForm {
     });
     for (const kind of ["input", "change"]) this.#fields.addEventListener(kind, () => this.#mark());
     this.#fields.addEventListener("input", ({ target }) => {
-      const setting = target instanceof Element && (target.closest(".host-and-port") ?? target.closest(".setting"));
+      if (!(target instanceof Element)) return;
+      const setting = target.closest(".host-and-port") ?? target.closest(".setting");
       if (setting) clear_problems(setting);
       // "Save anyway" and passed tests were about other values.
       this.#report(null);
+      // The choice of FreePBX's queues has no effect on the test of a link.
+      if (target.closest(".test-result")) return;
       for (const passed of this.#fields.querySelectorAll(".test-result > [data-level=ok]")) passed.remove();
     });
     addEventListener("beforeunload", (event) => this.is_changed() && event.preventDefault());
@@ -88,11 +95,7 @@ export class SectionForm {
     if (!this.#base) this.#report(note("busy", "Loading …"));
     try {
       const [schema, settings] = await Promise.all([read_schema(), read_settings()]);
-      const field = schema.find(({ name }) => name === this.#name);
-      this.#field = field && {
-        ...field,
-        fields: field.fields.filter(({ name }) => this.#options.only?.includes(name) ?? true),
-      };
+      this.#schema = schema;
       const is_shown = settings.version === this.#base?.version && is_same(settings.in_file, this.#base.in_file);
       if (!is_shown && !this.#is_saving && !this.is_changed()) this.#reset(settings);
     } catch (error) {
@@ -111,12 +114,18 @@ export class SectionForm {
   }
 
   is_changed() {
-    return this.#base !== undefined && !is_same(this.#draft[this.#name], this.#stored() ?? this.#options.preset);
+    return this.#base !== undefined && !is_same(this.#draft, this.#with_preset(this.#base));
+  }
+
+  links() {
+    return /** @type {Table[]} */ (this.#draft.cti ?? []);
   }
 
   /** The draft, as the API takes it. */
   change() {
-    const sections = this.is_in_file(this.#name) ? {} : { [this.#name]: normalized(this.#draft[this.#name]) ?? null };
+    /** @type {Table} */
+    const sections = {};
+    for (const name of this.#editable()) sections[name] = normalized(this.#draft[name]) ?? null;
     return { base: this.#base?.version, sections };
   }
 
@@ -125,16 +134,16 @@ export class SectionForm {
 
   /** Draws the draft. The focus and open "Advanced" parts stay. */
   redraw(focus_id = document.activeElement?.id) {
-    if (!this.#field) return;
     const opened = [...this.#fields.querySelectorAll("details[open]")].map(({ id }) => id);
-    this.#fields.replaceChildren(draw_table({ form: this, key: this.#name, field: this.#field, table: this.#draft }));
-    if (this.is_in_file(this.#name)) {
-      const reason =
-        "These settings are read-only, because this node's `lyncpin.toml` has them. To edit them here, run this on each node:";
+    this.#fields.replaceChildren(this.#options.draw?.(this.#schema, this.#draft) ?? this.#draw_section());
+    const editable = this.#editable().length;
+    if (editable < this.#sections.length) {
+      const which = editable ? "Some of these" : "These";
+      const reason = `${which} settings are read-only, because this node's \`lyncpin.toml\` has them. To edit them here, run this on each node:`;
       this.#fields.prepend(note("info", reason, copyable(this.#id("adopt"), "sudo lyncpin ctl config adopt")));
     }
     for (const details of this.#fields.querySelectorAll("details")) details.open = opened.includes(details.id);
-    this.#buttons.replaceChildren(...(this.is_in_file(this.#name) ? [] : this.#draw_buttons()));
+    this.#buttons.replaceChildren(...(editable ? this.#draw_buttons() : []));
     this.#report(null);
     this.#mark();
     if (focus_id) document.getElementById(focus_id)?.focus();
@@ -162,8 +171,23 @@ export class SectionForm {
     return this.id_of(`${this.#name}.${part}`);
   }
 
-  #stored(settings = this.#base) {
-    return /** @type {Table | undefined} */ (settings?.sections)?.[this.#name];
+  #editable() {
+    return this.#sections.filter((name) => !this.is_in_file(name));
+  }
+
+  /**
+   * @param {Settings | undefined} settings
+   * @returns {unknown}
+   */
+  #with_preset(settings) {
+    return { [this.#name]: this.#options.preset, ...settings?.sections };
+  }
+
+  #draw_section() {
+    const section = this.#schema.find(({ name }) => name === this.#name);
+    if (!section) return note("warn", "This node's version does not have these settings.");
+    const fields = section.fields.filter(({ name }) => this.#options.only?.includes(name) ?? true);
+    return draw_table({ form: this, key: this.#name, field: { ...section, fields }, table: this.#draft });
   }
 
   #mark() {
@@ -177,9 +201,9 @@ export class SectionForm {
   }
 
   /** @param {Settings | undefined} settings */
-  #reset(settings, draft = this.#stored(settings) ?? this.#options.preset) {
+  #reset(settings, draft = this.#with_preset(settings)) {
     this.#base = settings;
-    this.#draft = { [this.#name]: normalized(draft) };
+    this.#draft = /** @type {Table} */ (normalized(draft) ?? {});
     this.redraw();
   }
 
@@ -251,7 +275,7 @@ export class SectionForm {
 
   /** @param {Settings} newest */
   #rebase(newest) {
-    this.#reset(newest, rebased(this.#stored(), this.#draft[this.#name], this.#stored(newest)) ?? null);
+    this.#reset(newest, rebased(this.#base?.sections, this.#draft, newest.sections) ?? null);
   }
 
   /**
@@ -275,7 +299,7 @@ export class SectionForm {
     const newest = await read_settings();
     const since = (await read_versions()).filter(({ version }) => version > (this.#base?.version ?? 0)).reverse();
     const theirs = since.flatMap(({ author, changes }) => {
-      const here = changes.filter(({ key }) => key.split(/[.[]/)[0] === this.#name);
+      const here = changes.filter(({ key }) => this.#sections.includes(key.split(/[.[]/)[0]));
       return here.length ? [el("p", {}, `Changed by ${author}:`), changes_table(here)] : [];
     });
     const keep = () => {

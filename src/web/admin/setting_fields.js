@@ -12,6 +12,7 @@ import { choice_label, hint_of, label_of, unit_of } from "./setting_labels.js";
  * @typedef {object} Form
  * @property {(key: string) => string} id_of
  * @property {(key: string) => boolean} is_in_file
+ * @property {() => Table[]} links
  * @property {(focus_id?: string) => void} redraw after a change that adds or removes controls
  * @property {(key: string, table: Table) => HTMLElement | null} test_of the Test button of a table, if it has one
  */
@@ -185,6 +186,8 @@ function remove_button({ form, key, field, table }, id) {
   if (table[field.name] === undefined) return null;
   const remove = () => {
     delete table[field.name];
+    // The form withdraws a passed test after any input.
+    document.getElementById(`${id}-remove`)?.dispatchEvent(new Event("input", { bubbles: true }));
     form.redraw(id);
   };
   return button(`${id}-remove`, remove, "Remove", el("span.skip", {}, ` ${label_of(key)}`));

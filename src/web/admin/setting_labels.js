@@ -34,6 +34,11 @@ export const SECTIONS = {
     about: "The page on which people control their desk phones without Lync.",
     guide: "docs/features/phone-page.md",
   },
+  front_desk: {
+    title: "Front desk",
+    about: "The people who answer for the company, and the codes with which the phone page parks and picks up calls.",
+    guide: "docs/features/front-desk.md",
+  },
   sign_on: {
     title: "Single sign-on",
     about: "People sign in to both pages with the company's account, by OpenID Connect.",
@@ -77,7 +82,7 @@ export const SECTIONS = {
   },
   history: {
     title: "History",
-    about: "What the nodes record, and for how long.",
+    about: "Each node records sign-ins, calls, failovers and changes.",
     guide: "docs/operate/monitoring.md#history",
   },
   trace: {
@@ -85,6 +90,23 @@ export const SECTIONS = {
     about: "Copies of SIP messages, for troubleshooting.",
     guide: "docs/reference/configuration.md#trace",
   },
+};
+
+/**
+ * The keys that the form of the front desk has instead of their section's own form.
+ * @type {Record<string, string[]>}
+ */
+export const FRONT_DESK = {
+  phone_page: ["callers_shown_to", "front_desk_numbers", "callers_shown_in_department"],
+  cti: [
+    "park_number",
+    "pickup_code",
+    "mailbox_code",
+    "own_mailbox_number",
+    "queue_log_in_code",
+    "queue_pause_code",
+    "queues",
+  ],
 };
 
 /**
@@ -101,6 +123,8 @@ const USUAL = {
   "cti.tls_ca": ["Certificate authority", "The phone system's certificate, or the authority that signed it (PEM)."],
   "cti.astdb": ["Forwarding and do not disturb", "FreePBX is recognised. With `none`, users cannot set them."],
   "cti.name": ["Name of the link", "Shown in the status, the history and the log."],
+  "cti.pickup_code": ["Pickup code", "Dialled before the extension that rings. FreePBX: `**`."],
+  "cti.mailbox_code": ["Mailbox code", "Dialled before a colleague's extension. FreePBX: `*`."],
   "dial_plan.country_code": ["Country code", "Without +, such as 49 or 1. If empty, numbers are not changed."],
   "dial_plan.outside_line": [
     "Outside line",
@@ -156,10 +180,13 @@ const USUAL = {
     "Link to the CRM",
     "The full address of a search, with `{number}` for the caller. Also `{digits}`, `{name}` and `{user}`.",
   ],
-  "phone_page.callers_shown_to": ["Who sees the callers of others", "One mail or SIP address a line, or `all`."],
+  "phone_page.callers_shown_to": [
+    "People of the front desk",
+    "They see who calls their colleagues. Enter their mail or SIP addresses.",
+  ],
   "phone_page.front_desk_numbers": [
     "Numbers of the front desk",
-    "The front desk calls back their lost callers. One a line, such as +14255550100, or `all`.",
+    "It calls back the lost callers of these numbers, such as +14255550100, or `all`.",
   ],
   "phone_page.cert": ["Certificate", "With its chain (PEM). Without one, that of the admin page is used."],
   "phone_page.key": ["Private key"],
@@ -356,6 +383,12 @@ const without_entries = (key) => key.replace(/\[[^\]]*\]/g, "");
 /** @param {string} key */
 const last_part = (key) => without_entries(key).replace(/.*\./, "");
 
+/** @param {string} key */
+export function is_of_front_desk(key) {
+  const [section, name] = without_entries(key).split(".");
+  return FRONT_DESK[section]?.includes(name) ?? false;
+}
+
 /**
  * The position among the usual fields; -1: it is advanced.
  * @param {string} key
@@ -398,6 +431,7 @@ export function path_of(key) {
     if (entry === undefined) return [label_of(own)];
     return [label_of(own), /^\d+$/.test(entry) ? `${entry_word(own)} ${Number(entry) + 1}` : entry];
   });
+  if (is_of_front_desk(key)) labels[0] = SECTIONS.front_desk.title;
   return labels.join(" › ");
 }
 

@@ -6,20 +6,18 @@ import { el, with_code } from "./dom.js";
 import { icon } from "./icons.js";
 import { address_fields, address_of, link_uses } from "./link_address.js";
 import { setting_field } from "./setting_fields.js";
-import { entry_word, hint_of, label_of, rank_of } from "./setting_labels.js";
+import { entry_word, hint_of, is_of_front_desk, label_of, rank_of } from "./setting_labels.js";
 import { normalized } from "./setting_values.js";
 
 /** @import { Setting } from "./setting_fields.js" */
 /** @import { Table } from "./setting_values.js" */
 
-/** The keys of a link that have a part of their own. */
-const FRONT_DESK = /^(pickup_code|mailbox_code|own_mailbox_number|park_number|queues|queue_\w+_code)$/;
-
 /** @param {Setting} setting */
-function is_shown({ key, field, table }) {
+export function is_shown({ form, key, field, table }) {
   if (table[field.name] !== undefined) return true;
   if (field.name === "password_env") return false;
   if (key === "active_directory.line") return table.lync === false;
+  if (key === "calls.watch_contact_centre") return form.links().some((link) => address_of(link)?.kind === "icws");
   if (!key.startsWith("cti[")) return true;
   return link_uses(table, field.name) && !(field.name === "user" && address_of(table)?.user);
 }
@@ -51,6 +49,9 @@ function draw(setting) {
   return made;
 }
 
+/** @param {Setting[]} settings */
+export const grid = (settings) => el("div.setting-grid", {}, ...settings.flatMap(draw));
+
 /**
  * The fields of one table.
  * @param {Setting} parent
@@ -58,28 +59,17 @@ function draw(setting) {
  * @param {Table} table
  */
 function fields({ form, field: parent }, key, table) {
-  const all = parent.fields.map((field) => ({ form, key: `${key}.${field.name}`, field, table })).filter(is_shown);
+  const all = parent.fields
+    .map((field) => ({ form, key: `${key}.${field.name}`, field, table }))
+    .filter((setting) => is_shown(setting) && !is_of_front_desk(setting.key));
   const ranked = all.filter(({ key }) => rank_of(key) >= 0).sort((one, other) => rank_of(one.key) - rank_of(other.key));
   const usual = ranked.length ? ranked : all;
-  const front_desk = all.filter((setting) => key.startsWith("cti[") && FRONT_DESK.test(setting.field.name));
-  const advanced = all.filter((setting) => !usual.includes(setting) && !front_desk.includes(setting));
+  const advanced = all.filter((setting) => !usual.includes(setting));
   const title = key.includes(".") && !parent.is_list ? `Advanced: ${label_of(key).toLowerCase()}` : "Advanced";
-  /** @param {Setting[]} settings */
-  const grid = (settings) => el("div.setting-grid", {}, ...settings.flatMap(draw));
-  /** @type {(name: string, heading: string, settings: Setting[]) => HTMLElement | null} */
-  const folded = (name, heading, settings) => {
-    const set = settings.filter(({ field }) => normalized(table[field.name]) !== undefined).length;
-    const summary = el("summary", {}, heading, set ? el("span.tag", {}, `${set} set`) : null);
-    return settings.length
-      ? el("details.advanced", { id: form.id_of(`${key}.${name}`) }, summary, grid(settings))
-      : null;
-  };
-  return [
-    grid(usual),
-    folded("front_desk", "Front desk", front_desk),
-    folded("advanced", title, advanced),
-    form.test_of(key, table),
-  ];
+  const set = advanced.filter(({ field }) => normalized(table[field.name]) !== undefined).length;
+  const summary = el("summary", {}, title, set ? el("span.tag", {}, `${set} set`) : null);
+  const folded = el("details.advanced", { id: form.id_of(`${key}.advanced`) }, summary, grid(advanced));
+  return [grid(usual), advanced.length ? folded : null, form.test_of(key, table)];
 }
 
 /**

@@ -6,12 +6,10 @@ import { examples } from "./dial_plan.js";
 import { el, fill } from "./dom.js";
 import { standard_codes } from "./freepbx.js";
 import { count, sentence } from "./labels.js";
-import { address_of } from "./link_address.js";
 import { labelled, text_control } from "./setting_fields.js";
 import { with_directory_labels } from "./setting_labels.js";
 import { phone_page_address, post } from "./site_settings.js";
 import { result } from "./systems.js";
-import { test_receiver } from "./webhooks.js";
 
 /** @import { Table } from "./setting_values.js" */
 
@@ -26,6 +24,12 @@ import { test_receiver } from "./webhooks.js";
  * @property {() => boolean} is_changed
  * @property {(error: unknown, consequence: string) => HTMLElement} explain
  */
+
+/**
+ * The extension and the result of each table's test. They outlive a redraw of the form.
+ * @type {WeakMap<Table, { phone: string, found: HTMLElement }>}
+ */
+const tests = new WeakMap();
 
 /** @type {(form: TestedForm, link: Table, phone: string) => Promise<HTMLElement>} */
 async function test_link(form, link, phone) {
@@ -85,12 +89,6 @@ async function test_mail(form) {
   return note("ok", sentence((await send("POST", "/api/v1/mail/test")).done));
 }
 
-/** @type {(form: TestedForm, receiver: Table) => Promise<HTMLElement>} */
-async function test_webhook(form, receiver) {
-  if (form.is_changed() || !receiver.name) return note("warn", "Save first. The test uses the saved settings.");
-  return test_receiver(`${receiver.name}`);
-}
-
 /**
  * The test for the table at `key`, if it has one.
  * @param {TestedForm} form
@@ -99,7 +97,10 @@ async function test_webhook(form, receiver) {
  */
 export function test_of(form, key, table) {
   const id = form.id_of(`${key}.test`);
-  const found = el("div.test-result", { id: `${id}-result`, role: "status" });
+  const kept = tests.get(table) ?? { phone: "", found: el("div.test-result", { role: "status" }) };
+  tests.set(table, kept);
+  const { found } = kept;
+  found.id = `${id}-result`;
   /** @type {(label: string, test: () => Promise<HTMLElement>, field?: HTMLElement) => HTMLElement} */
   const offer = (label, test, field) => {
     async function run() {
@@ -126,16 +127,13 @@ export function test_of(form, key, table) {
       offer("Test the provider", () => test_sign_on(form)),
     );
   if (key === "mail") return offer("Send a test mail", () => test_mail(form));
-  if (key.startsWith("webhooks.receivers[")) return offer("Send a test event", () => test_webhook(form, table));
   if (!key.startsWith("cti[")) return null;
-  let phone = "";
-  const input = text_control("input", { id: `${id}-phone` }, phone, (typed) => (phone = typed.trim()));
+  const input = text_control("input", { id: `${id}-phone` }, kept.phone, (typed) => (kept.phone = typed.trim()));
   const phone_field = labelled({ id: input.id, label: "Extension to test (optional)" }, input);
-  const may_be_freepbx = address_of(table)?.kind === "ami" && !form.is_in_file(key);
   return el(
     "div.stack",
     {},
-    may_be_freepbx ? standard_codes(form, key, table) : null,
-    offer("Test the link", () => test_link(form, table, phone), phone_field),
+    offer("Test the link", () => test_link(form, table, kept.phone), phone_field),
+    standard_codes(form, key, table),
   );
 }

@@ -54,5 +54,7 @@ async function read() {
 }
 
 export function begin() {
-  views.on_open("settings", () => void read());
+  views.on_open("settings", (topic) => {
+    if (topic === "accounts") read();
+  });
 }

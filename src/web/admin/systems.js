@@ -72,7 +72,7 @@ async function test() {
  * @param {string} own
  */
 export function show(own_links, cluster, own) {
-  links.show("systems", own_links, cluster, own);
+  links.show(own_links, cluster, own);
   for (const choice of [by("test-link"), by("record-link")])
     fill(
       choice,

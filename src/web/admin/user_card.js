@@ -6,24 +6,12 @@ import { fetch_json } from "./api.js";
 import { by, el, fill, set_text, with_code } from "./dom.js";
 import { Refused } from "./http.js";
 import * as happened from "./history_row.js";
-import { nearest_words } from "./recent.js";
-import { fault } from "./sessions.js";
+import { nearest_words } from "./refusals.js";
+import { session_row } from "./sessions.js";
 import * as trace from "./trace.js";
 import * as access from "./user_access.js";
 import * as edit from "./user_edit.js";
-import {
-  address,
-  ago,
-  call_word,
-  client_word,
-  is_generated,
-  line_words,
-  list,
-  moment,
-  refusal_words,
-  sentence,
-  source_word,
-} from "./labels.js";
+import { address, ago, is_generated, line_words, moment, refusal_words, sentence, source_word } from "./labels.js";
 
 const GATHER_MS = 300;
 const SESSIONS_MAX = 20;
@@ -44,21 +32,6 @@ const fact = (name, ...value) => el("div", {}, el("dt", {}, name), el("dd", {}, 
 
 /** @param {string} one @param {string} other */
 const is_same = (one, other) => address(one).toLowerCase() === address(other).toLowerCase();
-
-/** @param {Api.SessionView} session */
-function signed_in(session) {
-  const calls = session.calls.map((call) =>
-    el("p", {}, el("span.call", { "data-call": call.state }, call_word(call.state)), list(call.with)),
-  );
-  const since = session.since_ms === null ? "" : `, since ${moment(session.since_ms)}`;
-  return el(
-    "li",
-    {},
-    `${client_word(session.client)} at ${session.node}, phone ${session.device}, link ${session.link}${since}`,
-    ...calls,
-    fault(session),
-  );
-}
 
 /** @typedef {Pick<Api.RefusalView, "at_ms" | "node" | "line" | "reason" | "remedy"> & { nearest?: Api.NearestView | null }} RefusedSignIn */
 
@@ -151,7 +124,7 @@ function body(user, sessions, latest, { entries, session, refusal: before }, of_
     buttons(user),
     el("h3", {}, "Signed in"),
     sessions.length
-      ? el("ul", {}, ...sessions.map(signed_in))
+      ? el("ul", {}, ...sessions.map(session_row))
       : el("p.quiet", {}, session ? `Not now. Last time, ${moment(session.at_ms)}: ${session.says}.` : "Not now."),
     ...of_access,
     el("h3", {}, "Last refused sign-in"),

@@ -20,7 +20,7 @@ const STATES = {
 const cards = new Map();
 
 /** @param {string} name */
-export async function test_receiver(name) {
+async function test_receiver(name) {
   return note("ok", sentence((await send("POST", `/api/v1/webhooks/${encodeURIComponent(name)}/test`)).done));
 }
 
@@ -60,11 +60,14 @@ function draw({ name, address, state, queued, delivered, late, dropped, failures
   return made.card;
 }
 
-/** Reads the receivers. Without any, the navigation has no link to them. */
 export async function refresh() {
   // The header shows a lost connection, and an older node lacks the route.
   const receivers = await fetch_json("/api/v1/webhooks").catch(() => null);
   if (!receivers) return;
-  by("webhooks-link").hidden = receivers.length === 0;
-  fill(by("receivers"), receivers.length ? receivers.map(draw) : [el("p.quiet", {}, "There are no receivers.")]);
+  fill(
+    by("receivers"),
+    receivers.length
+      ? receivers.map(draw)
+      : [el("p.quiet", {}, "There are no receivers. Add one to notify a CRM of calls.")],
+  );
 }

@@ -1,0 +1,50 @@
+// The form of the front desk. Its people, its numbers and the codes of each link are stored in three sections.
+
+import { el } from "./dom.js";
+import { standard_codes } from "./freepbx.js";
+import { SectionForm } from "./section_form.js";
+import { FRONT_DESK } from "./setting_labels.js";
+import { grid, is_shown } from "./setting_tables.js";
+
+/** @import { Field } from "./site_settings.js" */
+/** @import { Table } from "./setting_values.js" */
+
+export const form = new SectionForm("front_desk", { prefix: "desk", sections: ["phone_page", "calls", "cti"], draw });
+
+/**
+ * The named settings of one table, in that order. A node of an older version may lack some.
+ * @param {Field[]} schema
+ * @param {string} key
+ * @param {unknown} table
+ * @param {string[]} names
+ */
+function settings_of(schema, key, table, names) {
+  const section = schema.find(({ name }) => name === key.split("[")[0]);
+  return names
+    .flatMap((name) => section?.fields.find((field) => field.name === name) ?? [])
+    .map((field) => ({ form, key: `${key}.${field.name}`, field, table: /** @type {Table} */ (table) }))
+    .filter(is_shown);
+}
+
+/** @type {(schema: Field[], key: string, link: Table) => HTMLElement} */
+function codes_of(schema, key, link) {
+  const codes = grid(settings_of(schema, key, link, FRONT_DESK.cti));
+  return el(
+    "fieldset.group",
+    {},
+    el("legend", {}, `Codes of ${link.name ?? "the phone system"}`),
+    el("p.hint", {}, "The phone page has a button for each code that is set."),
+    el("div.stack", {}, standard_codes(form, key, link), codes),
+  );
+}
+
+/** @type {(schema: Field[], draft: Table) => HTMLElement} */
+function draw(schema, draft) {
+  draft.phone_page ??= {};
+  draft.calls ??= {};
+  const people = settings_of(schema, "phone_page", draft.phone_page, FRONT_DESK.phone_page);
+  // The topic Calls has these too, because webhooks and Teams also need them.
+  const watching = settings_of(schema, "calls", draft.calls, ["watch", "watch_contact_centre"]);
+  const codes = form.links().map((link, index) => codes_of(schema, `cti[${index}]`, link));
+  return el("div.stack", {}, grid([...people, ...watching]), ...codes);
+}
