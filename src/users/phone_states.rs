@@ -23,6 +23,8 @@ pub struct PhoneStates {
     states: RwLock<BTreeMap<(u64, u64), PhoneState>>,
     /// The address of each of these whose phone rings.
     ringing: RwLock<BTreeMap<(u64, u64), String>>,
+    /// The destination of each of these whose calls are forwarded.
+    forwardings: RwLock<BTreeMap<(u64, u64), String>>,
 }
 
 #[derive(Default)]
@@ -50,6 +52,7 @@ struct PhoneSummary {
     is_do_not_disturb: bool,
     #[serde(default)]
     is_forwarded: bool,
+    forwarded_to: Option<String>,
     #[serde(default)]
     has_unread_settings: bool,
     #[serde(default)]
@@ -125,16 +128,21 @@ impl PhoneStates {
             let present = record.and_then(|record| {
                 let phone = part_of::<Session, PhoneSummary>(&record).ok()?;
                 let entry = (user_hash(&phone.appearance.sip)?, progress.count);
-                Some((Seen { version: record.version, entry }, phone.state(), phone.appearance.sip))
+                Some((Seen { version: record.version, entry }, phone))
             });
             let mut states = self.states.write();
             if let Some(former) = progress.sessions.remove(&key) {
                 states.remove(&former.entry);
                 self.ringing.write().remove(&former.entry);
+                self.forwardings.write().remove(&former.entry);
             }
-            if let Some((seen, state, sip)) = present {
+            if let Some((seen, phone)) = present {
+                let state = phone.state();
                 if state == PhoneState::Ringing {
-                    self.ringing.write().insert(seen.entry, sip);
+                    self.ringing.write().insert(seen.entry, phone.appearance.sip);
+                }
+                if let Some(destination) = phone.forwarded_to {
+                    self.forwardings.write().insert(seen.entry, destination);
                 }
                 states.insert(seen.entry, state);
                 progress.sessions.insert(key, seen);
@@ -146,6 +154,13 @@ impl PhoneStates {
     pub fn ringing_among(&self, users: &[u64]) -> BTreeSet<String> {
         let ringing = self.ringing.read();
         ringing.iter().filter(|((user, _), _)| users.binary_search(user).is_ok()).map(|(_, sip)| sip.clone()).collect()
+    }
+
+    /// Where a user's calls are forwarded, according to the session that has changed last. `user`: from [`user_hash`].
+    pub fn forwarding_of(&self, user: u64) -> Option<String> {
+        let forwardings = self.forwardings.read();
+        let (_, destination) = forwardings.range((user, 0)..=(user, u64::MAX)).next_back()?;
+        Some(destination.clone())
     }
 
     /// The state at the last refresh. `user`: from [`user_hash`].

@@ -38,7 +38,7 @@ pub struct PhoneView {
     #[schema(required)]
     pub has_voicemail: bool,
     /// The commands that this phone supports: names of `PhoneCommand`, and `deflect` and `decline` for the transfer and
-    /// the end of a ringing call.
+    /// the end of a ringing call. `ask_call_back`: the person can give a colleague a call-back.
     pub can: Vec<String>,
     /// Newest first.
     pub missed: Vec<MissedCallView>,
@@ -133,7 +133,7 @@ pub struct RecentCallView {
     pub duration_s: u64,
     /// Its call-back is open: neither the person nor the team has talked to this caller since, or has pressed Done.
     pub is_pending: bool,
-    /// Its call-back is settled, and Not reached opens it again.
+    /// Its call-back is settled, and can be reopened.
     #[serde(default)]
     #[schema(required)]
     pub can_reopen: bool,
@@ -210,7 +210,7 @@ pub struct FrontDeskView {
     #[schema(required)]
     pub own_mailbox_number: Option<String>,
     pub parked: Vec<ParkedCallView>,
-    /// Those that the person is in, or may log in to.
+    /// Those that the person is in, or may log in to. The front desk has all.
     pub queues: Vec<QueueView>,
 }
 
@@ -244,7 +244,7 @@ pub struct QueueView {
     /// A call to this number begins or ends a pause.
     #[schema(required)]
     pub pause_number: Option<String>,
-    /// The next one first. Empty unless the person is logged in.
+    /// The next one first. Empty unless the person is logged in, or is the front desk.
     pub callers: Vec<WaitingCallerView>,
 }
 
@@ -265,6 +265,9 @@ pub struct ColleagueView {
     /// Who is calling, while the phone rings and this person may see it.
     #[schema(required)]
     pub caller: Option<WaitingCallerView>,
+    /// The number to which all calls are forwarded. Only the front desk sees it.
+    #[schema(required)]
+    pub forwarded_to: Option<String>,
 }
 
 /// The state of a call at the person's own phone.

@@ -75,7 +75,7 @@ problems! {
     TooManyTokens = "there are too many tokens; revoke one first",
     TokenInvalid = "this token is unknown or revoked, its account has ended, or its person must sign in again",
     TokenScope = "this token does not permit this request",
-    UnknownUser = "`user` must be the SIP address of a person in the user list",
+    UnknownUser = "the user list has no person with this SIP address (`user`), or with this colleague's number",
     KeyReused = "this Idempotency-Key was used for another number",
     TooManyKeys = "this person has too many calls with an Idempotency-Key in one day; try again later",
 }

@@ -3,7 +3,7 @@
 //! ```text
 //!  the commit that ends the whole call ──▶ open ──a conversation, or Done──▶ settled
 //!                                           ▲                                   │
-//!                                           └────────────Not reached────────────┘
+//!                                           └──────────────Reopen───────────────┘
 //! ```
 //!
 //! Version 0.6 reads the same record. It could not decode a further variant of [`Owner`].
@@ -37,7 +37,7 @@ pub struct CallBack {
     /// `None`: it is open, or an older version has settled it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settled_ms: Option<u64>,
-    /// When a person last pressed Not reached.
+    /// When a person last pressed Reopen.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reopened_ms: Option<u64>,
 }
@@ -73,7 +73,7 @@ impl CallBack {
     }
 
     /// Whether a conversation with the caller that began at this time counts. Both nodes report each conversation, at its
-    /// answer and at its end, and a late report must not undo Not reached.
+    /// answer and at its end, and a late report must not undo Reopen.
     pub fn is_answered_at(&self, at_ms: u64) -> bool {
         self.call.started_ms <= at_ms && self.reopened_ms.is_none_or(|reopened_ms| reopened_ms < at_ms)
     }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::{FrontDeskView, ParkedCallView, PhoneCommand, PhoneError, QueueView, WaitingCallerView};
 use lyncpin_node::actor::personal_phone::key;
+use lyncpin_node::calls::keeps_call_backs;
 use lyncpin_proto::config::front_desk::{EVERYONE, is_dialable};
 use lyncpin_proto::config::{self, Cti};
 use lyncpin_proto::machine::call_back::Owner;
@@ -60,6 +61,9 @@ impl PhonePage {
         }
         if can("clearConnection") && can_decline(link) {
             commands.push("decline".to_owned());
+        }
+        if keeps_call_backs(&self.node.call_feed) {
+            commands.push("ask_call_back".to_owned());
         }
         commands
     }
@@ -180,7 +184,8 @@ impl PhonePage {
                 Some(member) if member.is_fixed => None,
                 _ => queue_number(queue, queue.log_in_code.as_deref(), link.queue_log_in_code.as_deref()),
             };
-            if member.is_none() && log_in_number.is_none() {
+            let sees_queue = member.is_some() || self.is_front_desk(user);
+            if !sees_queue && log_in_number.is_none() {
                 continue;
             }
             view.queues.push(QueueView {
@@ -189,7 +194,7 @@ impl PhonePage {
                 is_paused: member.is_some_and(|member| member.is_paused),
                 log_in_number,
                 pause_number: queue_number(queue, queue.pause_code.as_deref(), link.queue_pause_code.as_deref()),
-                callers: if member.is_some() { queue.callers.iter().map(caller).collect() } else { Vec::new() },
+                callers: if sees_queue { queue.callers.iter().map(caller).collect() } else { Vec::new() },
             });
         }
         view

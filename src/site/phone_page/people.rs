@@ -69,6 +69,7 @@ impl Lists {
             is_passing: self.view.has_more,
             ringing_call: None,
             caller: None,
+            forwarded_to: None,
         }
     }
 
@@ -137,7 +138,7 @@ impl Lists {
         has_changed.then(|| self.view.clone())
     }
 
-    /// Updates each row's state and ringing call. Returns whether one has changed.
+    /// Updates each row's state, forwarding and ringing call. Returns whether one has changed.
     fn update_states(&mut self, phones: &PhonePage, user: &str) -> bool {
         let mut has_changed = false;
         let rows = self.view.favourites.iter_mut().chain(&mut self.view.colleagues);
@@ -146,6 +147,14 @@ impl Lists {
             let (call, caller) = if state == PhoneState::Ringing { phones.ringing_at(sip, user) } else { (None, None) };
             let caller = if *sees_caller { caller } else { None };
             has_changed |= row.state != state || row.ringing_call != call || row.caller != caller;
+            let forwarded_to = match hash {
+                Some(hash) if self.is_front_desk && state == PhoneState::Forwarded => {
+                    phones.states.forwarding_of(*hash)
+                }
+                _ => None,
+            };
+            has_changed |= row.forwarded_to != forwarded_to;
+            row.forwarded_to = forwarded_to;
             row.state = state;
             row.ringing_call = call;
             row.caller = caller;

@@ -264,12 +264,13 @@ async fn every_response_of_the_phone_page_matches_the_document() {
         let missing = ["/tokens", "/invitation", "/sign-on", "/number"];
         let is_missing = missing.iter().any(|part| path.contains(part)) && method != "get";
         // It lacks the sessions, settings and records that these use.
-        let stateful = ["/holder", "/renewal", "/recent", "/done", "/done-all", "/not-reached", "/contact"];
+        let stateful =
+            ["/holder", "/renewal", "/recent", "/call-back", "/done", "/done-all", "/not-reached", "/contact"];
         let is_missing = is_missing || stateful.iter().any(|end| path.ends_with(end));
         assert!(answer.status == 200 || is_missing, "{method} {path}: {}", answer.body);
         checked += usize::from(document.has(&format!("{method} {path}"), operation, &answer));
     }
-    assert_eq!(checked, 28, "answers were compared with their schema");
+    assert_eq!(checked, 29, "answers were compared with their schema");
 }
 
 #[tokio::test(flavor = "multi_thread")]

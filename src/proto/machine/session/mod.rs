@@ -111,6 +111,9 @@ pub struct Session {
     /// Whether all calls are forwarded, as the phone system has reported it since the user signed in.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_forwarded: bool,
+    /// The destination of that forwarding, as a client gets it. The front desk sees it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    forwarded_to: Option<String>,
     /// A watch has not read these two settings yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_unread_settings: bool,
@@ -229,6 +232,7 @@ impl Session {
             is_out_of_service: false,
             is_do_not_disturb: false,
             is_forwarded: false,
+            forwarded_to: None,
             has_unread_settings: false,
             is_unregistered: false,
             monitor_refusal: None,

@@ -105,7 +105,8 @@ impl Session {
 
     /// The parts of the record that the answer to a question can change.
     fn changeable_by_answer(&self) -> impl PartialEq + use<> {
-        (self.is_do_not_disturb, self.is_forwarded, self.calls.len(), self.pbx_call_ids.clone())
+        let settings = (self.is_do_not_disturb, self.is_forwarded, self.forwarded_to.clone());
+        (settings, self.calls.len(), self.pbx_call_ids.clone())
     }
 
     /// The questions without an answer.

@@ -38,8 +38,9 @@ impl Session {
         let ended = ended_by_transfer(&event);
         match &event {
             EventBody::DoNotDisturb { on, .. } => self.is_do_not_disturb = *on,
-            EventBody::Forwarding { forwarding_type, on, .. } if forwarding_type == FORWARDING_TYPES[0] => {
+            EventBody::Forwarding { forwarding_type, on, to, .. } if forwarding_type == FORWARDING_TYPES[0] => {
                 self.is_forwarded = *on;
+                self.forwarded_to = if *on { to.clone() } else { None };
             }
             EventBody::OutOfService { .. } => self.is_unregistered = true,
             EventBody::BackInService { .. } | EventBody::Delivered { .. } => self.is_unregistered = false,

@@ -384,13 +384,15 @@ impl Session {
         match answer {
             Outcome::GetDoNotDisturb { on } => self.is_do_not_disturb = *on,
             Outcome::GetForwarding { list } => {
-                self.is_forwarded = list.iter().any(|item| item.on && item.forwarding_type == FORWARDING_TYPES[0]);
+                let active = list.iter().find(|item| item.on && item.forwarding_type == FORWARDING_TYPES[0]);
+                self.is_forwarded = active.is_some();
+                self.forwarded_to = active.and_then(|item| item.to.clone());
             }
             _ => {}
         }
     }
 
-    fn with_client_ids(&mut self, cx: Context<'_>, mut outcome: Outcome) -> Outcome {
+    pub(super) fn with_client_ids(&mut self, cx: Context<'_>, mut outcome: Outcome) -> Outcome {
         let mut calls = Vec::new();
         outcome.for_each_connection_mut(|connection| {
             connection.call = self.client_call(&connection.call);

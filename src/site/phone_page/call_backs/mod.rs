@@ -2,6 +2,7 @@
 
 mod accounts;
 mod index;
+mod message;
 mod migration;
 mod settle;
 

@@ -1,7 +1,7 @@
 //! Settles and reopens call-backs. Both nodes act on each conversation, so each step can be repeated.
 //!
 //! A conversation with the caller settles the call-backs of the person's teams, those of the group that the caller has now
-//! reached, and those of the front desk. The PBX cannot tell a mailbox from a person, so people correct that with Not reached.
+//! reached, and those of the front desk. The PBX cannot tell a mailbox from a person, so people correct that with Reopen.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -175,7 +175,7 @@ impl PhonePage {
         self.change_call_backs(&meant, &|one| one.settle(&settlement)).await
     }
 
-    /// Not reached: reopens the last call from this number that began until this time, and the caller's other calls that
+    /// Reopens the last call from this number that began until this time, and the caller's other calls that
     /// were settled with it.
     pub(in crate::phone_page) async fn reopen_caller(
         &self,

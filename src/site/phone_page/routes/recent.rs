@@ -1,4 +1,4 @@
-//! The calls of the last week, and what a person can do with a recent call: settle it, reopen it, or name its number.
+//! The calls of the last week, the call-backs, and the names that a person gives to numbers.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{Done, RecentCallView, Role};
+use lyncpin_admin::{Done, PhoneProblem, RecentCallView, Role};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -20,6 +20,7 @@ use super::state::{PhoneState, Shared};
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(week), Role::User, Audit::None);
+    table.add(routes!(ask_call_back), Role::User, Audit::None);
     table.add(routes!(settle), Role::User, Audit::None);
     table.add(routes!(settle_all), Role::User, Audit::None);
     table.add(routes!(reopen), Role::User, Audit::None);
@@ -36,6 +37,41 @@ async fn week(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> 
         Ok(page) => state.scans.run(state.backend(), move |_| Json(page.week_view(&owner.user))).await.into_response(),
         Err(error) => answer(Err(error)),
     }
+}
+
+/// A caller's message for a colleague.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CallBackRequest {
+    /// The id of a call at the person's phone.
+    call: String,
+    /// The colleague's number.
+    number: String,
+}
+
+impl RequestBody for CallBackRequest {
+    const EXAMPLE: &str = r#"{"call": "1", "number": "5102"}"#;
+}
+
+/// Give a colleague a call-back for the other party of a call, which continues.
+#[utoipa::path(
+    post, path = "/api/v1/phone/call-back", operation_id = "askCallBack", tag = "Phone",
+    request_body = CallBackRequest,
+    responses(Executed, Refused, Failed),
+)]
+async fn ask_call_back(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    JsonBody(request): JsonBody<CallBackRequest>,
+) -> Response {
+    let asked = async {
+        let phone = state.watch(&owner.user)?.borrow().clone();
+        let Some(call) = phone.calls.iter().find(|call| call.id == request.call) else {
+            return Err(PhoneProblem::CallEnded.refused());
+        };
+        state.page()?.ask_to_call_back(&owner.user, call, &request.number).await
+    };
+    answer(asked.await.map(|()| Done::new("done")))
 }
 
 /// Both members are those of a recent call.

@@ -127,7 +127,7 @@ impl Picture {
     }
 
     /// The answer for a session whose record has no calls, or has a setting as `is_on`. `None`: the phone system must
-    /// answer. It always does for a forwarded phone, because no record has the number to compare.
+    /// answer. It always does for a forwarded phone, because the table has no number to compare.
     pub fn confirm(&self, part: Part, is_on: bool) -> Option<Outcome> {
         match (self.validity(part), part) {
             (Validity::Unsupported, _) => Some(Outcome::Failed(Failure::service_not_supported())),

@@ -87,7 +87,7 @@ impl Session {
         self.has_unread_settings = false;
     }
 
-    /// The event that the client has missed. A forwarding's number is not stored, so it is always reported.
+    /// The event that the client has missed. A record may lack a forwarding's number, so that is always reported.
     fn change_in(&self, cx: Context<'_>, answer: &Outcome) -> Option<EventBody> {
         let device = DeviceRef::Device(cx.rules.device_id(&self.appearance));
         match answer {
@@ -123,6 +123,7 @@ impl Session {
         if let (Some(xref), Some(body)) = (self.pbx.xref.clone(), self.change_in(cx, &answer)) {
             self.on_pbx_event(cx, Event { xref, body }, effects);
         }
+        let answer = self.with_client_ids(cx, answer);
         self.note_setting(&answer);
         match self.pbx.reading {
             Reading::DoNotDisturb(_) => self.read_forwarding(cx, effects),
