@@ -177,7 +177,7 @@ def page_of_a_missing_and_renamed_person(site: Site) -> None:
     site.save_users_file(without_anna)
     browser.sees("#phone-sign-in-problem", "no phone")
     site.save_users_file(table.format("Berg"))
-    browser.sees("#no-call", "Ready for calls")
+    browser.shows("#own-status[data-status=ready]")
 
     site.save_users_file(table.format("Roth"))
     browser.sees("#own-name", "Anna Roth")
@@ -206,7 +206,7 @@ def next_shift(site: Site) -> None:
     site.phone_system(op="hangup", device="5101")
     until("the call has ended", lambda: anna.callers() and not anna.page()["calls"])
     browser.click("#take")
-    browser.sees("#no-call", "Ready for calls")
+    browser.shows("#own-status[data-status=ready]")
     assert exchange("GET", f"{PAGE}/api/v1/phone", None, anna.sign_in)[0] == 401
     anna = Person("anna")
     bert.misses_call(site, "5101", SECOND_CALLER)

@@ -17,8 +17,8 @@ NAMES = {
     MARKED: MARKUP,
     WITHOUT_REMOTE_CONTROL: "Olive Stone",
 }
-# This phone is plugged in, but has no person yet.
-SPARE = "5106"
+# These phones have no person yet.
+SPARE, SECOND_SPARE = "5106", "5107"
 # A voice menu, whose lost callers go to the front desk.
 MENU = "660000"
 # Callers from outside, by their names.
@@ -65,7 +65,7 @@ front_desk_numbers = ["{menu}"]
 
 class Office(Asterisk):
     def __init__(self, work: Path) -> None:
-        super().__init__(len(NAMES) + 1)
+        super().__init__(len(NAMES) + 2)
         self.inbox = self.folder / f"spool/voicemail/default/{GRACE}/INBOX"
         self.inbox.mkdir(parents=True)
         (work / "secret").write_text("lab")

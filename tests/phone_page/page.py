@@ -103,9 +103,18 @@ class Page(Browser):
         self.run("resume()")
 
     def unfold_queues(self, is_wanted: bool = True) -> None:
-        if not self.is_at_desk:
-            self.click("#show-queues")
-            self.has("document.getElementById('queues').checkVisibility()", is_wanted)
+        self.use("#show-queues")
+        self.has("document.getElementById('queues').checkVisibility()", is_wanted)
+
+    def has_texts(self, selector: str, *wanted: str) -> None:
+        self.has(f"[...document.querySelectorAll({selector!r})].map((one) => one.innerText)", list(wanted))
+
+    def controls_in_sight(self, within: str = "body") -> Any:
+        return self.run(f"""
+            return [...document.querySelectorAll("{within} :is(button, a, input)")]
+                .filter((one) => one.checkVisibility({{ opacityProperty: true }}) && !({IS_COVERED})(one))
+                .map((one) => one.dataset.do ?? (one.id || one.className));
+        """)
 
     def allow_notifications(self) -> None:
         self.shows("#notify")
@@ -114,13 +123,14 @@ class Page(Browser):
         self.use("#notify")
         self.lacks("#notify")
 
-    def set_screen(self, is_at_desk: bool) -> None:
-        """A desk has a light screen and only a keyboard. A phone has a dark screen and a pointer."""
+    def set_screen(self, is_at_desk: bool, desk: tuple[int, int] = LAPTOP) -> None:
+        """A desk has a light screen and only a keyboard. A phone has a dark touch screen."""
         self.is_at_desk = is_at_desk
-        width, height, scheme = (*LAPTOP, "light") if is_at_desk else (390, LAPTOP[1], "dark")
+        width, height, scheme = (*desk, "light") if is_at_desk else (390, LAPTOP[1], "dark")
         self.devtools(
             "Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=not is_at_desk
         )
+        self.devtools("Emulation.setTouchEmulationEnabled", enabled=not is_at_desk)
         media = {"prefers-color-scheme": scheme, "prefers-reduced-motion": "reduce"}
         self.devtools(
             "Emulation.setEmulatedMedia", features=[{"name": name, "value": value} for name, value in media.items()]
@@ -234,9 +244,9 @@ class Firefox(Page):
     def allow_notifications(self) -> None:
         self.lacks("#notify")
 
-    def set_screen(self, is_at_desk: bool) -> None:
+    def set_screen(self, is_at_desk: bool, desk: tuple[int, int] = LAPTOP) -> None:
         more_width, more_height = self.run("return [outerWidth - innerWidth, outerHeight - innerHeight]")
-        ask(f"{self.session}/window/rect", {"width": LAPTOP[0] + more_width, "height": LAPTOP[1] + more_height})
+        ask(f"{self.session}/window/rect", {"width": desk[0] + more_width, "height": desk[1] + more_height})
 
     def paste(self, text: str, *then: str) -> None:
         self.press(*text, *then)

@@ -11,6 +11,7 @@ import signal
 import tempfile
 from contextlib import closing
 from pathlib import Path
+from typing import Any
 from urllib.parse import quote
 
 from browser import ALT, BACKSPACE, ENTER, ESCAPE, TAB, start_driver
@@ -24,6 +25,7 @@ from office import (
     MARKUP,
     MENU,
     PAGE,
+    SECOND_SPARE,
     SPARE,
     WITHOUT_REMOTE_CONTROL,
     ZOE,
@@ -47,6 +49,14 @@ class Steps:
         page.open(PAGE)
         self.sign_in(GRACE)
         page.allow_notifications()
+        self.olives_token = ""
+
+    def as_olive(self, path: str) -> Any:
+        """She is not at the front desk."""
+        if not self.olives_token:
+            account = {"name": WITHOUT_REMOTE_CONTROL, "password": PASSWORD}
+            self.olives_token = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", account)[1]["token"]
+        return exchange("GET", f"{PAGE}/api/v1/phone{path}", token=self.olives_token)[1]
 
     def sign_in(self, phone: str) -> None:
         self.page.has("document.activeElement.id", "phone-account")
@@ -134,7 +144,7 @@ class Steps:
         office, page = self.office, self.page
         page.choose_list("people")
         page.use(f"#colleagues [data-number$='{ZOE}'] + button")
-        page.shows("#favourites li:focus-within", "free")
+        page.shows("#favourites li:focus-within [data-lamp=idle]")
         office.ask(f"{KENJI} dial {ZOE}")
         page.shows("#favourites", "Kenji Sato is calling")
         office.picks_up(ZOE)
@@ -152,9 +162,15 @@ class Steps:
         office, page = self.office, self.page
         self.dial("weiß")
         office.picks_up(ZOE)
+        page.shows("[data-state=talking]")
+        since = "Number(document.querySelector('#calls .clock').dataset.since)"
+        page.has("document.querySelector('#calls .clock').innerText > '0:01'")
+        answered_ms = page.run(f"return {since}")
         page.use("[data-do=hold]")
         office.phone_is(GRACE, "held")
+        page.has(f"{since} > {answered_ms}")
         page.use("[data-do=resume]:focus", ALT + "h")
+        page.has(since, answered_ms)
         page.use("[data-do=digits]", ALT + "k")
         page.use("#keys [value='1']")
         page.press(*"42")
@@ -185,13 +201,16 @@ class Steps:
         self.talk_to_zoe()
         self.ask_kenji("transfer", "t")
         page.check("consultation")
-        for name in ("Zoë", "Kenji"):
-            page.use("[data-do=swap]")
-            page.shows("[data-state=talking]:has([data-do=swap])", name)
-        page.use("[data-do=reconnect]", ALT + "r")
-        office.phone_is(KENJI)
-        page.shows("[data-state=talking]:only-child", "Zoë")
-        self.ask_kenji("transfer", "t")
+        # Cancel never ends Zoë's call, also if she is the one who talks.
+        for turns in (["Zoë", "Kenji"], ["Zoë"]):
+            page.has_texts("#calls button", "Complete transfer", "Swap", "Conference", "Cancel")
+            for name in turns:
+                page.use("[data-do=swap]")
+                page.shows("[data-state=talking]:has([data-do=swap]) h2", name)
+            page.use("[data-do=reconnect]", ALT + "r")
+            office.phone_is(KENJI)
+            page.shows("[data-state=talking]:only-child", "Zoë")
+            self.ask_kenji("transfer", "t")
         page.use("[data-do=connect]", ALT + "t")
         office.phone_is(GRACE)
         office.phone_is(KENJI, "up")
@@ -326,6 +345,11 @@ class Steps:
         self.page.shows(f"{row}[data-pending]")
         return row
 
+    def let_expire(self, settled_row: str) -> None:
+        self.page.run("const later = performance.now() + 60000; performance.now = () => later")
+        self.page.lacks(settled_row)
+        self.page.run("delete performance.now")
+
     def dial_code(self, code: str, queue_state: str) -> None:
         self.office.ask(f"{GRACE} dial {code}")
         self.page.has(f"document.getElementById('queues').textContent.includes({queue_state!r})")
@@ -366,9 +390,7 @@ class Steps:
         assert is_in_place(), "a colleague's phone rings"
         page.run("document.querySelector(arguments[0]).click()", f"{rows[3]} [data-do=done]")
         page.lacks(f"{rows[3]}[data-pending]")
-        page.run("const later = performance.now() + 60000; performance.now = () => later")
-        page.lacks(rows[3])
-        page.run("delete performance.now")
+        self.let_expire(rows[3])
         assert is_in_place(), "the row above has gone"
         page.click_at(aim)
         page.lacks(f"{rows[2]}[data-pending]")
@@ -406,22 +428,29 @@ class Steps:
         page.lacks(f"{first}[data-pending]")
         assert page.middle_of(f"{second} [data-do=done]") == aim, "the caller who has taken that place still waits"
 
-    def not_reached(self) -> None:
+    def reopen(self) -> None:
         page = self.page
         self.clear_recent()
+        self.miss("0308880")
         row = self.miss("0308880")
+        page.shows(row, "2 calls")
+        page.has_texts(f"{row} button .call-button", "Call")
         # The settled row does not expire, however slow this machine is.
         page.run("const now = performance.now(); performance.now = () => now")
         page.use(f"{row} .person")
         page.shows("[data-state=talking]")
-        page.shows(f"{row} [data-do=not_reached]")
-        page.check("not-reached")
+        page.has_texts("[data-do=reopen]", "Reopen")
+        page.check("reopen")
         self.hang_up(GRACE)
-        page.use(f"{row} [data-do=not_reached]")
+        page.use(f"{row} [data-do=reopen]")
         page.run("delete performance.now")
         page.use(f"{row} [data-do=done]")
         page.has("document.title", "Grace Hopper")
-        page.use("#recent-calls [data-do=not_reached]")
+        page.point_at({"x": 0, "y": 0})
+        self.let_expire(row)
+        page.has_texts("[data-do=reopen]", "Reopen")
+        page.check("reopen-later")
+        page.use("#recent-calls [data-do=reopen]")
         page.shows(f"{row}[data-pending]")
 
     def give_up_in_the_menu(self, name: str) -> None:
@@ -441,10 +470,63 @@ class Steps:
         self.give_up_in_the_menu("Cem Herbst")
         page.shows("#all-done-title", "(2)")
         page.use("#all-done-yes")
-        page.has(
-            f"[...document.querySelectorAll('{CALL_BACK} b')].map((one) => one.innerText)", ["0309990", "Cem Herbst"]
-        )
+        page.has_texts(f"{CALL_BACK} b", "0309990", "Cem Herbst")
         page.check("all-done")
+
+    def take_a_message(self) -> None:
+        office, page = self.office, self.page
+        self.clear_recent()
+        anna = self.answer_customer("Anna Sommer")
+        # The second request for Olive adds no call-back.
+        for colleague, answer in [("hafen", "Only a colleague"), ("olive", "Olive Stone is asked to call back")] * 2:
+            page.use("[data-do=transfer]", ALT + "t")
+            page.paste(colleague)
+            page.use("[value=ask_call_back]")
+            page.shows("#calls-part", answer)
+        page.check("message")
+        office.phone_is(anna, "up")
+        self.hang_up(anna)
+        page.shows(f"{NEWEST_CALL}[data-result=answered]", "Anna Sommer")
+        # Another conversation with the front desk does not settle it either.
+        self.hang_up(self.answer_customer("Anna Sommer"))
+        page.has_texts("#recent-calls b", "Anna Sommer", "Anna Sommer")
+        page.lacks(CALL_BACK)
+
+        def owed() -> list[str]:
+            return [call["name"] for call in self.as_olive("")["recent"] if call["is_pending"]]
+
+        until("Olive owes Anna one call", lambda: owed() == ["Anna Sommer"])
+        office.ask(f"{WITHOUT_REMOTE_CONTROL} dial {CUSTOMERS['Anna Sommer']}")
+        until("her call settles it", lambda: not owed())
+        self.hang_up(WITHOUT_REMOTE_CONTROL)
+
+    def idle_front_desk(self) -> None:
+        """It has 22 colleagues, six call-backs and recent calls."""
+        office, page = self.office, self.page
+        self.clear_recent()
+        page.set_screen(page.is_at_desk, desk=(1280, 720))
+        office.list_users(*((str(5200 + n), f"Paul Ritter {n}") for n in range(18)))
+        for _ in range(4):
+            self.talk_to_zoe()
+            self.hang_up(ZOE)
+        rows = [self.miss(number) for number in ("0405550", "01725550", "+4915112345670")]
+        for name in CUSTOMERS:
+            self.give_up_in_the_menu(name)
+        page.has("document.querySelectorAll('#colleagues .person').length", 22)
+        page.point_at({"x": 0, "y": 0})
+        page.scroll_to_top()
+        page.lacks("[data-moving]")
+        page.check("idle")
+        controls = page.controls_in_sight()
+        print(f"{len(controls)} controls are in sight")
+        assert len(controls) <= 45, controls
+        if page.is_at_desk:
+            assert page.controls_in_sight(rows[0]) == ["person"]
+            page.point_at(page.middle_of(rows[0]))
+            page.reach(f"{rows[1]} .person")
+            page.check("pointed")
+        for row in rows[:2]:
+            assert page.controls_in_sight(row) == ["person", "crm icon-button", "name", "done"]
 
     def search_follows_the_phones(self) -> None:
         office, page = self.office, self.page
@@ -453,7 +535,7 @@ class Steps:
         page.paste("sato")
         page.shows("#dial-found", "in a call")
         self.hang_up(KENJI)
-        page.shows("#dial-found", "free")
+        page.shows("#dial-found [data-lamp=idle]")
         page.press(*BACKSPACE * len("sato"))
 
     def receptionists_hour(self) -> None:
@@ -500,12 +582,14 @@ class Steps:
         page.choose_list("recent")
 
     def watched_phones(self) -> None:
-        """The setting is older than the watch, and phone 5999 does not exist."""
+        """The settings are older than the watches, and phone 5999 does not exist."""
         office, page = self.office, self.page
         page.choose_list("people")
         office.ask(f"phone {SPARE}")
         office.ask(f"cli database put DND {SPARE} YES")
-        office.list_users((SPARE, "Quinn Quiet"), ("5999", "Nora Nowhere"))
+        office.ask(f"cli database put CF {SECOND_SPARE} {KENJI}")
+        office.list_users((SPARE, "Quinn Quiet"), (SECOND_SPARE, "Finn Fort"), ("5999", "Nora Nowhere"))
+        page.shows("#colleagues", f"{SECOND_SPARE} · to {KENJI}")
         page.shows("#colleagues", f"{SPARE} · do not disturb")
         until(
             "her phone is refused",
@@ -528,12 +612,7 @@ class Steps:
             f"return [...document.querySelectorAll('#colleagues .person')].filter((one) => !({IS_COVERED})(one)).length"
         )
         assert in_sight >= 24 or not page.is_at_desk, in_sight
-        olive = exchange(
-            "POST", f"{PAGE}/api/v1/phone/sign-in", {"name": WITHOUT_REMOTE_CONTROL, "password": PASSWORD}
-        )[1]["token"]
-        assert len(exchange("GET", f"{PAGE}/api/v1/phone/people", token=olive)[1]["colleagues"]) == 4, (
-            "only those of her department"
-        )
+        assert len(self.as_olive("/people")["colleagues"]) == 4, "only those of her department"
         if not page.is_at_desk:
             page.scroll_to_top()
             page.point_at(page.middle_of("#colleagues > :nth-child(2) .person"))
@@ -541,9 +620,7 @@ class Steps:
         ben = office.customer_dials("Ben Winter", MARKED)
         page.shows("#ringing", "Ben Winter")
         anna = office.customer_dials("Anna Sommer", f"*1{ZOE}")
-        page.has(
-            "[...document.querySelectorAll('#ringing b')].map((one) => one.innerText)", ["Ben Winter", "Anna Sommer"]
-        )
+        page.has_texts("#ringing b", "Ben Winter", "Anna Sommer")
         first, second = page.places("#ringing li")
         assert first["top"] < second["top"], "the question numbers the calls from the top"
         after = page.places("#colleagues li")
@@ -629,6 +706,34 @@ class Steps:
         self.hang_up()
         page.unfold_queues(False)
 
+    def queues_and_forwardings_of_others(self) -> None:
+        """Only the front desk sees them."""
+        office, page = self.office, self.page
+        page.choose_list("people")
+        office.ask(f"cli queue add member PJSIP/{ZOE} to 600")
+        ben = office.customer_dials("Ben Winter", "600")
+        page.has("document.getElementById('queues-says').textContent.endsWith('1 waiting')")
+        page.unfold_queues()
+        page.shows("#queues", "1 waiting · You are logged out")
+        assert [queue["callers"] for queue in self.as_olive("/people")["front_desk"]["queues"]] == [[]]
+        page.check("queue-of-others")
+        office.picks_up(ZOE)
+        self.hang_up(ben)
+        office.ask(f"cli queue remove member PJSIP/{ZOE} from 600")
+        olive = f"#colleagues [data-number$='{WITHOUT_REMOTE_CONTROL}'] .quiet"
+        until("Olive's page is ready", lambda: self.as_olive("")["status"] == "ready")
+        page.use("#forward")
+        page.paste("sato", ENTER)
+        until("Olive sees that Grace forwards", lambda: "'forwarded'" in str(self.as_olive("/people")))
+        assert not any(one["forwarded_to"] for one in self.as_olive("/people")["colleagues"])
+        page.use("#forward")
+        office.stores("CF", None)
+        for number, words in [(KENJI, f" · to {KENJI}"), ("01715550", " · to 01715550"), (None, "")]:
+            exchange("POST", f"{PAGE}/api/v1/phone/command", {"do": "forward", "number": number}, self.olives_token)
+            page.has_texts(olive, WITHOUT_REMOTE_CONTROL + words)
+        page.unfold_queues(False)
+        page.choose_list("recent")
+
     def second_number_and_filter(self) -> None:
         page = self.page
         page.press("/")
@@ -636,17 +741,19 @@ class Steps:
         page.use("#dial-found [data-number*='1715550']")
         page.shows("[data-state=talking]", "Hafen GmbH")
         self.hang_up(GRACE)
-        page.use("#recent-filter")
-        page.paste("hafen")
-        page.has(
-            "[...document.querySelectorAll('#recent-calls .person b')].map((name) => name.innerText)", ["Hafen GmbH"]
-        )
-        page.press(*BACKSPACE * len("hafen"))
+        self.miss("0301230")
+        page.press("/")
+        page.paste("0301230")
+        page.has_texts("#recent-calls b", "0301230")
+        page.check("search")
+        page.use("#recent-calls .person")
+        page.shows("[data-state=talking]", "0301230")
+        page.shows("#recent-calls", "Hafen GmbH")
+        self.hang_up(GRACE)
 
     def lost_connection(self) -> None:
         self.office.node.send_signal(signal.SIGSTOP)
         self.page.shows("body", "No connection")
-        self.page.has("document.body.innerText.includes('Ready for calls')", False)
         self.page.check("lost")
         self.office.node.send_signal(signal.SIGCONT)
         self.page.has("document.body.innerText.includes('No connection')", False)
@@ -685,7 +792,8 @@ class Steps:
         office.ask(f"cli database del CFB {GRACE}")
         (office.inbox / "msg0000.txt").unlink()
         page.use("#quiet", " ")
-        page.has("document.getElementById('quiet-says').textContent", "Off: your phone rings")
+        office.stores("DND", None)
+        page.shows("#quiet:not(:checked, [aria-busy])")
         page.use("#forward")
         office.stores("CF", None)
         page.has("dispatchEvent(new Event('focus')) && document.getElementById('voicemail').hidden")
@@ -942,6 +1050,8 @@ class Steps:
 
     def languages(self) -> None:
         page = self.page
+        self.page.reach(self.miss("+4915112345670") + " .person")
+        page.notifies()
         for accepted, wrong, model, today, notification in [
             ("fr,de-AT,en", "Passwort ist falsch", "KI-Modell", "heute", ["Zoë Weiß ruft an", "Annehmen", "Ablehnen"]),
             ("ja", "パスワードが違う", "AI モデル", "今日", ["Zoë Weiß から着信", "応答", "拒否"]),
@@ -958,7 +1068,9 @@ class Steps:
             page.use("[data-do=answer]")
             page.shows("[data-state=talking]")
             page.check(f"call-{accepted}")
-            self.hang_up(ZOE)
+            self.ask_kenji("transfer", "t")
+            page.check(f"consultation-{accepted}")
+            self.hang_up(KENJI, ZOE)
             page.has("(await import('/page/phone_language.js')).day_text(Date.now())", today)
         page.devtools("Emulation.setUserAgentOverride", userAgent="", acceptLanguage="en")
         self.sign_out()
@@ -992,14 +1104,16 @@ DAILY = [
     Steps.name_and_done,
     Steps.search_follows_the_phones,
     Steps.busy_morning,
-    Steps.not_reached,
+    Steps.reopen,
     Steps.late_tap_settles_nobody,
     Steps.all_done,
+    Steps.take_a_message,
+    Steps.queues_and_forwardings_of_others,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]
 # These change the office permanently.
-LAST = [Steps.five_hundred_colleagues, Steps.lost_phone_system]
+LAST = [Steps.idle_front_desk, Steps.five_hundred_colleagues, Steps.lost_phone_system]
 ALL = DAILY + CHEAP + COSTLY + LAST
 BASIC = [
     Steps.hold_and_keypad,

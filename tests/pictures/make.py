@@ -55,7 +55,7 @@ with tempfile.TemporaryDirectory() as folder, ExitStack() as cleanup:
     [node1] = map(int, re.findall(r"kill -9 (\d+)", printed))
 
     phone = sign_in(cleanup, printed, "Phone page", "phone-", 720)
-    phone.sees("#call-backs", "Done")
+    phone.sees("#call-backs", "Call")
     alice = int(phone.sees("#own-status", ""))
     for colleague in ("Carol", "Amara", "Elena", "Hiro"):
         phone.type("#dial-text", colleague)
@@ -63,7 +63,7 @@ with tempfile.TemporaryDirectory() as folder, ExitStack() as cleanup:
         phone.sees("#calls", "talking")
         time.sleep(2)
         phone.click("[data-do=end]")
-        until("the call ends", lambda: phone.act("#no-call", "displayed"))
+        phone.lacks("#calls li")
     phone.click(f"#colleagues [data-number$='{alice + 1}'] + button")
     control(pbx, "dial", device=str(alice - 1), to="70")  # The parking lot.
     phone.click("#recent-calls li:last-child .person")

@@ -29,6 +29,7 @@ import * as tabs from "./phone_tabs.js";
 
 /** A short interruption is not shown. */
 const LOST_MS = 1500;
+const EXPIRY_CHECK_MS = 1000;
 
 /** @param {people.Person} person */
 function found_row(person) {
@@ -80,10 +81,9 @@ function show_outside() {
 }
 
 /** @param {Api.PhoneView} phone */
-function show_switches({ status, is_do_not_disturb, forwarded_to, forwarded_if_busy, forwarded_if_no_answer }) {
+function show_switches({ is_do_not_disturb, forwarded_to, forwarded_if_busy, forwarded_if_no_answer }) {
   by("quiet-part").hidden = !can("do_not_disturb") && !is_do_not_disturb;
   by("quiet").hidden = !can("do_not_disturb");
-  set_text(by("quiet-says"), t(is_do_not_disturb ? "quiet_on" : "quiet_off"));
   const forwardings = people.dotted(
     forwarded_to && t("forward_on", { number: people.plain_number(forwarded_to) }),
     forwarded_if_busy && t("forward_if_busy", { number: people.plain_number(forwarded_if_busy) }),
@@ -93,11 +93,8 @@ function show_switches({ status, is_do_not_disturb, forwarded_to, forwarded_if_b
   by("forward-part").toggleAttribute("data-on", Boolean(forwarded_to));
   by("forward-part").toggleAttribute("data-partly", Boolean(forwardings));
   by("forward").hidden = !can("forward");
-  set_text(by("forward-says"), forwardings || t("forward_off"));
+  set_text(by("forward-says"), forwardings);
   set_text(by("forward"), t(forwarded_to ? "forward_stop" : "forward_open"));
-  by("no-call").hidden = status !== "ready";
-  by("no-call").toggleAttribute("data-diverted", is_do_not_disturb || Boolean(forwarded_to));
-  set_text(by("no-call-says"), t(is_do_not_disturb ? "do_do_not_disturb" : forwarded_to ? "forwarded" : "ready"));
 }
 
 /** The part of a phone's state that the lists depend on. @param {Api.PhoneView | null} phone */
@@ -131,7 +128,7 @@ function draw(phone) {
   set_text(by("own-status"), status_of(phone));
   by("voicemail").hidden = !phone.has_voicemail;
   by("dial").hidden = !can("call");
-  calls.show(phone);
+  calls.show();
   show_switches(phone);
   show_busy();
   if (listed(phone) !== listed(before)) show_lists();
@@ -164,7 +161,7 @@ const follower = {
     await notifications.accepted();
     redraw(() => {
       show_lists();
-      if (shown.phone) calls.show(shown.phone);
+      calls.show();
     });
     show_outside();
   },
@@ -195,17 +192,23 @@ async function run() {
   location.reload();
 }
 
+function end_search() {
+  search.clear();
+  recent.follow_search();
+}
+
 by("dial").addEventListener("submit", async (event) => {
   event.preventDefault();
   const number = await search.number();
   if (!number) return by("dial-text").focus();
-  search.clear();
+  end_search();
   void execute({ do: "call", number });
 });
-on_button(by("dial-found"), (button) => {
-  if (button.number) search.clear();
-  people.act_on_row(button);
-});
+for (const list of [by("dial-found"), by("recent-calls")])
+  on_button(list, (button) => {
+    if (button.number && by("dial-text").value) end_search();
+    people.act_on_row(button);
+  });
 
 for (const list of [by("ringing"), by("favourites"), by("colleagues")])
   on_button(list, (button) => {
@@ -218,7 +221,9 @@ for (const list of [by("ringing"), by("favourites"), by("colleagues")])
 by("quiet").addEventListener("change", () => execute({ do: "do_not_disturb", is_on: by("quiet").checked }));
 by("forward").addEventListener("click", () => {
   if (shown.phone?.forwarded_to) return void execute({ do: "forward", number: null });
-  prompt.prompt_number(t("do_forward"), [{ label: "forward_start", command: (number) => ({ do: "forward", number }) }]);
+  prompt.prompt_number(t("do_forward"), [
+    { label: "forward_start", run: (number) => execute({ do: "forward", number }) },
+  ]);
 });
 
 for (const button of document.querySelectorAll("[data-closes]"))
@@ -243,6 +248,7 @@ addEventListener("focus", () => {
 addEventListener("pagehide", () => ended.abort());
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 
+setInterval(() => call_backs.remove_expired() && redraw(show_lists), EXPIRY_CHECK_MS);
 tabs.on_change(show_outside);
 translate_page();
 icons.begin();

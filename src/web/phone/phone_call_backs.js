@@ -1,11 +1,9 @@
-// The callers who wait for a call-back. A settled row stays in its place for a while, so "Not reached" is at hand.
+// The callers who wait for a call-back. A settled row stays in its place for a while, so Reopen is at hand.
 
 import { by, el, set_text } from "./dom.js";
-import { icon } from "./icons.js";
 import { can, report, shown } from "./phone_actions.js";
 import { send } from "./phone_api.js";
 import { day_text, explain, t, time_text } from "./phone_language.js";
-import { redraw } from "./phone_layout.js";
 import { changed_rows, on_button, update } from "./phone_lists.js";
 import { name_button } from "./phone_names.js";
 import {
@@ -23,9 +21,8 @@ import {
 
 /** A caller's last missed call, and the count of all. @typedef {Api.RecentCallView & { count: number }} CallBack */
 
-/** A settled row stays this long after its last use. The recent calls offer "Not reached" after that. */
+/** A settled row stays this long after its last use. The recent calls offer Reopen after that. */
 const SETTLED_SHOWN_MS = 15000;
-const EXPIRY_CHECK_MS = 1000;
 
 /** The rows, newest first. @type {CallBack[]} */
 let listed = [];
@@ -35,6 +32,8 @@ const used_ms = new Map();
 let offered_until_ms = 0;
 
 const recent = () => shown.phone?.recent ?? [];
+
+export const listed_numbers = () => listed.map(({ number }) => number);
 
 /** One for each caller who waits. */
 export function pending() {
@@ -49,12 +48,12 @@ export function pending() {
 }
 
 /**
- * Done for a pending call-back, and "Not reached" for a settled one.
+ * Done for a pending call-back, and Reopen for a settled one.
  * @param {Api.RecentCallView} call
  */
 export function result_button(call) {
   if (!call.is_pending && !call.can_reopen) return null;
-  const what = call.is_pending ? "done" : "not_reached";
+  const what = call.is_pending ? "done" : "reopen";
   const data = { "data-key": what, "data-do": what, "data-id": call.number, "data-at": String(call.at_ms) };
   const word = t(`call_back_${what}`);
   return el("button.soft-button", { type: "button", ...data, "aria-label": `${word}, ${who(call)}` }, word);
@@ -74,9 +73,9 @@ function row(call) {
   const is_colleague = star_of({ name, number }).id.includes("@");
   return el(
     "li",
-    { "data-key": id, "data-result": call.result, "data-pending": is_pending },
+    { "data-key": id, "data-pending": is_pending },
     callable(number_to_redial(call), [
-      el("span.face", {}, icon("missed")),
+      el(is_pending ? "span.call-button" : "span.soft-button", {}, t("do_call")),
       el("span.lines", {}, caller_line(call), el("span.quiet", { title: about(call) }, about(call))),
     ]),
     crm_link(call),
@@ -121,8 +120,8 @@ export function show() {
   for (const badge of document.querySelectorAll(".badge")) set_text(badge, String(waiting.length || ""));
 }
 
-/** A row is in use under the pointer, with the keyboard's focus, and during a call with its caller. */
-function remove_expired() {
+/** Returns whether a row has expired. It is in use under the pointer or the focus, and in a call with its caller. */
+export function remove_expired() {
   const count = listed.length;
   for (const [number, last_ms] of used_ms) {
     const element = by("call-backs").querySelector(`li[data-key="${CSS.escape(number)}"]`);
@@ -134,17 +133,16 @@ function remove_expired() {
       listed = listed.filter((call) => call.number !== number);
     }
   }
-  if (listed.length < count) redraw(show);
+  return listed.length < count;
 }
 
 /** @type {(path: string, body: object) => void} */
 const post = (path, body) => void send("POST", path, body).catch((error) => report(explain(error)));
 
-setInterval(remove_expired, EXPIRY_CHECK_MS);
 on_button(by("call-backs"), act_on_row);
 on_button(by("recent-part"), ({ do: what, id: number, at }) => {
   if (what === "done") post("/api/v1/phone/done", { number, at_ms: Number(at) });
-  if (what === "not_reached") post("/api/v1/phone/not-reached", { number, at_ms: Number(at) });
+  if (what === "reopen") post("/api/v1/phone/not-reached", { number, at_ms: Number(at) });
 });
 by("all-done").addEventListener("click", () => {
   const offered = pending().filter((call) => call.is_for_front_desk);

@@ -2,12 +2,13 @@
 
 import { by, el, set_text } from "./dom.js";
 import { icon } from "./icons.js";
-import { can, execute, in_progress, shown } from "./phone_actions.js";
+import { can, execute, in_progress, report, shown } from "./phone_actions.js";
+import { send } from "./phone_api.js";
 import { clock } from "./phone_clock.js";
 import { now_ms } from "./phone_events.js";
 import { follow_calls, shortcut_of } from "./phone_keyboard.js";
 import { open_keypad } from "./phone_keypad.js";
-import { t } from "./phone_language.js";
+import { explain, t } from "./phone_language.js";
 import { redraw, reveal } from "./phone_layout.js";
 import { on_button, update } from "./phone_lists.js";
 import { read } from "./phone_number.js";
@@ -28,8 +29,8 @@ const ICONS = /** @type {const} */ ({
   park: "flag",
   digits: "keypad",
 });
-/** Commands for a consultation and its held call together. */
-const FOR_PAIR = /** @type {const} */ (["connect", "conference", "swap", "reconnect"]);
+/** The only buttons of a consultation and its held call. */
+const FOR_PAIR = /** @type {const} */ (["connect", "swap", "conference", "reconnect"]);
 
 /** The buttons in each state. @type {Record<Api.PhoneCallState, Array<keyof typeof ICONS>>} */
 const BUTTONS = {
@@ -42,12 +43,10 @@ const BUTTONS = {
 };
 
 /**
- * When each call was first shown: a node that has taken over has seen it later. The cards keep this order.
- * @type {Map<string, number>}
+ * What the page has seen of each call, in the order of the cards. `since_ms`: its start, and then its answer.
+ * @type {Map<string, { since_ms: number, is_answered: boolean, held_ms?: number, note?: string }>}
  */
-const began = new Map();
-/** When each call was answered. Null: it was last seen before that. @type {Map<string, number | null>} */
-const answered = new Map();
+const seen = new Map();
 /** The call in progress, which takes the shortcuts. @type {string | undefined} */
 let current;
 /** A call has been drawn since the last `reveal_new`. */
@@ -66,10 +65,9 @@ function learn_companies(calls) {
     if (!name || companies.has(number) || shown.people.colleagues.some((one) => one.number === number)) continue;
     companies.set(number, "");
     void read(number).then(({ target }) => {
-      const { phone } = shown;
-      if (!target?.company || !phone) return;
+      if (!target?.company) return;
       companies.set(number, target.company);
-      redraw(() => show(phone));
+      redraw(show);
     });
   }
 }
@@ -81,17 +79,6 @@ const title_of = (call) =>
   call.others > 1 && ["talking", "held"].includes(call.state)
     ? t("conference_of", { count: call.others + 1 })
     : who(call);
-
-/**
- * @param {string} what
- * @param {Api.PhoneCallView} call
- */
-function has_shortcut(what, call) {
-  if (what === "answer") return true;
-  // In a consultation, the same keys complete it.
-  if (what === "transfer" && pair_of(call)) return false;
-  return current === undefined || call.id === current;
-}
 
 /**
  * The consultation that a call belongs to. After a swap, the consultation is the held one.
@@ -106,8 +93,23 @@ function pair_of(call) {
 /** A held call is resumed for its transfer, which must not interrupt another call. @param {Api.PhoneCallView} call */
 const is_at_hand = ({ state }) => state !== "held" || (can("resume") && !in_progress());
 
-/** A phone without consultation holds the present call when it dials. @type {(call: string) => Way["command"]} */
-const second_call = (call) => (number) => (can("consult") ? { do: "consult", call, number } : { do: "call", number });
+/** A phone without consultation holds the present call when it dials. @type {(call: string) => Way["run"]} */
+const second_call = (call) => (number) =>
+  execute(can("consult") ? { do: "consult", call, number } : { do: "call", number });
+
+/** @type {(call: string, number: string) => Promise<void>} */
+async function ask_call_back(call, number) {
+  set_text(by("phone-outcome"), "");
+  try {
+    await send("POST", "/api/v1/phone/call-back", { call, number });
+  } catch (error) {
+    return report(explain(error));
+  }
+  const { target } = await read(number);
+  const known = seen.get(call);
+  if (known) known.note = t("call_back_asked", { who: who(target ?? { name: "", number }) });
+  redraw(show);
+}
 
 /** @param {Api.PhoneCallView} call */
 function ways_to_transfer(call) {
@@ -115,29 +117,28 @@ function ways_to_transfer(call) {
   /** @type {Way[]} */
   const ways = [];
   if (state !== "incoming" && (others > 1 || !is_at_hand(call))) return ways;
-  if (state !== "incoming" && can("connect") && !pair_of(call))
-    ways.push({ label: "do_consult", command: second_call(id) });
+  const can_ask = state !== "incoming" && !pair_of(call);
+  if (can_ask && can("connect")) ways.push({ label: "do_consult", run: second_call(id) });
   if (can(state === "incoming" ? "deflect" : "transfer"))
-    ways.push({ label: "transfer_now", command: (number) => ({ do: "transfer", call: id, number }) });
+    ways.push({ label: "transfer_now", run: (number) => execute({ do: "transfer", call: id, number }) });
   if (ways.length && can("to_mailbox"))
-    ways.push({ label: "do_to_mailbox", command: (number) => ({ do: "to_mailbox", call: id, number }) });
+    ways.push({ label: "do_to_mailbox", run: (number) => execute({ do: "to_mailbox", call: id, number }) });
+  if (ways.length && can_ask && call.number && can("ask_call_back"))
+    ways.push({ label: "ask_call_back", run: (number) => ask_call_back(id, number) });
   return ways;
 }
 
 /**
- * @param {keyof typeof ICONS | (typeof FOR_PAIR)[number]} what
+ * @param {keyof typeof ICONS} what
  * @param {Api.PhoneCallView} call
  */
 function is_possible(what, call) {
   if (what === "end" && call.state === "incoming") return can("decline");
   if (what === "transfer") return ways_to_transfer(call).length > 0;
-  if (what === "invite") return can("conference") && !pair_of(call);
-  if (what === "join") return !pair_of(call) && Boolean(talking()) && (can("connect") || can("conference"));
+  if (what === "invite") return can("conference");
+  if (what === "join") return Boolean(talking()) && (can("connect") || can("conference"));
   if (what === "park")
     return can("transfer") && call.others < 2 && is_at_hand(call) && Boolean(shown.people.front_desk.park_number);
-  if (what === "resume") return can(what) && !(pair_of(call) && can("swap") && !talking());
-  if (what === "connect") return can(what) && ["talking", "ringing"].includes(call.state);
-  if (what === "conference" || what === "swap") return can(what) && call.state === "talking";
   return can(what);
 }
 
@@ -149,8 +150,26 @@ function round_button(what, call) {
   const word = t(what === "end" && call.state === "incoming" ? "do_decline" : `do_${what}`);
   // Hold and Resume are one button, which keeps the focus.
   const data = { "data-key": what === "resume" ? "hold" : what, "data-do": what, "data-call": call.id };
-  const names = { "aria-label": `${word}, ${who(call)}`, ...(has_shortcut(what, call) && shortcut_of(what)) };
+  const has_shortcut = what === "answer" || current === undefined || call.id === current;
+  const names = { "aria-label": `${word}, ${who(call)}`, ...(has_shortcut && shortcut_of(what)) };
   return el("button.act", { type: "button", ...data, ...names }, el("span.round", {}, icon(ICONS[what])), word);
+}
+
+/** @param {Api.PhoneCallView} call */
+function buttons_of(call) {
+  const { id, state } = call;
+  const pair = pair_of(call);
+  if (!pair) {
+    const possible = BUTTONS[state].filter((what) => is_possible(what, call));
+    return el("div.call-actions", {}, ...possible.map((what) => round_button(what, call)));
+  }
+  if (pair.held === id) return null;
+  const buttons = FOR_PAIR.filter((what) => what === "reconnect" || can(what)).map((what) => {
+    const is_ready = state === "talking" || what === "reconnect" || (what === "connect" && state === "ringing");
+    const data = { type: "button", "data-key": what, "data-do": what, "data-call": id, disabled: !is_ready };
+    return el("button.soft-button", { ...data, ...(id === current && shortcut_of(what)) }, t(`do_${what}`));
+  });
+  return el("div.pair-actions", {}, ...buttons);
 }
 
 /** @param {Api.PhoneCallView} call */
@@ -162,26 +181,16 @@ function card(call) {
   const about = el("p", {}, t(failure ? `failure_${failure}` : `call_${state}`));
   if (number && !has_number_as_title) about.append(" · ", number_label(number));
   const detail = is_conference ? name : company;
-  const since = answered.get(id) ?? began.get(id) ?? call.since_ms;
-  const buttons = BUTTONS[state].filter((what) => is_possible(what, call)).map((what) => round_button(what, call));
-  const pair = pair_of(call);
+  const { since_ms = call.since_ms, held_ms, note } = seen.get(id) ?? {};
   const subject = shown.phone?.calls.find((one) => one.id === call.consults_for);
   const route = subject ? t("call_about", { who: who(subject) }) : route_text(call.route);
-  const for_pair = FOR_PAIR.filter((what) => pair?.active === id && is_possible(what, call)).map((what) => {
-    const data = { "data-key": what, "data-do": what, "data-call": id };
-    return el(
-      "button.soft-button",
-      { type: "button", ...data, ...(id === current && shortcut_of(what)) },
-      t(`do_${what}`),
-    );
-  });
   const heading = el(
     "div",
     { title: dotted(title_of(call), route) },
     el(has_number_as_title ? "h2.number" : "h2", {}, title_of(call)),
     el("span.route", {}, route),
     crm_link(call),
-    clock(since),
+    clock(held_ms ?? since_ms),
   );
   return el(
     "li.call-card",
@@ -194,8 +203,8 @@ function card(call) {
     },
     is_conference ? el("span.face", {}, icon("users")) : face(name),
     el("div.who", {}, heading, el("div", {}, about, detail && el("span.company", { title: detail }, `· ${detail}`))),
-    el("div.call-actions", {}, ...buttons),
-    el("div.pair-actions", {}, ...for_pair),
+    buttons_of(call),
+    el("p.call-note", { role: "status" }, note ?? ""),
   );
 }
 
@@ -210,25 +219,26 @@ function failure_note(call) {
 }
 
 /** @param {Api.PhoneCallView[]} calls */
-function note_answers(calls) {
-  for (const id of answered.keys()) if (!calls.some((call) => call.id === id)) answered.delete(id);
-  for (const { id, state } of calls) {
-    if (state !== "talking" && state !== "held") answered.set(id, null);
-    else if (answered.get(id) === null) answered.set(id, now_ms());
+function note_times(calls) {
+  for (const id of seen.keys()) if (!calls.some((call) => call.id === id)) seen.delete(id);
+  for (const { id, state, since_ms } of calls.toSorted((one, other) => one.since_ms - other.since_ms)) {
+    const is_answered = state === "talking" || state === "held";
+    // The first time counts, because a node that has taken over has seen the call later.
+    const known = seen.get(id) ?? { since_ms, is_answered };
+    if (is_answered && !known.is_answered) known.since_ms = now_ms();
+    const held_ms = state === "held" ? (known.held_ms ?? now_ms()) : undefined;
+    seen.set(id, { ...known, is_answered, held_ms });
   }
 }
 
-/** @param {Api.PhoneView} phone */
-export function show({ calls, failed }) {
-  note_answers(calls);
+export function show() {
+  const { calls = [], failed } = shown.phone ?? {};
+  has_new_call ||= calls.some(({ id }) => !seen.has(id));
+  note_times(calls);
   learn_companies(calls);
-  has_new_call ||= calls.some(({ id }) => !began.has(id));
-  for (const id of began.keys()) if (!calls.some((call) => call.id === id)) began.delete(id);
-  for (const { id, since_ms } of calls.toSorted((one, other) => one.since_ms - other.since_ms))
-    began.set(id, Math.min(began.get(id) ?? since_ms, since_ms));
   for (const dialog of document.querySelectorAll("dialog"))
-    if ([dialog.dataset.call, dialog.dataset.active].some((id) => id && !began.has(id))) dialog.close();
-  const sorted = [...began.keys()].flatMap((id) => calls.filter((call) => call.id === id));
+    if ([dialog.dataset.call, dialog.dataset.active].some((id) => id && !seen.has(id))) dialog.close();
+  const sorted = [...seen.keys()].flatMap((id) => calls.filter((call) => call.id === id));
   current = (talking() ?? in_progress())?.id;
   update(by("calls"), sorted.map(card));
   follow_calls();
@@ -279,6 +289,9 @@ on_button(by("calls"), ({ do: what, call: id }) => {
   if (!call) return;
   const pair = pair_of(call);
   const for_pair = FOR_PAIR.find((one) => one === what);
+  // Cancel ends the call with the colleague, which is the held one after a swap.
+  if (pair && what === "reconnect" && !(call.consults_for && can(what)))
+    return void execute({ do: "end", call: call.consults_for ? call.id : pair.held });
   if (pair && for_pair) void execute({ do: for_pair, ...pair });
   const active = talking();
   if (what === "join" && active) offer_join(call, active);
@@ -287,8 +300,7 @@ on_button(by("calls"), ({ do: what, call: id }) => {
   if (what === "park" && park_number) void execute({ do: "transfer", call: call.id, number: park_number });
   const named = { who: title_of(call) };
   if (what === "transfer") prompt_number(t("transfer_title", named), ways_to_transfer(call), id);
-  if (what === "invite")
-    prompt_number(t("invite_title", named), [{ label: "do_call", command: second_call(call.id) }], id);
+  if (what === "invite") prompt_number(t("invite_title", named), [{ label: "do_call", run: second_call(call.id) }], id);
   if (what === "digits") open_keypad(t("keys_title", named), call.id);
   if (what === "answer" || what === "end" || what === "hold" || what === "resume")
     void execute({ do: what, call: call.id });

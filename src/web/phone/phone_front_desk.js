@@ -6,7 +6,7 @@ import { can, execute, shown } from "./phone_actions.js";
 import { clock } from "./phone_clock.js";
 import { t } from "./phone_language.js";
 import { on_button, update } from "./phone_lists.js";
-import { act_on_row, callable, caller_line, face } from "./phone_people.js";
+import { act_on_row, callable, caller_line, dotted, face } from "./phone_people.js";
 
 /**
  * @param {Api.WaitingCallerView} caller
@@ -36,19 +36,20 @@ function queue_button(number, label, queue) {
   return number && can("call") ? el("button.soft-button", attributes, t(label)) : null;
 }
 
+/** @param {unknown[]} callers */
+const length_text = (callers) => t("queue_waiting", { count: callers.length });
+
 /** @param {Api.QueueView} queue */
 function queue_row({ name, is_logged_in, is_paused, log_in_number, pause_number, callers }) {
-  const state = is_logged_in ? t("queue_waiting", { count: callers.length }) : t("queue_logged_out");
+  const state = dotted(
+    (is_logged_in || !log_in_number || callers.length > 0) && length_text(callers),
+    is_logged_in ? is_paused && t("queue_paused") : log_in_number && t("queue_logged_out"),
+  );
   return el(
     "li.queue",
     { "data-key": name },
     icon("users"),
-    el(
-      "span.lines",
-      {},
-      el("b", {}, name),
-      el("span.quiet", {}, is_logged_in && is_paused ? t("queue_paused") : state),
-    ),
+    el("span.lines", {}, el("b", {}, name), el("span.quiet", {}, state)),
     is_logged_in ? queue_button(pause_number, is_paused ? "queue_resume" : "queue_pause", name) : null,
     queue_button(log_in_number, is_logged_in ? "queue_log_out" : "queue_log_in", name),
   );
@@ -61,15 +62,15 @@ const queued_rows = ({ name, callers }) =>
 export function show() {
   const { parked, queues, own_mailbox_number } = shown.people.front_desk;
   update(by("parked"), parked.map(parked_row));
-  update(by("queued"), queues.flatMap(queued_rows));
-  update(by("queues"), queues.map(queue_row));
   const own = queues.filter(({ is_logged_in }) => is_logged_in);
+  update(by("queued"), own.flatMap(queued_rows));
+  update(by("queues"), queues.map(queue_row));
+  const is_paused = own.some((queue) => queue.is_paused);
+  const lengths = queues.map(({ name, callers }) => callers.length > 0 && `${name}: ${length_text(callers)}`);
   by("show-queues").hidden = queues.length === 0;
-  by("show-queues").toggleAttribute(
-    "data-on",
-    own.some(({ is_paused }) => is_paused),
-  );
+  by("show-queues").toggleAttribute("data-on", is_paused);
   set_text(by("queues-count"), `${own.length}/${queues.length}`);
+  set_text(by("queues-says"), dotted(is_paused && t("queue_paused"), ...lengths));
   by("mailbox-part").hidden = !own_mailbox_number || !can("call");
   by("voicemail").disabled = !own_mailbox_number || !can("call");
 }

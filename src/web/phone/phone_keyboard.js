@@ -125,8 +125,7 @@ addEventListener("keydown", (event) => {
   if (event.repeat && event.key === "Enter") event.preventDefault();
   if (event.ctrlKey || event.metaKey || by("phone-main").hidden) return;
   if (event.altKey) return press_button(event);
-  const is_dialling = document.activeElement === by("dial-text") && by("dial-text").value !== "";
-  const is_typing = is_dialling || document.activeElement === by("recent-filter");
+  const is_typing = document.activeElement === by("dial-text") && by("dial-text").value !== "";
   if (is_typing || document.querySelector("dialog[open]")) return;
   if (/^[\p{L}\d+*#/]$/u.test(event.key)) by("dial-text").focus();
   if (event.key === "/") event.preventDefault();

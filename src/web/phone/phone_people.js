@@ -7,7 +7,7 @@ import { t } from "./phone_language.js";
 import { FORMATS } from "./phone_number_formats.js";
 
 /** @typedef {{ name: string, number: string }} Party */
-/** @typedef {Pick<Api.ColleagueView, "id" | "name" | "number" | "state" | "caller"> & { department?: string, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
+/** @typedef {Pick<Api.ColleagueView, "id" | "name" | "number" | "state" | "caller"> & { department?: string, forwarded_to?: string | null, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
 
 const TINTS = 5;
 
@@ -131,20 +131,24 @@ export function crm_link(party) {
   return el("a.crm.icon-button", attributes, icon("outside"));
 }
 
+/** A free phone has only its lamp. @param {Person} person */
+function state_text({ state, caller, forwarded_to }) {
+  // This line may be cut off, so a caller's number is shown only among the waiting callers.
+  if (caller?.name) return t("is_calling", { who: caller.name });
+  if (forwarded_to) return t("state_forwarded_to", { number: plain_number(forwarded_to) });
+  return state !== "unknown" && state !== "idle" && t(`state_${state}`);
+}
+
 /** @param {Person} person */
 export function portrait(person) {
   const { name, number, state, department, presence } = person;
   const in_lync = presence && (presence.text || t(`presence_${presence.availability}`));
-  // This line may be cut off, so a caller's number is shown only among the waiting callers.
-  const doing = person.caller?.name
-    ? t("is_calling", { who: who(person.caller) })
-    : state !== "unknown" && t(`state_${state}`);
   const written = person.id.includes("@") ? plain_number(number) : whole_number(number);
   const { title, about } = person.typed ?? {
     title: name || written || who(person),
-    about: dotted(department, name && written, doing, in_lync),
+    about: dotted(department, name && written, state_text(person), in_lync),
   };
-  return [face(name, state), el("span.lines", {}, el("b", {}, title), el("span.quiet", {}, about))];
+  return [face(name, state), el("span.lines", {}, el("b", {}, title), el("span.quiet", { title: about }, about))];
 }
 
 /**

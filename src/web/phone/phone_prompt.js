@@ -1,14 +1,14 @@
 // The dialog that asks where a call goes: for a transfer, a conference or forwarding.
 
 import { by, el, fill, set_text } from "./dom.js";
-import { execute, shown } from "./phone_actions.js";
+import { shown } from "./phone_actions.js";
 import { t } from "./phone_language.js";
 import { on_button } from "./phone_lists.js";
 import { portrait } from "./phone_people.js";
 import { Search } from "./phone_search.js";
 
 /** @import { TextKey } from "./phone_language.js" */
-/** @typedef {{ label: TextKey, command: (number: string) => Api.PhoneCommand }} Way */
+/** @typedef {{ label: TextKey, run: (number: string) => unknown }} Way */
 
 /** @type {Way[]} */
 let ways = [];
@@ -16,7 +16,7 @@ let ways = [];
 let picked = "";
 
 /** Only the person's own call can send keys after the answer. @param {Way} way */
-const places_call = (way) => ["call", "consult"].includes(way.command("").do);
+const places_call = (way) => ["do_call", "do_consult"].includes(way.label);
 
 /** @param {import("./phone_people.js").Person} person */
 function row(person) {
@@ -71,5 +71,5 @@ by("number-form").addEventListener("submit", async (event) => {
   if (!number || !by("number-dialog").open) return by("number-text").focus();
   if (number.includes(",") && !places_call(way)) return set_text(by("number-problem"), t("keys_need_own_call"));
   by("number-dialog").close();
-  void execute(way.command(number));
+  way.run(number);
 });

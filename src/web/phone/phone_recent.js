@@ -4,13 +4,12 @@ import { by, el, set_text } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, report, shown } from "./phone_actions.js";
 import { fetch_json } from "./phone_api.js";
-import { result_button } from "./phone_call_backs.js";
+import { listed_numbers, result_button } from "./phone_call_backs.js";
 import { day_text, duration_text, explain, t, time_text } from "./phone_language.js";
 import { redraw } from "./phone_layout.js";
-import { changed_rows, on_button, update, with_headings } from "./phone_lists.js";
+import { changed_rows, update, with_headings } from "./phone_lists.js";
 import { name_button } from "./phone_names.js";
 import {
-  act_on_row,
   callable,
   caller_line,
   crm_link,
@@ -29,6 +28,7 @@ const RECENT_MAX = 50;
 let week = /** @type {{ calls: Api.RecentCallView[], basis: string } | null} */ (null);
 
 const recent = () => shown.phone?.recent ?? [];
+const is_searching = () => by("dial-text").value.trim() !== "" || by("recent-missed").checked;
 
 function all_calls() {
   const oldest_ms = recent().at(RECENT_MAX - 1)?.at_ms ?? 0;
@@ -68,7 +68,7 @@ function outcome_text({ result, duration_s, answered_by, failure, is_estimated, 
 
 /** @param {Api.RecentCallView} call */
 function is_wanted({ name, number, result, route, is_pending, is_outgoing }) {
-  const text = by("recent-filter").value.normalize("NFKC").trim().toLocaleLowerCase();
+  const text = by("dial-text").value.normalize("NFKC").trim().toLocaleLowerCase();
   const digits = /^[\d\s+()./-]+$/.test(text) && text.replace(/\D/g, "").replace(/^0+/, "");
   const has_text = digits ? number.includes(digits) : `${name} ${route_text(route)}`.toLocaleLowerCase().includes(text);
   const may_be_missed = result === "missed" || (result === "unknown" && !is_outgoing);
@@ -77,53 +77,61 @@ function is_wanted({ name, number, result, route, is_pending, is_outgoing }) {
 
 /** @param {Api.RecentCallView} call */
 function row(call) {
-  const { name, number, result, can_redial, is_pending } = call;
+  const { name, number, result, can_redial } = call;
   const direction = call.is_outgoing ? "outgoing" : "incoming";
   const about = dotted(time_text(call.at_ms), outcome_text(call), route_text(call.route));
   return el(
     "li",
-    { "data-key": call.id, "data-result": result, "data-pending": is_pending },
+    { "data-key": call.id, "data-result": result },
     callable(number_to_redial(call), [
       el("span.face", { role: "img", "aria-label": t(direction) }, icon(result === "missed" ? result : direction)),
       el("span.lines", {}, caller_line(call), el("span.quiet", {}, about)),
     ]),
+    call.can_reopen ? result_button(call) : null,
     crm_link(call),
     can_redial && !star_of({ name, number }).id.includes("@") ? name_button(call) : null,
     can_redial ? star({ name, number }) : null,
-    result_button(call),
   );
 }
 
 export function show() {
   if (week) void read_week();
-  const is_searching = by("recent-filter").value.trim() !== "" || by("recent-missed").checked;
   // A pending call is among the call-backs, so only a search lists it here too.
-  const calls = all_calls().filter((call) => (is_searching ? is_wanted(call) : !call.is_pending));
+  const calls = all_calls().filter((call) => (is_searching() ? is_wanted(call) : !call.is_pending));
   const headings = calls.map(({ at_ms }) => day_text(at_ms));
   const today = new Date().getDate();
-  const rows = changed_rows(by("recent-calls"), calls, row, ({ name, number }) => [
+  // Each caller has one Reopen: among the call-backs, or else at the newest settled call.
+  const offered = new Set(listed_numbers());
+  const items = [];
+  for (const call of calls) {
+    items.push({ ...call, can_reopen: call.can_reopen && !offered.has(call.number) });
+    if (call.can_reopen) offered.add(call.number);
+  }
+  const rows = changed_rows(by("recent-calls"), items, row, ({ name, number }) => [
     can("call"),
     star_of({ name, number }),
     today,
   ]);
   update(by("recent-calls"), with_headings(rows, headings));
   by("recent-earlier").hidden = week !== null || recent().length < RECENT_MAX;
-  by("recent-none").hidden = (is_searching ? calls : recent()).length > 0;
+  by("recent-none").hidden = (is_searching() ? calls : recent()).length > 0;
   set_text(by("recent-none"), t(recent().length ? "recent_no_match" : "recent_none"));
-  by("recent-filters").hidden = recent().length === 0;
+  by("recent-clear").hidden = recent().length === 0;
   const kept = shown.phone?.recent_list;
   set_text(by("recent-privacy"), kept === "off" || kept === "masked" ? t(`recent_${kept}`) : "");
 }
 
-on_button(by("recent-calls"), act_on_row);
+export function follow_search() {
+  if (is_searching()) void read_week();
+  else week = null;
+  redraw(show);
+}
+
 by("recent-earlier").addEventListener("click", () => {
   by("recent-part").focus({ preventScroll: true });
   void read_week();
 });
-by("recent-filters").addEventListener("input", () => {
-  void read_week();
-  show();
-});
+for (const field of [by("dial-text"), by("recent-missed")]) field.addEventListener("input", follow_search);
 // Missed calls count as seen when the pointer or the keyboard reaches them.
 for (const kind of ["pointermove", "pointerdown", "keyup"])
   by("recent-part").addEventListener(kind, () => unseen() && execute({ do: "see_missed" }));

@@ -33,11 +33,14 @@ by("take-links").addEventListener("click", () => {
 /** @type {(keys: string, effect: string) => HTMLElement} */
 const shortcut_row = (keys, effect) => el("div", {}, el("dt", {}, el("kbd", {}, keys)), el("dd", {}, effect));
 
+/** @param {(typeof SHORTCUTS)[number][1]} buttons */
+const labels_of = (buttons) => [...new Set(buttons.map((one) => t(`do_${one}`)))];
+
 by("own-help").addEventListener("click", async () => {
   fill(by("shortcuts"), [
     shortcut_row("/", t("dial")),
     shortcut_row("↑ ↓", t("move_in_list")),
-    ...SHORTCUTS.map(([key, buttons]) => shortcut_row(`Alt+${key}`, buttons.map((one) => t(`do_${one}`)).join(" / "))),
+    ...SHORTCUTS.map(([key, buttons]) => shortcut_row(`Alt+${key}`, labels_of(buttons).join(" / "))),
   ]);
   by("own-help-dialog").showModal();
   const guide = await request("/page/using-the-phone-page.md", {}).then((response) => response.text(), explain);
