@@ -56,10 +56,8 @@ fn differ<'a>(lists: impl Iterator<Item = (&'a str, usize, &'a String, bool)>) -
 /// Two nodes with different users files, or with different users: a user who is in one list only is served there
 /// and refused by the other node.
 pub fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
-    let service = |node: &SeenNode| node.says.as_ref()?.service.clone();
-    let services: Vec<(&str, ServiceView)> =
-        nodes.iter().filter_map(|node| Some((node.name.as_str(), service(node)?))).collect();
-    let services: Vec<(&str, &ServiceView)> = services.iter().map(|(name, service)| (*name, service)).collect();
+    let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.says.as_ref()?.service.as_ref()?)));
+    let services = Vec::from_iter(services);
     if let Some((counts, newest)) = files_that_differ(&services) {
         return Some(TroubleView {
             what: AlertName::UsersDiffer.into(),

@@ -17,7 +17,7 @@ use super::files::{Directory, digest};
 use super::index::Index;
 use super::list::{InUse, UserList};
 use super::records::{
-    Bucket, ENTERED, EnteredUser, Head, OutlineOfBucket, OutlineOfEntered, OutlineOfUser, SourceUser, head_key, prefix,
+    Bucket, ENTERED, EnteredUser, Head, OutlineOfBucket, OutlineOfUser, SourceUser, head_key, prefix,
 };
 use super::source_rows::{self, SourceRow};
 use super::waiting::{self, Mask, QUESTIONS};
@@ -32,7 +32,7 @@ pub(super) struct Basis {
     /// Digest of this node's file, and whether its users count.
     file: Option<(u64, bool)>,
     questions: Contents,
-    mask: Arc<Mask>,
+    pub mask: Arc<Mask>,
 }
 
 /// An entry as its source has it.
@@ -251,8 +251,7 @@ impl UserList {
             _ => Source::ActiveDirectory,
         };
         let users = match source {
-            Source::Entered => part_of::<EnteredUser, OutlineOfEntered>(record)
-                .map(|entered| vec![OutlineOfUser { user: entered.user, rank: 0 }]),
+            Source::Entered => part_of::<EnteredUser, OutlineOfUser>(record).map(|entered| vec![entered]),
             _ => part_of::<Bucket, OutlineOfBucket>(record).map(|bucket| bucket.users),
         };
         let users = users.inspect_err(log_unreadable).unwrap_or_default();
@@ -272,8 +271,7 @@ impl UserList {
     /// Every entry of every source, also those that are overridden, but none that waits for an answer. Reads every
     /// record: call it on a thread that serves no session.
     pub fn entries(&self) -> impl Iterator<Item = ListedEntry> {
-        let rows = source_rows::masked(self, self.in_use().basis.mask.clone());
-        rows.map(|SourceRow { source, user, revision, .. }| ListedEntry { source, user, revision })
+        source_rows::masked(self).map(|SourceRow { source, user, revision, .. }| ListedEntry { source, user, revision })
     }
 }
 

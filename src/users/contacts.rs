@@ -3,21 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::contents::Contents;
 use lyncpin_node::store::kinds::{ENTERED_CONTACTS, RecordType};
-use lyncpin_node::store::site::Edit;
-use lyncpin_node::store::{CommitError, CommitRefused, RecordBody};
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::Contact;
 use serde::{Deserialize, Serialize};
 
 use super::records::{CONTACTS, CONTACTS_FILE, bucket_of};
-use super::sources::changed;
 use super::{UserList, UserRefused};
-
-/// Records in one change: about 200 of 50,000 contacts.
-pub(super) const BATCH: usize = 16;
 
 /// One record's share of the contacts, sorted by id.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
@@ -51,33 +45,21 @@ impl UserList {
     pub(super) async fn write_contacts(
         &self,
         prefix: &'static str,
-        contacts: Vec<(String, Contact)>,
+        mut contacts: Vec<(String, Contact)>,
     ) -> Result<usize, UserRefused> {
         if contacts.len() > USERS_MAX {
             return Err(UserRefused::TooMany);
         }
-        self.records().store().catch_up().await.map_err(CommitRefused::from)?;
-        let records = self.records().clone();
-        let compared = self.compared.clone();
-        let comparing = spawn_blocking(move || {
+        let divide = move || {
+            contacts.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
             let mut buckets: BTreeMap<Arc<str>, ContactBucket> = BTreeMap::new();
             for (id, contact) in contacts {
                 let bucket = buckets.entry(bucket_of(prefix, &id).into()).or_default();
                 bucket.contacts.push(ListedContact { id, contact, uid: String::new() });
             }
-            for bucket in buckets.values_mut() {
-                bucket.contacts.sort_by(|one, other| one.id.cmp(&other.id));
-            }
-            changed(&records, prefix, buckets, &compared)
-        });
-        let plan = comparing.await.map_err(|_| CommitRefused::from(CommitError::Closed))?;
-        let keys: Vec<Arc<str>> = plan.keys().cloned().collect();
-        let decide = |key: &str, _: Option<&ContactBucket>| match plan.get(key) {
-            Some(Some(bucket)) => Edit::Put(bucket.clone()),
-            _ => Edit::Remove,
+            buckets
         };
-        self.edit_many(&keys, BATCH, decide).await?;
-        Ok(keys.len())
+        self.write_buckets(prefix.to_owned(), divide).await
     }
 
     /// The records of the contacts from all sources.

@@ -5,7 +5,6 @@
 
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::phone_book::Contact;
-use serde::Serialize;
 
 use super::files::Loss;
 use super::records::{CONTACTS_FILE, Head, contacts_head_key, stable_hash};
@@ -29,7 +28,8 @@ impl OwnContacts {
     /// `people`: each with an id of its own. `modified_ms`: when the file was changed. `previous`: what this node read
     /// before.
     pub fn new(people: Vec<(String, Contact)>, modified_ms: u64, previous: Option<&Self>) -> Self {
-        let digest = stable_hash(&json(&people));
+        // Err: never, because texts always become JSON.
+        let digest = stable_hash(&serde_json::to_string(&people).unwrap_or_default());
         let is_changed = previous.is_some_and(|previous| previous.is_changed || previous.digest != digest);
         Self { people, digest, modified_ms, is_changed, text_digest: None, is_fresh: true }
     }
@@ -63,11 +63,6 @@ impl OwnContacts {
         let is_same = |own: u64| head.files.values().next().map_or(head.node == node, |stored| *stored == own);
         self.text_digest.is_some_and(is_same)
     }
-}
-
-/// Texts always become JSON.
-fn json(people: &impl Serialize) -> String {
-    serde_json::to_string(people).unwrap_or_default()
 }
 
 impl UserList {
@@ -111,12 +106,7 @@ impl UserList {
         }
         if is_to_write {
             self.write_contacts(CONTACTS_FILE, local_contacts.people.clone()).await?;
-            let finish = |head: Option<&Head>| {
-                let Some(head) = head else { return Ok::<_, UserRefused>(Edit::Keep) };
-                // If another file has replaced this one meanwhile, its node writes it again, over these people.
-                Ok(Edit::Put(Head { is_whole: head.digest == local_contacts.digest, ..head.clone() }))
-            };
-            self.records().edit(&key, finish).await?;
+            self.mark_whole(&key, local_contacts.digest).await?;
         }
         local_contacts.is_changed = false;
         local_contacts.is_fresh = false;

@@ -7,7 +7,6 @@ use std::time::Duration;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_admin::feature::alerts::file_alert;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::{Config, Problem};
 use lyncpin_proto::machine::dial_plan::DialPlan;
@@ -110,7 +109,7 @@ impl Contacts {
     }
 
     /// The setting is gone, and with it the people of the file.
-    async fn withdraw(&self) {
+    async fn withdraw(&self) -> Infallible {
         while let Err(error) = self.list.withdraw_contacts().await {
             warn!(reason = %error, "the people of the former contacts file are not removed yet");
             tokio::time::sleep(RETRY).await;
@@ -118,7 +117,11 @@ impl Contacts {
         std::future::pending().await
     }
 
-    async fn follow(&self, period: Duration) -> Infallible {
+    pub async fn follow(self: Arc<Self>) -> Infallible {
+        if self.list.config.users.contacts_file.is_none() {
+            return self.withdraw().await;
+        }
+        let period = Duration::from_secs(self.list.config.users.reload_s.into());
         // In any case: a file that is missing from the beginning does not change. Its faults are reported by then.
         let _ = self.poll(true).await;
         loop {
@@ -130,14 +133,5 @@ impl Contacts {
                 let _ = self.poll(false).await;
             }
         }
-    }
-}
-
-pub(super) fn contacts_child(config: &Config, contacts: Arc<Contacts>) -> ChildSpec {
-    let period = Duration::from_secs(config.users.reload_s.into());
-    if config.users.contacts_file.is_some() {
-        ChildSpec::task("contacts", contacts, move |contacts| async move { contacts.follow(period).await })
-    } else {
-        ChildSpec::task("contacts", contacts, |contacts| async move { contacts.withdraw().await })
     }
 }

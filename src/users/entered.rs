@@ -13,7 +13,7 @@ use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
 use super::files::unlinked_system;
-use super::records::{ENTERED, EnteredUser, OutlineOfEntered, entered_key, stable_hash};
+use super::records::{ENTERED, EnteredUser, OutlineOfUser, entered_key, stable_hash};
 use super::{Difference, FaultyUser, UserList, UserRefused};
 
 pub const ID_BYTES_MAX: usize = 200;
@@ -60,7 +60,7 @@ impl ImportPlan {
         check_users(&users)?;
 
         let mut owners = BTreeMap::new();
-        for stored in records.load_partial::<EnteredUser, OutlineOfEntered>(ENTERED) {
+        for stored in records.load_partial::<EnteredUser, OutlineOfUser>(ENTERED) {
             let user = stored?.value.user;
             owners.insert(user.id, user_hash(&user.appearance.sip));
         }
@@ -316,13 +316,7 @@ pub(super) fn fault_of(user: &ListedUser) -> Option<Fault> {
     if let Some(fault) = user.appearance.faults().next() {
         return Some(fault);
     }
-    let person = &user.person;
-    let fields = [
-        ("name", &person.name),
-        ("department", &person.department),
-        ("title", &person.title),
-        ("mail address", &person.mail),
-    ];
-    let (field, text) = fields.into_iter().find(|(_, text)| text.len() > FIELD_BYTES_MAX)?;
+    let mut fields = ["name", "department", "title", "mail address"].into_iter().zip(user.person.texts());
+    let (field, text) = fields.find(|(_, text)| text.len() > FIELD_BYTES_MAX)?;
     Some(Fault::TooLong { field, bytes: text.len() })
 }

@@ -20,9 +20,9 @@ use lyncpin_proto::text::plural::counted;
 use tokio::time::{sleep, timeout};
 use tracing::{error, info, warn};
 
-use super::active_directory::poll::active_directory_child;
+use super::active_directory::poll;
 use super::alerts::{users_file_alert, users_view};
-use super::contacts_poll::{Contacts, contacts_child};
+use super::contacts_poll::Contacts;
 use super::files::{DirectoryWatch, Reload};
 use super::identity::PeopleRegister;
 use super::phone_states::PhoneStates;
@@ -46,23 +46,16 @@ pub struct Users {
     /// It is set afterwards, because the register is built on this feature.
     pub register: OnceLock<Arc<dyn PeopleRegister>>,
     contacts: Arc<Contacts>,
-    alerts: Arc<Alerts>,
+    pub(super) alerts: Arc<Alerts>,
 }
 
 impl Feature for Users {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
-        let copies = self.file.copies().cloned();
         vec![
             ChildSpec::task("users", self.clone(), Self::follow_file),
             ChildSpec::task("user_list", self.clone(), Self::follow_list),
-            contacts_child(&self.config, self.contacts.clone()),
-            active_directory_child(
-                self.config.clone(),
-                self.list.clone(),
-                copies,
-                self.alerts.clone(),
-                self.dial_plan(),
-            ),
+            ChildSpec::task("contacts", self.contacts.clone(), Contacts::follow),
+            ChildSpec::task("active_directory", self.clone(), poll::follow),
         ]
     }
 

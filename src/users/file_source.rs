@@ -99,7 +99,7 @@ impl UserList {
             let is_newest = file.is_newer(head.as_ref(), self.node(), read);
             file.replaces = is_newest.then_some((head.map(|head| head.digest), read));
         }
-        self.with_own_file(|present| *present = file);
+        *self.local_file.lock() = file;
         self.rebuild().await;
         self.file_changed.notify_one();
     }
@@ -195,18 +195,12 @@ impl UserList {
         if is_to_write {
             let users = file.users.clone();
             self.write_users(Source::File, move || source_users(users).collect()).await?;
-            let finish = |head: Option<&Head>| {
-                let Some(head) = head else { return Ok::<_, UserRefused>(Edit::Keep) };
-                // If another list has replaced this one meanwhile, its node writes it again, over these users.
-                Ok(Edit::Put(Head { is_whole: head.digest == file.digest, ..head.clone() }))
-            };
-            self.records().edit(&head_key(Source::File), finish).await?;
+            self.mark_whole(&head_key(Source::File), file.digest).await?;
         }
-        self.with_own_file(|present| {
-            if present.digest == file.digest {
-                present.replaces = None;
-            }
-        });
+        let mut present = self.local_file.lock();
+        if present.digest == file.digest {
+            present.replaces = None;
+        }
         Ok(())
     }
 }

@@ -60,7 +60,7 @@ pub use builder::ListedEntry;
 pub use contacts_file::OwnContacts;
 pub use entered::Imported;
 pub use file_source::FileRead;
-pub use list::{InUse, UserList};
+pub use list::{InUse, UserList, write_records};
 pub use phone_book_view::entry_view;
 pub use records::{Head, SourceTrouble};
 pub use refused::{Difference, FaultyUser, UserRefused};

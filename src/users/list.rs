@@ -45,7 +45,7 @@ pub struct UserList {
     clock: Clock,
     /// Whether other nodes use the users file, too.
     pub(super) is_shared: bool,
-    local_file: Mutex<LocalFile>,
+    pub(super) local_file: Mutex<LocalFile>,
     in_use: ArcSwap<InUse>,
     /// Locked while the list is merged, and while an import is written.
     pub(super) building: tokio::sync::Mutex<()>,
@@ -174,10 +174,6 @@ impl UserList {
         self.counts(&self.local_file())
     }
 
-    pub(super) fn with_own_file(&self, change: impl FnOnce(&mut LocalFile)) {
-        change(&mut self.local_file.lock());
-    }
-
     /// Whether this node reads Active Directory: the one that has run longest. While a node is being replaced,
     /// two may do so, or none.
     pub fn reads_active_directory(&self) -> bool {
@@ -265,6 +261,16 @@ impl UserList {
         }
         Ok(())
     }
+}
+
+/// Stores these records, or removes them (`None`), `batch` of them together.
+pub async fn write_records<T: RecordBody + PartialEq + Clone + Sync>(
+    list: &UserList,
+    records: &BTreeMap<Arc<str>, Option<T>>,
+    batch: usize,
+) -> Result<(), UserRefused> {
+    let keys = Vec::from_iter(records.keys().cloned());
+    list.edit_many(&keys, batch, |key, _| records[key].clone().map_or(Edit::Remove, Edit::Put)).await
 }
 
 fn is_of_users(noticed: &Watched) -> bool {

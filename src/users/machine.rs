@@ -2,8 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_proto::machine::appearance::{Appearance, address_of_record};
+use lyncpin_proto::machine::appearance::Appearance;
 use lyncpin_proto::machine::user_list::{ListedUser, Person};
+
+use crate::entered::user_of;
+use crate::files::complete_person;
 
 /// The changes of an import to the entered users. Positions are those in the two lists that were compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,12 +28,14 @@ impl UserImport {
         let mut import = Self::default();
         let (replaced, named) = pairs(entered, &imported);
         let mut is_left = vec![true; entered.len()];
-        for (n, ((appearance, person), replaced)) in imported.into_iter().zip(replaced).enumerate() {
+        for (n, ((appearance, mut person), replaced)) in imported.into_iter().zip(replaced).enumerate() {
             let user = match replaced {
                 Some(at) => {
                     let before = &entered[at];
                     is_left[at] = false;
-                    let user = ListedUser { id: before.id.clone(), appearance, person: completed(person, before) };
+                    // A file without a column for names does not delete them.
+                    complete_person(&mut person, &before.person);
+                    let user = ListedUser { id: before.id.clone(), appearance, person };
                     if user != *before {
                         import.changed.push((n, at));
                     }
@@ -46,18 +51,6 @@ impl UserImport {
         let left = (0..entered.len()).filter(|at| is_left[*at]);
         (import.surplus, import.others) = left.partition(|at| named[*at]);
         import
-    }
-}
-
-/// A file without a column for names does not delete them.
-fn completed(person: Person, before: &ListedUser) -> Person {
-    let or = |text: String, before: &String| if text.is_empty() { before.clone() } else { text };
-    let previous = &before.person;
-    Person {
-        name: or(person.name, &previous.name),
-        department: or(person.department, &previous.department),
-        title: or(person.title, &previous.title),
-        mail: or(person.mail, &previous.mail),
     }
 }
 
@@ -97,10 +90,7 @@ struct Key<'a> {
 
 impl<'a> Key<'a> {
     fn new(appearance: &'a Appearance) -> Self {
-        let address = match address_of_record(&appearance.sip) {
-            Some((user, host)) => format!("{user}@{host}").to_lowercase(),
-            None => appearance.sip.to_lowercase(),
-        };
+        let address = user_of(&appearance.sip).unwrap_or_else(|| appearance.sip.to_lowercase());
         let or_none = |text: &'a Option<String>| text.as_deref().unwrap_or_default();
         let fields =
             [&*appearance.line, &*appearance.device, or_none(&appearance.partition), or_none(&appearance.system)];

@@ -3,15 +3,12 @@
 use lyncpin_admin::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
 use lyncpin_proto::lync_presence::LyncPresence;
 use lyncpin_proto::lync_presence::document::class_of;
-use lyncpin_proto::machine::directory::{address_of_record, user_hash};
+use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::phone_book::{Contact, sort_key};
 use lyncpin_proto::machine::sort_order::Order;
 
+use super::entered::user_of;
 use super::feature::Users;
-
-fn user_key(sip: &str) -> Option<String> {
-    address_of_record(sip).map(|(user, host)| format!("{user}@{host}").to_lowercase())
-}
 
 fn presence_view(displayed: &LyncPresence) -> Option<ShownPresenceView> {
     let availability = match class_of(displayed.availability) {
@@ -76,7 +73,7 @@ impl Users {
         };
         let presences = (self.presences)(&self.node.records);
         let displayed = |contact: Contact| {
-            let presence = user_key(&contact.sip).and_then(|user| presence_view(presences.get(user.as_str())?));
+            let presence = user_of(&contact.sip).and_then(|user| presence_view(presences.get(user.as_str())?));
             let state = state(&contact);
             entry_view(contact, state, presence)
         };

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use serde::{Deserialize, Serialize};
 
@@ -67,19 +68,13 @@ pub struct Outline {
     pub appearance: Appearance,
 }
 
-/// Reads only the [`Outline`] of an [`EnteredUser`].
-#[derive(Deserialize)]
-pub struct OutlineOfEntered {
-    pub user: Outline,
-}
-
 /// Reads only the outlines of a [`Bucket`].
 #[derive(Deserialize)]
 pub struct OutlineOfBucket {
     pub users: Vec<OutlineOfUser>,
 }
 
-/// Reads only the [`Outline`] and the rank of a [`SourceUser`].
+/// Reads only the [`Outline`] and the rank of a [`SourceUser`]. An [`EnteredUser`] has the rank 0.
 #[derive(Deserialize)]
 pub struct OutlineOfUser {
     pub user: Outline,
@@ -167,7 +162,6 @@ pub(super) fn bucket_of(prefix: &str, id: &str) -> String {
 
 /// FNV-1a, with its upper half mixed into the lower one.
 pub(super) fn stable_hash(text: &str) -> u64 {
-    let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
-    let hash = text.bytes().fold(0xcbf2_9ce4_8422_2325, step);
+    let hash = fingerprint(text.as_bytes());
     hash ^ (hash >> 32)
 }

@@ -16,7 +16,7 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::ListedUser;
 
 use super::entered::{BATCH, PART, check_id, fault_of, nth_id, user_of};
-use super::records::{ENTERED, EnteredUser, Outline, OutlineOfEntered, entered_key};
+use super::records::{ENTERED, EnteredUser, Outline, OutlineOfUser, entered_key};
 use super::{UserList, UserRefused};
 
 /// The right that an entry gives: this user controls this line at this phone.
@@ -149,7 +149,7 @@ fn valid_entry(record: &Record) -> Option<EnteredUser> {
 
 impl<F: Fn(&str) -> bool> Merge<F> {
     fn new(records: &Records, saved: Vec<Record>, is_removed: F) -> Result<Self, UserRefused> {
-        let outlines = saved.iter().filter_map(|record| part_of::<EnteredUser, OutlineOfEntered>(record).ok());
+        let outlines = saved.iter().filter_map(|record| part_of::<EnteredUser, OutlineOfUser>(record).ok());
         let in_backup: HashSet<(u64, bool)> = outlines.map(|saved| mark(&saved.user.appearance)).collect();
         let mut merge = Self {
             saved: saved.into_iter(),
@@ -161,7 +161,7 @@ impl<F: Fn(&str) -> bool> Merge<F> {
             tally: Tally::default(),
         };
 
-        for stored in records.load_partial::<EnteredUser, OutlineOfEntered>(ENTERED) {
+        for stored in records.load_partial::<EnteredUser, OutlineOfUser>(ENTERED) {
             let Outline { id, appearance } = stored?.value.user;
             merge.ids.insert(fingerprint(id.as_bytes()));
             merge.present.insert(mark(&appearance));

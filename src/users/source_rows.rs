@@ -13,8 +13,7 @@ use crate::builder::log_unreadable;
 use crate::entered::BATCH;
 use crate::file_source::source_users;
 use crate::identity::Description;
-use crate::records::{Bucket, ENTERED, EnteredUser, SourceUser, entered_key, prefix};
-use crate::waiting::Mask;
+use crate::records::{Bucket, ENTERED, EnteredUser, entered_key, prefix};
 use crate::{UserList, UserRefused};
 
 /// An entry, with the facts that only the comparison needs.
@@ -29,7 +28,7 @@ pub struct SourceRow {
 }
 
 impl SourceRow {
-    fn new(source: Source, SourceUser { user, employee_id, .. }: SourceUser) -> Self {
+    pub(crate) fn new(source: Source, user: ListedUser, employee_id: Option<String>) -> Self {
         Self { source, user, revision: 0, employee_id, is_exception: None }
     }
 
@@ -48,9 +47,9 @@ pub fn all(list: &UserList) -> impl Iterator<Item = SourceRow> {
 }
 
 /// The same without the rows that wait, and with the former ones that apply instead.
-pub(crate) fn masked(list: &UserList, mask: Arc<Mask>) -> impl Iterator<Item = SourceRow> {
-    let in_file = |user| SourceRow { source: Source::File, user, revision: 0, employee_id: None, is_exception: None };
-    let kept = mask.kept.clone().into_iter().map(in_file);
+pub(crate) fn masked(list: &UserList) -> impl Iterator<Item = SourceRow> {
+    let mask = list.in_use().basis.mask.clone();
+    let kept = mask.kept.clone().into_iter().map(|user| SourceRow::new(Source::File, user, None));
     let read = read_from(list, Source::File).chain(read_from(list, Source::ActiveDirectory));
     let read = read.filter(move |row| !mask.hides(row.source, &row.user.appearance.sip));
     entered(list).chain(kept).chain(read)
@@ -73,7 +72,8 @@ pub fn read_from(list: &UserList, source: Source) -> impl Iterator<Item = Source
 
     let buckets = records.into_iter().filter_map(move |record| list.records().load::<Bucket>(&record.key).transpose());
     let in_file = file.into_iter().flat_map(|file| source_users(file.users));
-    readable(buckets).flat_map(|bucket| bucket.users).chain(in_file).map(move |user| SourceRow::new(source, user))
+    let users = readable(buckets).flat_map(|bucket| bucket.users).chain(in_file);
+    users.map(move |one| SourceRow::new(source, one.user, one.employee_id))
 }
 
 /// Writes the entered users with these ids, or removes them (`None`), and merges the list.

@@ -1,7 +1,7 @@
 //! Sources that are read as a whole. Only records whose users have changed are written.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 use std::sync::Arc;
 
 use lyncpin_node::runtime::spawn_blocking;
@@ -14,10 +14,10 @@ use parking_lot::Mutex;
 use super::active_directory::LeftOutAccounts;
 use super::files::digest;
 use super::records::{Bucket, Head, SourceTrouble, SourceUser, bucket_key, head_key, prefix};
-use super::{UserList, UserRefused, source_rows};
+use super::{UserList, UserRefused, source_rows, write_records};
 
 /// Records in one change: about 35 kB with 25,000 users.
-const BATCH: usize = 16;
+pub(super) const BATCH: usize = 16;
 
 /// For each record that was as its source wanted it: the record's version, and a hash of what was wanted. If both are
 /// the same, the record need not be decoded to compare it again.
@@ -93,41 +93,47 @@ impl UserList {
         source: Source,
         users: impl FnOnce() -> Vec<SourceUser> + Send + 'static,
     ) -> Result<usize, UserRefused> {
+        let divide = move || {
+            let mut users = users();
+            users.sort_unstable_by(|one, other| one.user.id.cmp(&other.user.id));
+            let mut buckets: BTreeMap<Arc<str>, Bucket> = BTreeMap::new();
+            for one in users {
+                buckets.entry(bucket_key(source, &one.user.id).into()).or_default().users.push(one);
+            }
+            buckets
+        };
+        self.write_buckets(prefix(source), divide).await
+    }
+
+    /// Replaces all records with this prefix, and returns how many have changed. `buckets` may block.
+    pub(super) async fn write_buckets<B: RecordBody + PartialEq + Hash + Clone + Send + Sync + 'static>(
+        &self,
+        prefix: String,
+        buckets: impl FnOnce() -> BTreeMap<Arc<str>, B> + Send + 'static,
+    ) -> Result<usize, UserRefused> {
         // The compared records must not be older than the acknowledged ones.
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let records = self.records().clone();
         let compared = self.compared.clone();
-        let comparing = spawn_blocking(move || differences(&records, source, users(), &compared));
+        let comparing = spawn_blocking(move || changed(&records, &prefix, buckets(), &compared));
         let plan = comparing.await.map_err(|_| CommitRefused::from(CommitError::Closed))?;
-        let keys: Vec<Arc<str>> = plan.keys().cloned().collect();
-        let decide = |key: &str, _: Option<&Bucket>| match plan.get(key) {
-            Some(Some(bucket)) => Edit::Put(bucket.clone()),
-            _ => Edit::Remove,
-        };
-        self.edit_many(&keys, BATCH, decide).await?;
-        Ok(keys.len())
+        write_records(self, &plan, BATCH).await?;
+        Ok(plan.len())
     }
-}
 
-/// The records that must change; `None`: the record has no users any more.
-fn differences(
-    records: &Records,
-    source: Source,
-    users: Vec<SourceUser>,
-    compared: &Compared,
-) -> BTreeMap<Arc<str>, Option<Bucket>> {
-    let mut buckets: BTreeMap<Arc<str>, Bucket> = BTreeMap::new();
-    for one in users {
-        buckets.entry(bucket_key(source, &one.user.id).into()).or_default().users.push(one);
+    /// Notes in the head with this key that the file with this digest is written.
+    pub(super) async fn mark_whole(&self, key: &str, digest: u64) -> Result<(), UserRefused> {
+        let finish = |head: Option<&Head>| {
+            let Some(head) = head else { return Ok::<_, UserRefused>(Edit::Keep) };
+            // If another file has replaced this one meanwhile, its node writes it again, over these records.
+            Ok(Edit::Put(Head { is_whole: head.digest == digest, ..head.clone() }))
+        };
+        Ok(self.records().edit(key, finish).await?)
     }
-    for bucket in buckets.values_mut() {
-        bucket.users.sort_by(|one, other| one.user.id.cmp(&other.user.id));
-    }
-    changed(records, &prefix(source), buckets, compared)
 }
 
 /// The stored records with this prefix that differ from those wanted.
-pub(super) fn changed<B: RecordBody + PartialEq + Hash>(
+fn changed<B: RecordBody + PartialEq + Hash>(
     records: &Records,
     prefix: &str,
     mut buckets: BTreeMap<Arc<str>, B>,
@@ -137,7 +143,7 @@ pub(super) fn changed<B: RecordBody + PartialEq + Hash>(
     let mut compared = compared.lock();
     for record in records.store().scan(prefix) {
         let desired = buckets.remove(&record.key);
-        let seen = (record.version, hash_of(&desired));
+        let seen = (record.version, BuildHasherDefault::<DefaultHasher>::default().hash_one(&desired));
         if desired.is_some() && compared.get(&record.key) == Some(&seen) {
             continue;
         }
@@ -151,10 +157,4 @@ pub(super) fn changed<B: RecordBody + PartialEq + Hash>(
     }
     plan.extend(buckets.into_iter().map(|(key, bucket)| (key, Some(bucket))));
     plan
-}
-
-fn hash_of(value: &impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
 }

@@ -7,7 +7,7 @@ use lyncpin_proto::machine::user_list::ListedUser;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::files::{ImportColumn, csv_of};
+use super::files::csv_of;
 
 /// A user as an administrator enters it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -83,12 +83,6 @@ pub struct ImportColumnView {
     pub name: String,
     /// The fields that it fills, such as `device`. Empty: it is ignored.
     pub fields: Vec<String>,
-}
-
-impl ImportColumnView {
-    pub(crate) fn from_column(column: ImportColumn) -> Self {
-        Self { name: column.name, fields: column.fields.into_iter().map(str::to_owned).collect() }
-    }
 }
 
 /// One user that an import enters, changes or removes.

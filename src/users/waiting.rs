@@ -109,17 +109,8 @@ pub fn held_import(records: &Records) -> Option<HeldRows> {
     (all.rows.len() == all.count).then_some(all)
 }
 
-/// Replaces the import that is held back. Without rows, it only removes the former one.
-pub async fn hold_import(list: &UserList, rows: &[ImportedRow], replaces: bool) -> Result<(), UserRefused> {
-    let former: Vec<Arc<str>> = list.records().store().scan(HELD_ROWS).into_iter().map(|record| record.key).collect();
-    list.edit_many(&former, BATCH, |_, _: Option<&HeldRows>| Edit::Remove).await?;
-    let mut parts: BTreeMap<Arc<str>, &[ImportedRow]> = BTreeMap::new();
-    for (number, part) in rows.chunks(BATCH).enumerate() {
-        parts.insert(format!("{HELD_ROWS}{number:04}").into(), part);
-    }
-    let keys: Vec<Arc<str>> = parts.keys().cloned().collect();
-    let decide = |key: &str, _: Option<&HeldRows>| {
-        Edit::Put(HeldRows { rows: parts[key].to_vec(), count: rows.len(), replaces })
-    };
-    list.edit_many(&keys, 1, decide).await
+/// Removes the import that version 0.7 has held back.
+pub async fn remove_held_import(list: &UserList) -> Result<(), UserRefused> {
+    let keys: Vec<Arc<str>> = list.records().store().scan(HELD_ROWS).into_iter().map(|record| record.key).collect();
+    list.edit_many(&keys, BATCH, |_, _: Option<&HeldRows>| Edit::Remove).await
 }

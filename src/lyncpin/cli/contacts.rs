@@ -9,7 +9,7 @@ use lyncpin_users::entered_contacts::{ContactFields, ContactView, ContactsView};
 use lyncpin_users::identity::Answers;
 
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
-use super::users::import::Import;
+use super::users::import::ImportOptions;
 
 const PATH: &str = "/api/v1/contacts";
 
@@ -61,25 +61,7 @@ enum What {
         workbook: Option<PathBuf>,
     },
     /// Add the contacts of a spreadsheet (Excel, LibreOffice, CSV) or of a vCard file.
-    Import {
-        /// The file to import.
-        file: PathBuf,
-        /// Only show what would change.
-        #[arg(long)]
-        dry_run: bool,
-        /// Remove the contacts and numbers that are not in the file.
-        #[arg(long)]
-        replace: bool,
-        /// Do so even if that removes more than half of the contacts.
-        #[arg(long)]
-        accept_loss: bool,
-        /// The sheet of a workbook.
-        #[arg(long, value_name = "NAME")]
-        sheet: Option<String>,
-        /// Correct the guessed columns, by name or number: phone=Office,name=2,home=
-        #[arg(long, value_name = "FIELD=COLUMN,...")]
-        columns: Option<String>,
-    },
+    Import(ImportOptions),
 }
 
 /// The fields of a contact that `add` and `edit` set.
@@ -136,19 +118,7 @@ impl Contacts {
                 return written.map_err(|error| Failed::Reason(format!("{}: {error}", file.display())));
             }
             What::Export { workbook: None } => return Ok(out.write_all(&call.bytes(&format!("{PATH}.csv"))?)?),
-            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns } => {
-                let import = Import {
-                    noun: "contact",
-                    file,
-                    sheet: sheet.as_deref(),
-                    columns: columns.as_deref(),
-                    dry_run,
-                    replace,
-                    accept_loss,
-                    json: self.json,
-                };
-                return import.run(&call, &Answers::default(), out);
-            }
+            What::Import(import) => return import.run(&call, "contact", &Answers::default(), self.json, out),
         };
         match self.what {
             _ if self.json => print_json(out, &response),

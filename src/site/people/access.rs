@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 
-use lyncpin_admin::{AccountBook, AccountStore, Done, NotDone, Refusal, Role, SignIn};
+use lyncpin_admin::{AccountBook, AccountStore, Done, NotDone, Role, SignIn};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
@@ -221,10 +221,7 @@ impl People {
     /// Forgets the accounts of single sign-on that are bound to this address or barred from it, at all addresses. That
     /// includes an account of the admin page with this name.
     pub(super) async fn unbind(&self, address: Address) -> Result<(), NotDone> {
-        if self.serves_alone {
-            return Err(Refusal::ServesAlone.into());
-        }
-        self.register.0.store().catch_up().await.map_err(NotDone::failed)?;
+        self.prepare_change().await?;
         let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(&address);
         self.end_provided_access(&address).await?;
         let book = self.accounts.load()?;
@@ -276,10 +273,7 @@ impl People {
         address: &Address,
         change: impl Fn(&mut AddressRecord),
     ) -> Result<(), NotDone> {
-        if self.serves_alone {
-            return Err(Refusal::ServesAlone.into());
-        }
-        self.register.0.store().catch_up().await.map_err(NotDone::failed)?;
+        self.prepare_change().await?;
         if self.register.0.store().read(&super::register::key(address)).is_none() {
             return Ok(());
         }

@@ -31,11 +31,11 @@ pub(super) fn follow(
     decisions: &BTreeMap<PersonId, Decision>,
     draft: &mut Draft,
 ) -> (Vec<Question>, Listing) {
-    let mut listing = Listing::read(list, mask, &draft.records);
-    let Changes { people, settled } = find_changes(&listing, context, decisions, draft);
+    let mut listing = Listing::read(list, mask, &draft.records, None);
+    let (people, settled) = find_changes(&listing, context, decisions, draft);
     if !people.is_empty() {
         let similar = Resemblances::new(people.iter().map(|person| person.description.clone()).enumerate());
-        listing = listing.with_similar_rows(list, mask, &draft.records, &similar);
+        listing = Listing::read(list, mask, &draft.records, Some(&similar));
     }
     let rows = unsettled_rows(&listing, &people, &settled, context);
     let listed_count = draft.records.values().filter(|record| record.holder.state == State::Listed).count();
@@ -104,22 +104,17 @@ fn note_listed_rows(listing: &Listing, questions: &[Question], draft: &mut Draft
     }
 }
 
-/// The register's side of the comparison.
-#[derive(Default)]
-struct Changes {
-    people: Vec<Person>,
-    /// The addresses of the people who need no comparison, because their rows or their ids are unchanged.
-    settled: BTreeSet<Address>,
-}
-
 /// Finds the people whose rows have changed. Also ends those who have certainly left.
+///
+/// The second result has the addresses of those who need no comparison, because their rows or their ids are unchanged.
 fn find_changes(
     listing: &Listing,
     context: &Context,
     decisions: &BTreeMap<PersonId, Decision>,
     draft: &mut Draft,
-) -> Changes {
-    let mut changes = Changes::default();
+) -> (Vec<Person>, BTreeSet<Address>) {
+    let mut people = Vec::new();
+    let mut settled = BTreeSet::new();
     let mut ended = Vec::new();
     for record in draft.records.values().filter(|record| record.holder.state != State::Vacant) {
         let AddressRecord { address, holder, .. } = record;
@@ -147,7 +142,7 @@ fn find_changes(
         if stays {
             // A person from another address may turn out to have the rows of an unchecked holder.
             if holder.state != State::Unchecked {
-                changes.settled.insert(address.clone());
+                settled.insert(address.clone());
             }
             continue;
         }
@@ -155,7 +150,7 @@ fn find_changes(
         // An entered row cannot be masked.
         let can_wait =
             here.is_none_or(|here| here.marks.entries.is_empty()) && !former_rows(address, holder).is_empty();
-        changes.people.push(Person {
+        people.push(Person {
             address: address.clone(),
             description: older::describe(holder),
             has_domain_account: holder.marks.domain.is_some(),
@@ -170,7 +165,7 @@ fn find_changes(
     for address in ended {
         draft.end(&address);
     }
-    changes
+    (people, settled)
 }
 
 /// The rows that a listed person had in the users file.

@@ -1,21 +1,18 @@
 //! Carries out imports. A late answer imports the waiting rows, exactly as an answer in the preview does.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::{AccountStore, NotDone};
+use lyncpin_admin::NotDone;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_users::identity::{Answer, PeopleRegister, Question, Stake};
-use lyncpin_users::routes::import::{Plan, PresentList, Stakeholders};
-use lyncpin_users::{UserList, not_done, source_rows, waiting};
+use lyncpin_users::identity::{Answer, PeopleRegister, Question};
+use lyncpin_users::routes::import::{Plan, PresentList};
+use lyncpin_users::{not_done, source_rows, waiting};
 
 use super::People;
 use super::machine::State;
 use super::moves::Decision;
-use super::register::Register;
-use super::review::Stakes;
 
 impl PeopleRegister for People {
     fn update(&self) -> BoxFuture<'_, Result<(), NotDone>> {
@@ -32,26 +29,9 @@ impl PeopleRegister for People {
         })
     }
 
-    fn stakeholders(&self) -> Box<dyn Stakeholders + Send> {
-        let stakes = self.last_review.lock().stakes.clone();
-        Box::new(ReviewedPeople { list: self.list.clone(), register: self.register.clone(), stakes })
-    }
-}
-
-/// The people as the last review has found them.
-struct ReviewedPeople {
-    list: Arc<UserList>,
-    register: Register,
-    stakes: Stakes,
-}
-
-impl Stakeholders for ReviewedPeople {
-    fn stake(&self, address: &Address) -> Stake {
-        self.stakes.get(&self.register.address_record(address))
-    }
-
-    fn employee_ids(&self) -> BTreeMap<Address, String> {
-        source_rows::all(&self.list).filter_map(|row| Some((row.address(), row.employee_id?))).collect()
+    fn present_list(&self) -> PresentList {
+        let (register, stakes) = (self.register.clone(), self.last_review.lock().stakes.clone());
+        PresentList::Stored(self.list.clone(), Box::new(move |address| stakes.get(&register.address_record(address))))
     }
 }
 
@@ -69,7 +49,7 @@ impl People {
             outdated.retain(|one| people.contains(&one.address) || plan.identities.moves.contains_key(&one.address));
         }
         self.write_plan(plan, &outdated).await?;
-        waiting::hold_import(&self.list, &[], false).await.map_err(not_done)
+        waiting::remove_held_import(&self.list).await.map_err(not_done)
     }
 
     /// Imports the rows of the answered questions, and those that are not held back.
@@ -78,25 +58,14 @@ impl People {
         let is_release = !answered.is_empty();
         stored.retain(|question| is_release || !question.is_held_back);
         let (questions, records) = (stored.clone(), self.register.0.clone());
-        let (list, people) = (self.list.clone(), self.stakeholders());
-        let book = self.accounts.load()?;
+        let present = self.present_list();
         let planning = run_blocking(move || {
-            let present = PresentList {
-                visit: &|visit| {
-                    for entry in list.entries() {
-                        visit(entry.source, entry.user);
-                    }
-                },
-                accounts: &book,
-                register: Some(&*people),
-                unlinked_system: &|_| None,
-            };
             let whole_file = if is_release { waiting::held_import(&records) } else { None };
             Plan::of_waiting_rows(&present, &questions, whole_file, &answered)
         });
         self.write_plan(planning.await, &stored).await?;
         if is_release {
-            waiting::hold_import(&self.list, &[], false).await.map_err(not_done)?;
+            waiting::remove_held_import(&self.list).await.map_err(not_done)?;
         }
         Ok(())
     }

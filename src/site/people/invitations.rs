@@ -42,9 +42,7 @@ impl People {
     /// link stops working.
     pub(super) async fn invite(&self, user: Option<String>) -> Result<Vec<InvitationView>, NotDone> {
         let page = self.page_url.as_ref().ok_or(Refusal::PhonePageOff)?;
-        if self.serves_alone {
-            return Err(Refusal::ServesAlone.into());
-        }
+        self.prepare_change().await?;
         self.catch_up().await?;
         let invited = self.invited(user.as_deref().map(Address::of)).await?;
         let book = self.accounts.load()?;
@@ -162,23 +160,25 @@ impl People {
 
         let user = address.clone();
         let set_password = move |book: &mut AccountBook| match own_account(book, &user) {
-            Some(name) => book.change(&name, None, Some(password.clone()), false),
+            Some(own) => book.change(&own.name, None, Some(password.clone()), false),
             None => {
                 let name = free_name(book, &user, &device);
                 book.add(Account { name, role: Role::User, password: password.clone(), user: Some(user.sip()) })
             }
         };
         self.accounts.change(Box::new(set_password)).await?;
-        own_account(&*self.accounts.load()?, &address).ok_or_else(|| PhoneProblem::NoPhone.refused())
+        own_account(&*self.accounts.load()?, &address)
+            .map(|own| own.name)
+            .ok_or_else(|| PhoneProblem::NoPhone.refused())
     }
 }
 
 /// An invitation never sets the password of an account that may use the admin page.
-fn own_account(book: &AccountBook, address: &Address) -> Option<String> {
+fn own_account(book: &AccountBook, address: &Address) -> Option<Account> {
     for account in book.accounts() {
         let Some(user) = &account.user else { continue };
         if account.role == Role::User && Address::of(user) == *address {
-            return Some(account.name.clone());
+            return Some(account.clone());
         }
     }
     None
@@ -186,9 +186,7 @@ fn own_account(book: &AccountBook, address: &Address) -> Option<String> {
 
 /// Identifies the person's present password. An invitation ends when this value changes.
 fn password_mark(book: &AccountBook, address: &Address) -> Option<String> {
-    let name = own_account(book, address)?;
-    let account = book.account(&name)?;
-    Some(hashed_token(&account.password))
+    own_account(book, address).map(|own| hashed_token(&own.password))
 }
 
 /// The name of a new account: the person's address, or else the extension. If it is taken, a number is appended.

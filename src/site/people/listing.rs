@@ -34,53 +34,28 @@ pub(super) struct Listing {
 }
 
 impl Listing {
-    pub fn read(list: &UserList, mask: &Mask, records: &AddressRecords) -> Self {
+    /// Also reads the addresses that have the id of a known person, or share a fact with one of the `changed` people.
+    pub fn read(list: &UserList, mask: &Mask, records: &AddressRecords, changed: Option<&Resemblances>) -> Self {
+        let mut listing = Self::default();
         if records.is_empty() {
-            return Self::default();
+            return listing;
         }
         let mut ids: BTreeSet<&String> = BTreeSet::new();
         for record in records.values() {
             ids.extend(&record.holder.marks.entries);
             ids.extend(&record.holder.marks.domain);
         }
-        // Rows of the users file have no lasting ids.
-        let mut identified = BTreeSet::new();
-        for row in source_rows::entered(list).chain(source_rows::read_from(list, Source::ActiveDirectory)) {
-            if ids.contains(&row.user.id) {
-                identified.insert(row.address());
-            }
-        }
-        Self::at(list, mask, records, &identified)
-    }
-
-    /// Adds the addresses whose rows share a fact with one of these people.
-    pub fn with_similar_rows(
-        mut self,
-        list: &UserList,
-        mask: &Mask,
-        records: &AddressRecords,
-        people: &Resemblances,
-    ) -> Self {
         let mut further = BTreeSet::new();
-        for row in source_rows::all(list) {
-            if people.find(&row.description()).is_empty() {
-                continue;
-            }
-            let address = row.address();
-            if !records.contains_key(&address) {
-                further.insert(address);
-            }
-        }
-        if !further.is_empty() {
-            for (address, rows) in Self::at(list, mask, &AddressRecords::new(), &further).rows {
-                self.rows.entry(address).or_insert(rows);
+        // Rows of the users file have no lasting ids.
+        let in_file = changed.into_iter().flat_map(|_| source_rows::read_from(list, Source::File));
+        for row in
+            source_rows::entered(list).chain(in_file).chain(source_rows::read_from(list, Source::ActiveDirectory))
+        {
+            if ids.contains(&row.user.id) || changed.is_some_and(|people| !people.find(&row.description()).is_empty()) {
+                further.insert(row.address());
             }
         }
-        self
-    }
 
-    fn at(list: &UserList, mask: &Mask, records: &AddressRecords, further: &BTreeSet<Address>) -> Self {
-        let mut listing = Self::default();
         let mut accounts = BTreeMap::new();
         for row in source_rows::all(list) {
             let address = row.address();

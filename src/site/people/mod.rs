@@ -39,7 +39,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::TryFutureExt;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{AccountBook, AccountStore, NotDone, TroubleView};
+use lyncpin_admin::{AccountBook, AccountStore, NotDone, Refusal, TroubleView};
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::polls;
@@ -213,6 +213,14 @@ impl People {
         };
         // Err: the regular review repeats it.
         let _ = timeout_at(until.into(), reviewing).await;
+    }
+
+    /// Waits until this node has all changes of the register. A node that serves alone refuses to make one.
+    async fn prepare_change(&self) -> Result<(), NotDone> {
+        if self.serves_alone {
+            return Err(Refusal::ServesAlone.into());
+        }
+        self.register.0.store().catch_up().await.map_err(NotDone::failed)
     }
 
     async fn is_current(&self) -> bool {

@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures_util::future::BoxFuture;
-use lyncpin_admin::{Done, NotDone, Refusal, TroubleView};
+use lyncpin_admin::{Done, NotDone, TroubleView};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
@@ -12,7 +11,7 @@ use lyncpin_users::identity::{Answer, Answers, Kind, Question, QuestionsView, Wa
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::{not_done, waiting};
 use tokio::time::sleep;
-use tracing::{info, warn};
+use tracing::warn;
 
 use super::machine::State;
 use super::moves::Decision;
@@ -62,11 +61,8 @@ impl People {
     }
 
     pub(super) async fn answer(&self, answers: &Answers) -> Result<Done, NotDone> {
-        if self.serves_alone {
-            return Err(Refusal::ServesAlone.into());
-        }
         let _turn = self.answering.lock().await;
-        self.register.0.store().catch_up().await.map_err(NotDone::failed)?;
+        self.prepare_change().await?;
         self.list.rebuild().await;
         self.review().await?;
         if !answers.undo.is_empty() {
@@ -88,37 +84,13 @@ impl People {
         Ok(Done::new(if answered.is_empty() { count } else { format!("{count} ({})", summary(&answered)) }))
     }
 
-    /// Runs `apply`, which changes the list for these answers, with the steps that all answers share.
-    pub(super) async fn around_answers(
-        &self,
-        questions: &[Question],
-        answered: &[(Question, Answer)],
-        apply: BoxFuture<'_, Result<(), NotDone>>,
-    ) -> Result<(), NotDone> {
-        if answered.is_empty() {
-            return apply.await;
-        }
-        let asked: BTreeSet<PersonId> = questions.iter().map(|one| self.register.person_at(&one.address)).collect();
-        let saved = self.before_answers(answered).await?;
-        for (question, answer) in answered {
-            let person = self.register.person_at(&question.address);
-            info!(%person, ?answer, "an administrator has answered who a person is");
-        }
-        apply.await?;
-        self.keep_answers(saved, &asked).await?;
-        self.request_review();
-        self.review().await
-    }
-
     /// Carries out the answers to all questions but those of imports.
     async fn answer_sources(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
-        let addresses: BTreeSet<Address> = answered.iter().map(|(question, _)| question.address.clone()).collect();
-        let mut entries = self.entries_at(addresses).await;
-        let mut revisions = Vec::new();
+        let mut yielding = BTreeSet::new();
         let mut decisions = BTreeMap::new();
         for (Question { address, candidates, is_listed, .. }, answer) in answered {
             if is_listed && answer != Answer::Colleague {
-                revisions.extend(entries.remove(&address).into_iter().flatten().map(|entry| (entry.user.id, None)));
+                yielding.insert(address.clone());
             }
             let decision = match answer {
                 Answer::Same(other) => Decision::IsAt(other),
@@ -129,8 +101,15 @@ impl People {
         }
         let _no_review = self.reviewed.lock().await;
         // The entries come first, so that the questions stay open after an interruption.
-        source_rows::revise(&self.list, revisions).await.map_err(not_done)?;
+        self.remove_entries(yielding, Vec::new()).await?;
         self.decide(decisions).await
+    }
+
+    /// Removes the entered users with these addresses, and writes others `instead`.
+    pub(super) async fn remove_entries(&self, at: BTreeSet<Address>, instead: Vec<SourceRow>) -> Result<(), NotDone> {
+        let removed = self.entries_at(at).await.into_values().flatten().map(|entry| (entry.user.id, None));
+        let written = instead.into_iter().map(|entry| (entry.user.id.clone(), Some(entry)));
+        source_rows::revise(&self.list, removed.chain(written).collect()).await.map_err(not_done)
     }
 
     /// The entered users with these addresses.
@@ -181,9 +160,7 @@ impl People {
         if decisions.is_empty() {
             return Ok(());
         }
-        if self.serves_alone {
-            return Err(Refusal::ServesAlone.into());
-        }
+        self.prepare_change().await?;
         self.request_review();
         for attempt in 0..ATTEMPTS_MAX {
             if self.compare(&mut decisions).await? {

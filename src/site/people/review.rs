@@ -75,8 +75,8 @@ pub(super) struct LastReview {
     pub held_back: Option<String>,
     /// `None`: there was no review since the start.
     list: Option<Arc<Directory>>,
-    /// The addresses to which entries have yielded since.
-    claimed: BTreeSet<Address>,
+    /// The addresses whose person was found since, but is not yet noted in the register.
+    pub claimed: BTreeSet<Address>,
     columns: Arc<Columns>,
 }
 
@@ -87,10 +87,8 @@ pub(super) struct Context {
     pub asked: BTreeMap<Address, Kind>,
     /// The change of the users file since the last review.
     pub file: Extent,
-    /// The addresses whose person is found, but not yet noted in the register.
-    pub claimed: BTreeSet<Address>,
+    pub last: LastReview,
     candidates: BTreeSet<Address>,
-    last_list: Option<Arc<Directory>>,
 }
 
 impl Context {
@@ -99,7 +97,7 @@ impl Context {
         if self.candidates.contains(address) {
             return Some(true);
         }
-        Some(self.last_list.as_ref()?.appearances_of(address.as_str()).next().is_none())
+        Some(self.last.list.as_ref()?.appearances_of(address.as_str()).next().is_none())
     }
 }
 
@@ -134,19 +132,18 @@ fn next_step(
         stored_questions.iter().cloned().partition(Question::is_of_import);
     let columns = if survey.stakes.0.is_empty() { Columns::default() } else { Columns::read(list) };
     let mut context = Context {
-        claimed: last.claimed,
         stakes: survey.stakes.clone(),
         candidates: candidate_addresses(&asked).cloned().collect(),
         asked: asked.iter().filter(|one| one.is_held_back).map(|one| (one.address.clone(), one.kind)).collect(),
         file: Extent { people_count: last.columns.people_count(), changed_count: last.columns.replaced_in(&columns) },
-        last_list: last.list,
+        last,
     };
 
     let mut draft = Draft { records: survey.address_records.clone(), linked: Vec::new(), now_ms };
     for (person, decision) in decisions {
         draft.prepare(person, decision);
         if let Decision::IsAt(address) = decision {
-            context.claimed.insert(address.clone());
+            context.last.claimed.insert(address.clone());
         }
     }
     older::convert(&mut draft, &of_imports);
@@ -454,6 +451,9 @@ impl People {
                 let Some(person) = book.person_of(&account.name) else { continue };
                 let address = register.address_of(person);
                 if address != account.user.as_deref().map(Address::of) && !register.is_untraceable(person) {
+                    if address.is_none() {
+                        info!(account = account.name, "this account's person was removed, so it has no phone page");
+                    }
                     moves.push((account.name.clone(), person.clone(), address));
                 }
             }
@@ -461,11 +461,6 @@ impl People {
         })
         .await;
 
-        for (account, _, address) in &moves {
-            if address.is_none() {
-                info!(account, "the person of this account was removed, so it no longer signs in to the phone page");
-            }
-        }
         self.change_accounts(moves, |book, (name, person, address)| book.follow_person(name, person, address.as_ref()))
             .await
     }

@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::backend::account_book::AccountRefusal;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, answer};
+use lyncpin_admin::http::response::{AuditDetail, answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -44,10 +44,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
 async fn questions(State(state): Shared) -> Response {
     let node = state.backend();
     let reading = async { node.feature::<People>()?.questions_view().await };
-    match reading.await {
-        Ok(view) => Json(view).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+    json_or_problem(reading.await)
 }
 
 /// Answer "same person, or successor?" for one or many people, or undo earlier answers.
@@ -63,10 +60,7 @@ async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answ
         node.feature::<Users>()?.use_list();
         Ok::<_, NotDone>(done)
     };
-    match answering.await {
-        Ok(done) => (Extension(AuditDetail(done.done.clone())), Json(done)).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+    answer(answering.await)
 }
 
 /// Who is signed in to either page, or has a personal token.
@@ -75,10 +69,7 @@ async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answ
     responses((status = 200, body = AllAccessView, description = "Sorted by name."), Refused, Failed),
 )]
 async fn all_access(State(state): Shared) -> Response {
-    match async { state.backend().feature::<People>()?.all_access().await }.await {
-        Ok(view) => Json(view).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+    json_or_problem(async { state.backend().feature::<People>()?.all_access().await }.await)
 }
 
 /// End all sign-ins of an account to the admin page, whatever their kind.
@@ -107,10 +98,7 @@ async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Response {
 )]
 async fn access(State(state): Shared, Path(user): Path<String>) -> Response {
     let user = to_sip(&*state.backend(), &user).await;
-    match state.backend().feature::<People>().and_then(|people| people.access(&Address::of(&user))) {
-        Ok(view) => Json(view).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+    json_or_problem(state.backend().feature::<People>().and_then(|people| people.access(&Address::of(&user))))
 }
 
 /// End all sign-ins of a person to both pages, and revoke the person's tokens and invitation.

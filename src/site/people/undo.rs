@@ -4,21 +4,20 @@
 //! with the waiting rows ends.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
-use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
 use lyncpin_admin::backend::account_book::Account;
 use lyncpin_admin::{AccountStore, Done, NotDone, Role};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
-use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_users::identity::{Answer, AnsweredView, Question, summary};
-use lyncpin_users::source_rows::{self, SourceRow};
-use lyncpin_users::{not_done, waiting};
+use lyncpin_users::source_rows::SourceRow;
+use lyncpin_users::{not_done, waiting, write_records};
 use serde::{Deserialize, Serialize};
+use tracing::info;
 
 use super::People;
 use super::machine::{AWAY_MS_MAX, AddressRecord, State};
@@ -33,7 +32,7 @@ const OFFERED_MAX: usize = 20;
 
 /// One person before an answer.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub(super) struct Answered {
+struct Answered {
     request: AnsweredView,
     question: Question,
     record: AddressRecord,
@@ -58,8 +57,32 @@ enum UndoError {
 }
 
 impl People {
-    /// Call it before the answers are carried out.
-    pub(super) async fn before_answers(&self, answered: &[(Question, Answer)]) -> Result<Vec<Answered>, NotDone> {
+    /// Runs `apply`, which changes the list for the answers to these `questions`, and keeps the state before it.
+    pub(super) async fn around_answers(
+        &self,
+        questions: &[Question],
+        answered: &[(Question, Answer)],
+        apply: BoxFuture<'_, Result<(), NotDone>>,
+    ) -> Result<(), NotDone> {
+        if answered.is_empty() {
+            return apply.await;
+        }
+        let asked: BTreeSet<PersonId> = questions.iter().map(|one| self.register.person_at(&one.address)).collect();
+        let saved = self.before_answers(answered).await?;
+        apply.await?;
+
+        let mut records = BTreeMap::new();
+        for (number, mut one) in saved.into_iter().enumerate() {
+            let people = one.question.candidates.iter().map(|(address, _)| self.register.person_at(address));
+            one.newcomers = people.filter(|person| !asked.contains(person)).collect();
+            records.insert(format!("{PREFIX}{}/{number}", one.request.id).into(), Some(one));
+        }
+        write_records(&self.list, &records, BATCH).await.map_err(not_done)?;
+        self.request_review();
+        self.review().await
+    }
+
+    async fn before_answers(&self, answered: &[(Question, Answer)]) -> Result<Vec<Answered>, NotDone> {
         let mut at_ms = self.clock.now().0;
         while self.register.0.store().read(&format!("{PREFIX}{at_ms:012x}/0")).is_some() {
             at_ms += 1;
@@ -76,6 +99,7 @@ impl People {
         let mut saved = Vec::new();
         for (question, answer) in answered {
             let address = &question.address;
+            info!(person = %self.register.person_at(address), ?answer, "an administrator has answered who a person is");
             let mut ended = None;
             if *answer == Answer::Successor {
                 ended = Some((accounts.remove(address).unwrap_or_default(), self.record_at(address)?));
@@ -92,17 +116,6 @@ impl People {
         Ok(saved)
     }
 
-    /// Stores what [`Self::before_answers`] has read. `asked`: all people who had a question then.
-    pub(super) async fn keep_answers(&self, saved: Vec<Answered>, asked: &BTreeSet<PersonId>) -> Result<(), NotDone> {
-        let mut records: BTreeMap<Arc<str>, Option<Answered>> = BTreeMap::new();
-        for (number, mut one) in saved.into_iter().enumerate() {
-            let people = one.question.candidates.iter().map(|(address, _)| self.register.person_at(address));
-            one.newcomers = people.filter(|person| !asked.contains(person)).collect();
-            records.insert(format!("{PREFIX}{}/{number}", one.request.id).into(), Some(one));
-        }
-        self.write_answers(records).await
-    }
-
     /// The requests that can be undone, the latest first.
     pub(super) fn recent_answers(&self) -> Vec<AnsweredView> {
         let records = &self.register.0;
@@ -113,36 +126,20 @@ impl People {
 
     pub(super) async fn forget_old_answers(&self) -> Result<(), NotDone> {
         let oldest = format!("{PREFIX}{:012x}", self.clock.now().0.saturating_sub(AWAY_MS_MAX));
-        let mut old = BTreeMap::new();
-        for record in self.register.0.store().scan(PREFIX) {
-            if *record.key < *oldest {
-                old.insert(record.key, None);
-            }
-        }
-        self.write_answers(old).await
+        self.forget_answers(|key| *key < *oldest).await
     }
 
-    async fn write_answers(&self, records: BTreeMap<Arc<str>, Option<Answered>>) -> Result<(), NotDone> {
-        let keys: Vec<Arc<str>> = records.keys().cloned().collect();
-        for some in keys.chunks(BATCH) {
-            let decide = |key: &str, _: Option<&Answered>| {
-                Ok::<_, Infallible>(records[key].clone().map_or(Edit::Remove, Edit::Put))
-            };
-            self.register.0.edit_all(some, decide).await.map_err(NotDone::failed)?;
-        }
-        Ok(())
+    async fn forget_answers(&self, is_meant: impl Fn(&str) -> bool) -> Result<(), NotDone> {
+        let stored = self.register.0.store().scan(PREFIX).into_iter();
+        let removals = stored.filter(|record| is_meant(&record.key)).map(|record| (record.key, None)).collect();
+        write_records::<Answered>(&self.list, &removals, BATCH).await.map_err(not_done)
     }
 
     /// Undoes the answers of one request. It may be repeated after an error.
     pub(super) async fn undo(&self, id: &str) -> Result<Done, NotDone> {
         let (records, prefix) = (self.register.0.clone(), format!("{PREFIX}{id}/"));
         let loading = run_blocking(move || records.load_all::<Answered>(&prefix).flatten().collect::<Vec<_>>());
-        let mut keys = BTreeMap::new();
-        let mut saved = Vec::new();
-        for stored in loading.await {
-            keys.insert(stored.key, None);
-            saved.push(stored.value);
-        }
+        let saved: Vec<Answered> = loading.await.into_iter().map(|stored| stored.value).collect();
         let Some(first) = saved.first() else { return Err(NotDone::refused(UndoError::Unknown { id: id.into() })) };
 
         let mut decisions = BTreeMap::new();
@@ -162,16 +159,9 @@ impl People {
         }
         self.check_undo(&saved, &decisions)?;
 
-        let mut revisions = Vec::new();
-        for entry in self.entries_at(vacated).await.into_values().flatten() {
-            revisions.push((entry.user.id, None));
-        }
-        for entry in saved.iter().flat_map(|one| &one.entries) {
-            revisions.push((entry.user.id.clone(), Some(entry.clone())));
-        }
         {
             let _no_review = self.reviewed.lock().await;
-            source_rows::revise(&self.list, revisions).await.map_err(not_done)?;
+            self.remove_entries(vacated, saved.iter().flat_map(|one| one.entries.clone()).collect()).await?;
             waiting::add_questions(&self.list, &[], &questions).await.map_err(not_done)?;
             self.decide(decisions).await?;
         }
@@ -182,7 +172,7 @@ impl People {
         self.list.rebuild().await;
         self.request_review();
         self.review().await?;
-        self.write_answers(keys).await?;
+        self.forget_answers(|key| key.starts_with(&format!("{PREFIX}{id}/"))).await?;
         Ok(Done::new(format!("undid {}", first.request.says)))
     }
 

@@ -166,7 +166,7 @@ impl Yielding {
         for (address, of_address) in &others {
             let is_compared = people.binary_search_by(|person| person.address.cmp(address)).is_ok();
             // The rows of a known person neither wait nor match another person.
-            let is_known = listed_holder(draft, address).is_some() || context.claimed.contains(address);
+            let is_known = listed_holder(draft, address).is_some() || context.last.claimed.contains(address);
             if is_compared || (!is_known && !entered.contains_key(address)) {
                 let are_established = context.is_new(address) != Some(true);
                 rows.push(Rows {

@@ -28,7 +28,7 @@ const NUMBER: &str = "telephoneNumber";
 const HIDDEN: &str = "msExchHideFromAddressLists";
 
 /// In `userAccountControl`.
-const ACCOUNT_DISABLED: i64 = 2;
+pub(super) const ACCOUNT_DISABLED: i64 = 2;
 
 /// An account with remote call control that cannot control a phone.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -236,7 +236,7 @@ impl Controller for Connection {
     async fn schema(&mut self, names: &[&str]) -> Result<Vec<SchemaAttribute>, Cause> {
         let root = self.object("", &["schemaNamingContext"]).await?;
         let schema = root.text("schemaNamingContext").ok_or(Cause::Unreadable)?;
-        let names: String = names.iter().map(|name| format!("(lDAPDisplayName={})", Self::escaped(name))).collect();
+        let names: String = names.iter().map(|name| format!("(lDAPDisplayName={})", ldap_escape(*name))).collect();
         match self.find(schema, &format!("(|{names})"), &SchemaAttribute::ATTRIBUTES).await {
             Ok(found) => Ok(found.iter().filter_map(SchemaAttribute::from_entry).collect()),
             Err(Cause::NoBase | Cause::NoRights) => Ok(Vec::new()),
@@ -257,10 +257,6 @@ impl Controller for Connection {
         let read = self.read_pages(&[show_deleted()], &base, &filter, &["objectGUID"], &mut note).await;
         self.close_on_error(read)?;
         Ok(deleted)
-    }
-
-    fn escaped(text: &str) -> String {
-        ldap_escape(text).into_owned()
     }
 }
 

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use ldap3::ldap_escape;
+
 use super::cause::Cause;
 use super::entry::{Entry, Guid};
 use super::forest::domain_of;
@@ -49,7 +51,7 @@ impl Group {
         if !found.is_empty() {
             return Err(Cause::ManyGroups { group: name.to_owned() });
         }
-        let nested = groups(controller, root, &named.chain::<C>()).await?;
+        let nested = groups(controller, root, &named.chain()).await?;
         Ok(Self { named, nested })
     }
 
@@ -63,7 +65,7 @@ impl Group {
         condition: &str,
     ) -> Result<BTreeSet<Guid>, Cause> {
         let mut members = BTreeSet::new();
-        let listed = format!("(&{condition}{})", self.named.chain::<C>());
+        let listed = format!("(&{condition}{})", self.named.chain());
         controller.search(base, &listed, &["objectGUID"], &mut |entry| members.extend(entry.guid())).await?;
 
         let primary: BTreeSet<(String, u32)> = self.parts().filter_map(Part::as_primary).collect();
@@ -136,8 +138,8 @@ impl Part {
     }
 
     /// The condition for everything that is listed in this group, or in a group in it.
-    fn chain<C: Controller>(&self) -> String {
-        format!("(memberOf:{IN_CHAIN}:={})", C::escaped(&self.distinguished_name))
+    fn chain(&self) -> String {
+        format!("(memberOf:{IN_CHAIN}:={})", ldap_escape(&self.distinguished_name))
     }
 
     /// See [`primary_group`].
@@ -164,7 +166,7 @@ async fn named<C: Controller>(controller: &mut C, root: &str, mut name: &str) ->
         domain = Some(of.dns_name);
     }
     for attribute in attributes {
-        let mut found = groups(controller, root, &format!("({attribute}={})", C::escaped(name))).await?;
+        let mut found = groups(controller, root, &format!("({attribute}={})", ldap_escape(name))).await?;
         found.retain(|group| domain.as_ref().is_none_or(|domain| *domain == domain_of(&group.distinguished_name)));
         if !found.is_empty() {
             return Ok(found);

@@ -54,7 +54,7 @@ impl ActiveDirectory {
 
     /// Keeps copies of the last good attribute file in this folder.
     pub fn keep_copies(&mut self, copies: LastGood) {
-        self.0.keep_copies(copies);
+        self.0.mapping.people.keep_copies(copies);
     }
 
     /// Reads all people with a telephone number, if configured and due. `None`: it is not, or it failed and is tried
@@ -112,13 +112,13 @@ impl ActiveDirectory {
     /// Without Lync, lines are made with this dial plan, and not with one that lacks the rules.
     #[doc(hidden)]
     pub fn use_dial_plan(&mut self, plan: Arc<DialPlan>) {
-        self.0.use_dial_plan(plan);
+        self.0.mapping.plan = plan;
     }
 
     /// `false`: the configuration or the forest's schema excludes Lync.
     #[doc(hidden)]
     pub fn has_lync(&self) -> bool {
-        self.0.has_lync()
+        self.0.mapping.has_lync
     }
 
     /// `false`: there is no Lync, and no attribute names phones.

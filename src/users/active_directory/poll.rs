@@ -4,20 +4,19 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::feature::Alerts;
 use lyncpin_admin::feature::alerts::file_alert;
 use lyncpin_node::runtime::{polls, spawn_blocking};
-use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{chain, library_tls};
 use lyncpin_proto::alert_name::AlertName;
-use lyncpin_proto::config::{Config, LastGood};
-use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::phone_book::{Contact, contact_uri};
+use lyncpin_proto::config::Config;
+use lyncpin_proto::machine::phone_book::Contact;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info, warn};
 
 use super::{ActiveDirectory, LoadTls, NotRead, attribute_faults, by_reason};
+use crate::entered_contacts::translated;
+use crate::feature::Users;
 use crate::{Head, SourceTrouble, UserList};
 
 const SOURCE: Source = Source::ActiveDirectory;
@@ -37,27 +36,12 @@ pub fn tls(config: &Config) -> LoadTls {
 }
 
 /// Reads Active Directory every `poll_s`, while this node is the one that does so.
-///
-/// `copies`: where this node keeps the last good attribute file. `None`: nowhere.
-pub(crate) fn active_directory_child(
-    config: Arc<Config>,
-    list: Arc<UserList>,
-    copies: Option<LastGood>,
-    alerts: Arc<Alerts>,
-    plan: Arc<DialPlan>,
-) -> ChildSpec {
-    ChildSpec::task("active_directory", (config, list, copies, plan, alerts), |parts| async move {
-        let (config, list, copies, plan, alerts) = parts;
-        Poll { config, list, copies, plan, alerts, reading: None }.run().await
-    })
+pub(crate) async fn follow(users: Arc<Users>) -> Infallible {
+    Poll { users, reading: None }.run().await
 }
 
 struct Poll {
-    config: Arc<Config>,
-    list: Arc<UserList>,
-    copies: Option<LastGood>,
-    plan: Arc<DialPlan>,
-    alerts: Arc<Alerts>,
+    users: Arc<Users>,
     /// `None`: another node reads.
     reading: Option<Reading>,
 }
@@ -76,19 +60,19 @@ struct Reading {
 
 impl Poll {
     async fn run(&mut self) -> Infallible {
-        let period = Duration::from_secs(u64::from(self.config.active_directory.poll_s));
+        let period = Duration::from_secs(u64::from(self.users.config.active_directory.poll_s));
         loop {
             self.check_attribute_file().await;
-            if !self.list.reads_active_directory() {
+            if !self.users.list.reads_active_directory() {
                 self.reading = None;
                 // Err: another node still reads.
                 let _ = timeout(period, self.until_reader()).await;
                 continue;
             }
-            if self.config.active_directory.is_used() {
+            if self.users.config.active_directory.is_used() {
                 self.read().await;
-                if !self.config.active_directory.all_people && self.list.has_contacts() {
-                    store_contacts(&self.list, &self.plan, Vec::new()).await;
+                if !self.users.config.active_directory.all_people && self.users.list.has_contacts() {
+                    store_contacts(&self.users, Vec::new()).await;
                 }
             } else {
                 self.leave().await;
@@ -99,29 +83,28 @@ impl Poll {
 
     /// The next reader must not wait for a whole period: it may have new settings.
     async fn until_reader(&self) {
-        while !self.list.reads_active_directory() {
+        while !self.users.list.reads_active_directory() {
             polls::pause(READER_CHECK_EVERY).await;
         }
     }
 
     /// On each node, because any of them may be the next to read Active Directory.
     async fn check_attribute_file(&self) {
-        let config = self.config.clone();
+        let config = self.users.config.clone();
         let checking = spawn_blocking(move || attribute_faults(&config));
         // Err: it has panicked. The reader reports it again.
         let faults = checking.await.unwrap_or_default();
         let message = "the attribute file of Active Directory is rejected, the last good attributes stay in use";
-        self.alerts.set(AlertName::AttributeFile, file_alert(AlertName::AttributeFile, message, &faults));
+        self.users.alerts.set(AlertName::AttributeFile, file_alert(AlertName::AttributeFile, message, &faults));
     }
 
     async fn read(&mut self) {
-        let config = &self.config;
-        let list = &self.list;
+        let Users { config, list, file, .. } = &*self.users;
         let reading = self.reading.get_or_insert_with(|| {
             let mut directory = active_directory(config);
-            directory.use_dial_plan(self.plan.clone());
+            directory.use_dial_plan(self.users.dial_plan());
             directory.expect(list.head(SOURCE).map_or(0, |head| head.count));
-            if let Some(copies) = &self.copies {
+            if let Some(copies) = file.copies() {
                 directory.keep_copies(copies.clone());
             }
             Reading { directory, has_users: false, stored: None, trouble: None, gaps: Vec::new(), anywhere: None }
@@ -136,7 +119,7 @@ impl Poll {
                 }
                 reading.store(list).await;
                 if let Some(contacts) = reading.directory.read_contacts().await {
-                    store_contacts(list, &self.plan, contacts).await;
+                    store_contacts(&self.users, contacts).await;
                 }
             }
             Err(error) => {
@@ -150,15 +133,15 @@ impl Poll {
     /// This node has no Active Directory any more. Its users stay until an administrator confirms that: perhaps
     /// only this node's file lacks the section.
     async fn leave(&mut self) {
-        let Some(head) = self.list.head(SOURCE).filter(|head| head.count > 0) else { return };
-        if self.config.active_directory.servers.is_some() {
-            match self.list.replace(SOURCE, Vec::new(), Vec::new()).await {
+        let Some(head) = self.users.list.head(SOURCE).filter(|head| head.count > 0) else { return };
+        if self.users.config.active_directory.servers.is_some() {
+            match self.users.list.replace(SOURCE, Vec::new(), Vec::new()).await {
                 Ok(_) => {
                     info!(users = head.count, "the users of Active Directory are removed, as servers = [] demands")
                 }
                 Err(error) => warn!(reason = %error, "the users of Active Directory cannot be removed yet"),
             }
-            store_contacts(&self.list, &self.plan, Vec::new()).await;
+            store_contacts(&self.users, Vec::new()).await;
             return;
         }
         let failure = SourceTrouble {
@@ -166,19 +149,18 @@ impl Poll {
             remedy: "add the section on both nodes, or write servers = [] in it to remove these users".to_owned(),
         };
         if head.trouble.as_ref() != Some(&failure)
-            && let Err(error) = self.list.report_trouble(SOURCE, failure).await
+            && let Err(error) = self.users.list.report_trouble(SOURCE, failure).await
         {
             warn!(reason = %error, "a trouble with Active Directory cannot be stored yet");
         }
     }
 }
 
-async fn store_contacts(list: &UserList, plan: &DialPlan, mut contacts: Vec<(String, Contact)>) {
-    for (_, contact) in &mut contacts {
-        contact.numbers = contact.numbers.iter().filter_map(|number| contact_uri(plan, number)).collect();
-    }
+async fn store_contacts(users: &Users, contacts: Vec<(String, Contact)>) {
+    let plan = users.dial_plan();
+    let contacts = Vec::from_iter(contacts.into_iter().map(|(id, contact)| (id, translated(contact, &plan))));
     let count = contacts.len();
-    match list.replace_contacts(contacts).await {
+    match users.list.replace_contacts(contacts).await {
         Ok(0) => {}
         Ok(_) => info!(people = count, "people for the phone book read from Active Directory"),
         Err(error) => warn!(reason = %error, "the people of Active Directory cannot be stored; this is tried again"),

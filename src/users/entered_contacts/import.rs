@@ -14,7 +14,7 @@ use crate::contacts::ListedContact;
 use crate::files::{
     ContactColumns, FileContact, FileContacts, Loss, NUMBERS_MAX, Purpose, complete_person, import_contacts,
 };
-use crate::view::{ImportChangeView, ImportColumnView, ImportView, RowProblemView};
+use crate::view::{ImportChangeView, ImportView, RowProblemView};
 
 /// Changes, or problems, in a preview.
 const SHOWN_MAX: usize = 200;
@@ -57,7 +57,7 @@ impl ContactChanges {
         room.check_list(size, FILE_CONTACT, config)?;
 
         let mut view = self.compare(contacts, &incomplete, terms.replace);
-        view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
+        view.columns = columns;
         let after = self.stored.len() + view.new - view.removed;
         if after > CONTACTS_MAX {
             return Err(ContactRefused::TooMany);

@@ -26,10 +26,11 @@ use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 
 use self::changes::ContactChanges;
 pub use self::view::{ContactFields, ContactView, ContactsView};
-use crate::contacts::{BATCH, ContactBucket, ListedContact};
+use crate::contacts::{ContactBucket, ListedContact};
 use crate::feature::Users;
 use crate::files::NUMBERS_MAX;
 use crate::records::bucket_of;
+use crate::sources::BATCH;
 
 const CONTACTS_MAX: usize = 100_000;
 

@@ -15,10 +15,11 @@ use serde::{Deserialize, Serialize};
 use super::columns::SIP;
 use super::completion::{complete_line, is_generated, unused_address};
 use super::csv;
-use super::import_columns::{ColumnChoice, ImportColumn, ImportTable};
+use super::import_columns::{ColumnChoice, ImportTable};
 use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, problem_of, whole};
 use super::row::{Absent, Place, Row};
 use crate::identity::Description;
+use crate::view::ImportColumnView;
 
 /// Names of the row with which a spreadsheet ends a table.
 const TOTALS: [&str; 6] = ["total", "grand total", "sum", "summe", "gesamt", "合計"];
@@ -68,7 +69,7 @@ pub(crate) fn import_rows(
     name: &str,
     bytes: Vec<u8>,
     rules: &ImportRules<'_>,
-) -> (Vec<ImportedRow>, Vec<Problem>, Vec<ImportColumn>) {
+) -> (Vec<ImportedRow>, Vec<Problem>, Vec<ImportColumnView>) {
     let mut columns = Vec::new();
     let read_table = |text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize| {
         let mut found = match ImportTable::guess(&text.text) {

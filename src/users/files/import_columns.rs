@@ -15,6 +15,7 @@ use super::columns::{
 use super::csv::as_users_file;
 use super::phone::PhoneColumn;
 use super::table::{Table, folded};
+use crate::view::ImportColumnView;
 
 /// Columns that are offered for a choice. An export of FreePBX has about 130, and one of CUCM's phones over 200.
 const OFFERED_MAX: usize = 512;
@@ -110,14 +111,6 @@ impl TryFrom<String> for ColumnChoice {
     }
 }
 
-/// A column of the file.
-#[derive(Debug)]
-pub(crate) struct ImportColumn {
-    pub name: String,
-    /// The fields that it fills.
-    pub fields: Vec<&'static str>,
-}
-
 /// The table of an import.
 pub(super) struct ImportTable<'t> {
     pub table: Table<'t>,
@@ -183,23 +176,23 @@ impl<'t> ImportTable<'t> {
         }
     }
 
-    pub fn columns(&self) -> Vec<ImportColumn> {
+    pub fn columns(&self) -> Vec<ImportColumnView> {
         offered_columns(&self.table, &FIELDS)
     }
 }
 
 /// The columns of a table, each with those of these fields that it fills.
-pub(super) fn offered_columns(table: &Table<'_>, fields: &[(&'static str, usize)]) -> Vec<ImportColumn> {
+pub(super) fn offered_columns(table: &Table<'_>, fields: &[(&'static str, usize)]) -> Vec<ImportColumnView> {
     let position_of = |field: usize| sources(field).find_map(|source| table.field(source));
     let mut columns = Vec::new();
     for (position, name) in table.header.iter().take(OFFERED_MAX).enumerate() {
         let mut filled = Vec::new();
         for &(label, field) in fields {
             if position_of(field) == Some(position) {
-                filled.push(label);
+                filled.push(label.to_owned());
             }
         }
-        columns.push(ImportColumn { name: name.chars().take(PERSON_CHARS_MAX).collect(), fields: filled });
+        columns.push(ImportColumnView { name: name.chars().take(PERSON_CHARS_MAX).collect(), fields: filled });
     }
     columns
 }

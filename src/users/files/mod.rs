@@ -51,7 +51,7 @@ pub use export::csv_of;
 pub use file_users::FileUsers;
 pub(crate) use import::import_rows;
 pub use import::{Import, ImportRules, ImportedRow, faults_of, import};
-pub(crate) use import_columns::{ColumnChoice, ImportColumn};
+pub(crate) use import_columns::ColumnChoice;
 pub(crate) use load::unlinked_system;
 pub use load::{Loaded, PROBLEMS_MAX, load};
 pub(crate) use loss::{Loss, USERS_LOST};

@@ -1,13 +1,14 @@
 //! Reads contacts from vCard 2.1, 3.0 (RFC 2426) and 4.0 (RFC 6350).
 
+use std::cmp::Reverse;
 use std::iter::{Peekable, Zip};
 use std::ops::RangeFrom;
 use std::str::Lines;
 
 use lyncpin_proto::config::{Problem, Text};
-use lyncpin_proto::machine::user_list::Person;
 use lyncpin_proto::text::charset;
 
+use super::contacts::reader::{Entry, Number};
 use super::person::{short, whole_name, with_company};
 use super::spreadsheet::plain_value;
 
@@ -21,37 +22,23 @@ pub(super) fn is_vcard(text: &str) -> bool {
     text.trim_start().get(..BEGIN.len()).is_some_and(|start| start.eq_ignore_ascii_case(BEGIN))
 }
 
-/// The parts of a card that a contact has.
+/// A card while it is read.
 #[derive(Default)]
-pub(super) struct Card {
-    /// The line on which it begins.
-    pub line: usize,
-    pub person: Person,
-    /// In lower case, without `urn:uuid:`. Empty: it has none.
-    pub uid: String,
-    /// Without those of fax machines. That of the desk is the first.
-    pub numbers: Vec<CardNumber>,
-    /// A text is neither in UTF-8 nor in a declared character set, so its letters may be wrong.
-    pub is_guess: bool,
+struct Card {
+    entry: Entry,
     company: String,
-}
-
-/// A number as it is written on a card.
-pub(super) struct CardNumber {
-    pub line: usize,
-    pub text: String,
-    is_at_desk: bool,
-    is_preferred: bool,
+    /// Without those of fax machines. They are ranked by whether they are at the desk, and then preferred.
+    numbers: Vec<((bool, bool), Number)>,
 }
 
 impl Card {
     fn add(&mut self, property: &Property, is_file_guessed: bool) {
         let mut decoded = || {
             let value = property.decoded(is_file_guessed);
-            self.is_guess |= value.is_guess;
+            self.entry.is_guess |= value.is_guess;
             value.text
         };
-        let person = &mut self.person;
+        let person = &mut self.entry.person;
         match property.name.as_str() {
             "FN" if !property.value.is_empty() => person.name = unescaped(&decoded()),
             "N" if person.name.is_empty() => {
@@ -59,22 +46,23 @@ impl Card {
                 person.name = short(&whole_name(&first, &last));
             }
             "ORG" => [self.company, person.department] = components(&decoded()),
-            "UID" => self.uid = unescaped(&decoded()).to_lowercase().replace("urn:uuid:", ""),
+            "UID" => self.entry.uid = unescaped(&decoded()).to_lowercase().replace("urn:uuid:", ""),
             "TITLE" => person.title = unescaped(&decoded()),
             "EMAIL" if person.mail.is_empty() => person.mail = unescaped(&decoded()),
             "TEL" if !property.is_only_fax() && !property.value.is_empty() && self.numbers.len() < NUMBERS_MAX => {
                 let is_at_desk = property.has("WORK") && !property.has("CELL");
                 let is_preferred = property.parameter("PREF").map_or(property.has("PREF"), |rank| rank == "1");
-                let text = unescaped(&decoded());
-                self.numbers.push(CardNumber { line: property.line, text, is_at_desk, is_preferred });
+                let number = Number { text: unescaped(&decoded()), line: property.line, column: None };
+                self.numbers.push(((is_at_desk, is_preferred), number));
             }
             _ => {}
         }
     }
 
-    fn finished(mut self) -> Self {
-        self.numbers.sort_by_key(|number| (!number.is_at_desk, !number.is_preferred));
-        Self { person: with_company(self.person, &self.company), ..self }
+    fn finished(mut self, line: usize) -> Entry {
+        self.numbers.sort_by_key(|(rank, _)| Reverse(*rank));
+        let numbers = self.numbers.into_iter().map(|(_, number)| number).collect();
+        Entry { line, numbers, person: with_company(self.entry.person, &self.company), ..self.entry }
     }
 }
 
@@ -176,18 +164,18 @@ impl<'t> Cards<'t> {
 }
 
 impl Iterator for Cards<'_> {
-    type Item = Result<Card, Problem>;
+    type Item = Result<Entry, Problem>;
 
     fn next(&mut self) -> Option<Self::Item> {
         let line = std::iter::from_fn(|| self.next_property()).find(|property| property.name == "BEGIN")?.line;
-        let mut card = Card { line, ..Card::default() };
+        let mut card = Card::default();
         // In version 2.1, a card may contain that of an assistant.
         let mut depth = 0_usize;
         while let Some(property) = self.next_property() {
             match property.name.as_str() {
                 "BEGIN" => depth += 1,
                 "END" if !property.value.eq_ignore_ascii_case("VCARD") => break,
-                "END" if depth == 0 => return Some(Ok(card.finished())),
+                "END" if depth == 0 => return Some(Ok(card.finished(line))),
                 "END" => depth -= 1,
                 _ if depth == 0 => card.add(&property, self.is_guess),
                 _ => {}

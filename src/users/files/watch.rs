@@ -10,7 +10,7 @@ use lyncpin_node::memory_limit::Room;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::{Config, LastGood, Lines, Problem};
 use lyncpin_proto::machine::directory::Directory;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use super::copy;
 use super::file_users::FileUsers;
@@ -117,7 +117,7 @@ impl DirectoryWatch {
         if let Some((loss, copy)) = lost {
             self.digest = AtomicU64::new(copy::digest(copy.directory.iter()));
             self.current.store(Arc::new(copy));
-            let fault = self.hold_back(&mut self.seen(), loss);
+            let fault = self.hold_back(&mut self.seen.lock(), loss);
             return (self, Some(fault));
         }
         let problem = self.keep_copy().err().map(|reason| {
@@ -154,12 +154,12 @@ impl DirectoryWatch {
 
     /// An administrator has confirmed that the file may lose most users. It applies to the next read.
     pub(crate) fn accept_loss(&self) {
-        self.seen().is_loss_accepted = true;
+        self.seen.lock().is_loss_accepted = true;
     }
 
     /// Sets the number of users against which a loss is measured, if all nodes use the file of another node.
     pub(crate) fn expect(&self, shared: Option<usize>) {
-        self.seen().shared = shared;
+        self.seen.lock().shared = shared;
     }
 
     fn loss(&self, seen: &Seen, after: usize) -> Option<Loss> {
@@ -167,10 +167,6 @@ impl DirectoryWatch {
             return None;
         }
         Loss::detect_in_users_file(seen.shared.unwrap_or_else(|| self.current().len()), after)
-    }
-
-    fn seen(&self) -> MutexGuard<'_, Seen> {
-        self.seen.lock()
     }
 
     fn new(config: &Config, file: SeenFile, users: FileUsers, problems: Vec<Problem>) -> Self {
@@ -230,7 +226,7 @@ impl DirectoryWatch {
 
     /// Checks the file once, and reads it if it has changed and is no longer being written. Blocks while it reads.
     pub fn look(&self) -> Reload {
-        let mut seen = self.seen();
+        let mut seen = self.seen.lock();
         if seen.held.is_some_and(|after| self.loss(&seen, after).is_none()) {
             // The loss was accepted at another node.
             seen.file.forget();
@@ -241,7 +237,7 @@ impl DirectoryWatch {
 
     /// Reads the file now, changed or not, because an administrator asked for it. Blocks while it reads.
     pub fn reload(&self) -> Reload {
-        let mut seen = self.seen();
+        let mut seen = self.seen.lock();
         let polled = seen.file.read(self.config.users.file.as_deref(), || self.load_next());
         self.take(&mut seen, polled)
     }

@@ -16,12 +16,14 @@ pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake,
 pub use self::description::{Description, Key, Resemblances};
 pub use self::kind::Kind;
 pub use self::question::{Answer, AnswerError, Answers, Question, WaitingRows};
+pub(crate) use self::view::first_names;
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};
-use crate::routes::import::{Plan, Stakeholders};
+use crate::routes::import::{Plan, PresentList};
 
 /// The register of people, as the sources need it.
 pub trait PeopleRegister: Send + Sync {
-    fn stakeholders(&self) -> Box<dyn Stakeholders + Send>;
+    /// The list, with the stakes that the last review has found.
+    fn present_list(&self) -> PresentList;
 
     /// Compares the register with the sources, and notes the people who have just got an account or a call.
     fn update(&self) -> BoxFuture<'_, Result<(), NotDone>>;

@@ -1,10 +1,12 @@
 //! Questions as the admin API shows them.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::question::{clear_candidates, groups};
-use super::{Answer, Question};
+use super::{Answer, Kind, Question};
 
 /// Questions of one group in one response.
 const QUESTIONS_SHOWN_MAX: usize = 200;
@@ -84,13 +86,11 @@ pub struct AnsweredView {
 
 /// The sentence about the change that these questions hold back, if they do.
 pub fn held_back(questions: &[Question]) -> Option<String> {
-    let mut titles = Vec::new();
-    for group in groups(questions) {
-        let count = group.members.iter().filter(|at| questions[**at].is_held_back).count();
-        if count > 0 {
-            titles.push(group.kind.title(count));
-        }
+    let mut counts: BTreeMap<Kind, usize> = BTreeMap::new();
+    for question in questions.iter().filter(|question| question.is_held_back) {
+        *counts.entry(question.kind).or_default() += 1;
     }
+    let titles = Vec::from_iter(counts.into_iter().map(|(kind, count)| kind.title(count)));
     let first = questions.iter().find(|question| question.is_held_back)?;
     let change = if first.is_of_import() { "a part of the import" } else { "a change of the user list" };
     Some(format!("{change} is held back, because {}", titles.join(", and ")))
@@ -107,17 +107,18 @@ pub fn summary(answered: &[(Question, Answer)]) -> String {
         };
         names.push(before.names.first().map_or(address.as_str(), String::as_str).to_owned());
     }
-    let mut parts = Vec::new();
-    for (word, mut names) in people {
-        if names.len() > NAMED_MAX {
-            let more = names.split_off(NAMED_MAX).len();
-            names.push(format!("{more} more"));
-        }
-        if !names.is_empty() {
-            parts.push(format!("{word}: {}", names.join(", ")));
-        }
+    let given = people.into_iter().filter(|(_, names)| !names.is_empty());
+    let parts = given.map(|(word, names)| format!("{word}: {}", first_names(names, NAMED_MAX).join(", ")));
+    Vec::from_iter(parts).join("; ")
+}
+
+/// Replaces the names after the first `max` with their number: `247 more`.
+pub(crate) fn first_names(mut names: Vec<String>, max: usize) -> Vec<String> {
+    if names.len() > max {
+        let more = names.split_off(max).len();
+        names.push(format!("{more} more"));
     }
-    parts.join("; ")
+    names
 }
 
 impl QuestionsView {

@@ -15,6 +15,8 @@ use lyncpin_proto::config::Users;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
+use crate::files::workbook::process::ReadError;
+
 /// Imports that run or wait. A waiting one has not read its file yet.
 const IMPORTS_MAX: usize = 16;
 /// A slower upload is ended, because other imports wait for it.
@@ -41,7 +43,7 @@ pub(crate) struct Turn {
 }
 
 /// Why the file of an import was rejected before it was parsed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum NotReceived {
     #[error("the file has more than [users] file_bytes_max = {0} bytes")]
     TooLong(usize),
@@ -51,13 +53,16 @@ pub(crate) enum NotReceived {
     NoRoom(#[from] NoRoom),
     #[error("the file was cut off or came too slowly; send it again")]
     Incomplete,
+    #[error(transparent)]
+    Workbook(#[from] ReadError),
 }
 
 impl IntoResponse for NotReceived {
     fn into_response(self) -> Response {
         let status = match self {
             Self::TooLong(_) | Self::NoRoom(_) => StatusCode::PAYLOAD_TOO_LARGE,
-            Self::Busy => StatusCode::CONFLICT,
+            Self::Workbook(ReadError::TooLong | ReadError::OverLimit { .. }) => StatusCode::PAYLOAD_TOO_LARGE,
+            Self::Busy | Self::Workbook(_) => StatusCode::CONFLICT,
             Self::Incomplete => StatusCode::REQUEST_TIMEOUT,
         };
         problem(status, self.to_string())
@@ -88,7 +93,7 @@ impl ImportQueue {
         };
         let received = receiving.await;
         // Most clients read the answer only after they have sent everything. If we closed, they would not get it.
-        if is_sending && received.as_ref().is_err_and(|error| *error != NotReceived::Incomplete) {
+        if is_sending && received.as_ref().is_err_and(|error| !matches!(error, NotReceived::Incomplete)) {
             spawn_task(timeout(DISCARD_TIME, async move { while let Some(Ok(_)) = body.frame().await {} }));
         }
         received
@@ -126,8 +131,9 @@ mod tests {
         let limits = Users { file_bytes_max: 10, ..Users::default() };
         let (first, second) =
             tokio::join!(queue.receive(stalled(5), &limits), queue.receive(Request::new("ab".into()), &limits));
-        assert_eq!((first.err(), second.unwrap().0), (Some(NotReceived::Incomplete), b"ab".to_vec()));
-        assert_eq!(queue.receive(stalled(11), &limits).await.err(), Some(NotReceived::TooLong(10)));
+        assert!(matches!(first, Err(NotReceived::Incomplete)));
+        assert_eq!(second.unwrap().0, b"ab");
+        assert!(matches!(queue.receive(stalled(11), &limits).await, Err(NotReceived::TooLong(10))));
     }
 
     #[tokio::test(start_paused = true)]
@@ -136,6 +142,6 @@ mod tests {
         let limits = Users { file_bytes_max: 10, ..Users::default() };
         let mut waiting: Vec<_> = (0..IMPORTS_MAX).map(|_| Box::pin(queue.receive(stalled(1), &limits))).collect();
         assert!(waiting.iter_mut().all(|import| import.now_or_never().is_none()));
-        assert_eq!(queue.receive(stalled(1), &limits).await.err(), Some(NotReceived::Busy));
+        assert!(matches!(queue.receive(stalled(1), &limits).await, Err(NotReceived::Busy)));
     }
 }

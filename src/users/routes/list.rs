@@ -80,10 +80,8 @@ async fn list(State(state): Shared, Query(parameters): Query<Parameters>) -> Res
         // written.
         serde_json::to_vec(&UserList { total, users }).unwrap_or_default()
     });
-    match once_in_use(&state, found.await).await {
-        Ok(json) => ([(header::CONTENT_TYPE, "application/json")], json).into_response(),
-        Err(unanswered) => unanswered.into_response(),
-    }
+    let found = once_in_use(&state, found.await).await;
+    found.map(|json| ([(header::CONTENT_TYPE, "application/json")], json)).into_response()
 }
 
 /// All users as a table that a spreadsheet opens and an import reads again.
@@ -97,10 +95,7 @@ async fn export(State(state): Shared) -> Response {
         (header::CONTENT_DISPOSITION, "attachment; filename=\"users.csv\""),
     ];
     let table = state.scans.run(state.backend(), |backend| users_csv(backend.users("", None, None, USERS_MAX).0));
-    match once_in_use(&state, table.await).await {
-        Ok(table) => (headers, table).into_response(),
-        Err(unanswered) => unanswered.into_response(),
-    }
+    once_in_use(&state, table.await).await.map(|table| (headers, table)).into_response()
 }
 
 /// Where the users come from, and whether each source can be read.
@@ -109,10 +104,7 @@ async fn export(State(state): Shared) -> Response {
     responses((status = 200, body = Vec<UserSourceView>, description = "Every source in use.")),
 )]
 async fn sources(State(state): Shared) -> Response {
-    match state.scans.run(state.backend(), |backend| backend.user_sources()).await {
-        Ok(sources) => Json(sources).into_response(),
-        Err(unanswered) => unanswered.into_response(),
-    }
+    state.scans.run(state.backend(), |backend| Json(backend.user_sources())).await.into_response()
 }
 
 /// One entry of the list.
@@ -209,7 +201,7 @@ async fn change(
     save(&state, id, version, user).await
 }
 
-async fn save(state: &AdminState, id: String, expected: u64, user: EnteredUser) -> Response {
+async fn save(state: &AdminState, mut id: String, expected: u64, user: EnteredUser) -> Response {
     let mut user = listed(id.clone(), user);
     // The line of a Lync user is not guessed.
     if !user.appearance.line.is_empty() || is_generated(&user.appearance.sip) {
@@ -222,10 +214,13 @@ async fn save(state: &AdminState, id: String, expected: u64, user: EnteredUser) 
     let appearance = user.appearance.clone();
     let concerned = Extension(AuditTarget(appearance.sip.clone()));
     match state.backend().execute(AdminCommand::SaveUser { user: Box::new(user), expected }).await {
-        Ok(done) if id.is_empty() => {
-            (concerned, Json(SavedUser { id: id_of(state, appearance).await, done: done.done })).into_response()
+        Ok(done) => {
+            if id.is_empty() {
+                // It stays empty if an administrator has removed the user meanwhile.
+                id = entered(state, appearance).await.map(|user| user.id).unwrap_or_default();
+            }
+            (concerned, Json(SavedUser { id, done: done.done })).into_response()
         }
-        Ok(done) => (concerned, Json(SavedUser { id, done: done.done })).into_response(),
         Err(reason) => not_done(state, id, reason).await,
     }
 }
@@ -271,11 +266,6 @@ async fn not_done(state: &AdminState, id: String, reason: NotDone) -> Response {
     }
 }
 
-/// The id of a user that was just entered. Empty: an administrator has removed the user meanwhile.
-async fn id_of(state: &AdminState, appearance: Appearance) -> String {
-    entered(state, appearance).await.map(|user| user.id).unwrap_or_default()
-}
-
 pub async fn entered(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
     let find = move |backend: &dyn Backend| {
         let (found, _) = backend.users(&appearance.sip, Some(Source::Entered), None, USERS_MAX);
@@ -318,9 +308,8 @@ pub fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProb
         says: fault.allowed,
         remedy: fault.remedy,
     });
-    let Person { name, department, title, mail } = &user.person;
-    let texts = [("name", name), ("department", department), ("title", title), ("mail", mail)];
-    let long = texts.into_iter().filter(|(_, text)| text.chars().count() > PERSON_CHARS_MAX);
+    let texts = ["name", "department", "title", "mail"].into_iter().zip(user.person.texts());
+    let long = texts.filter(|(_, text)| text.chars().count() > PERSON_CHARS_MAX);
     let long = long.map(|(field, _)| FieldProblemView {
         field: field.to_owned(),
         says: format!("the text has more than {PERSON_CHARS_MAX} characters"),

@@ -56,8 +56,5 @@ async fn find(State(state): Shared, Query(parameters): Query<Parameters>) -> Res
     let limit = parameters.limit.unwrap_or(LIMIT_USUAL).min(LIMIT_MAX);
     let find = move |backend: &dyn Backend| backend.directory(&parameters.search, parameters.sort, limit);
     let found = state.scans.run(state.backend(), find);
-    match found.await {
-        Ok((entries, total)) => Json(PhoneBookEntries { total, entries }).into_response(),
-        Err(unanswered) => unanswered.into_response(),
-    }
+    found.await.map(|(entries, total)| Json(PhoneBookEntries { total, entries })).into_response()
 }

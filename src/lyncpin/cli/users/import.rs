@@ -3,8 +3,9 @@
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{Read, Write};
-use std::path::Path;
+use std::path::PathBuf;
 
+use clap::Args;
 use lyncpin_proto::config::NotText;
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::files::workbook;
@@ -19,17 +20,26 @@ const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// The questions of each group in a preview.
 const QUESTIONS_SHOWN_MAX: usize = 10;
 
-/// The options of an import.
-pub(in crate::cli) struct Import<'i> {
-    /// `user` or `contact`.
-    pub noun: &'static str,
-    pub file: &'i Path,
-    pub sheet: Option<&'i str>,
-    pub columns: Option<&'i str>,
+/// The arguments of an import.
+#[derive(Debug, Args)]
+pub(crate) struct ImportOptions {
+    /// The file to import.
+    pub file: PathBuf,
+    /// Only show what would change, and each faulty row.
+    #[arg(long)]
     pub dry_run: bool,
+    /// Remove the people and numbers that were added by hand or imported, and are not in the file.
+    #[arg(long)]
     pub replace: bool,
+    /// Do so even if that removes more than half of the people.
+    #[arg(long)]
     pub accept_loss: bool,
-    pub json: bool,
+    /// The sheet of a workbook [default: the first visible one with people].
+    #[arg(long, value_name = "NAME")]
+    pub sheet: Option<String>,
+    /// Correct the guessed columns, by name or number: device=Extension,name=2,mail= (for contacts: phone=Office).
+    #[arg(long, value_name = "FIELD=COLUMN,...")]
+    pub columns: Option<String>,
 }
 
 /// A file as the node gets it.
@@ -40,18 +50,25 @@ struct Upload {
     notes: Vec<String>,
 }
 
-impl Import<'_> {
-    /// Fails if a row is faulty or the import is held back, also in a dry run.
-    pub fn run(&self, call: &Call, answers: &Answers, out: &mut impl Write) -> Result<(), Failed> {
+impl ImportOptions {
+    /// Fails if a row is faulty or the import is held back, also in a dry run. `noun`: `user` or `contact`.
+    pub(in crate::cli) fn run(
+        &self,
+        call: &Call,
+        noun: &str,
+        answers: &Answers,
+        as_json: bool,
+        out: &mut impl Write,
+    ) -> Result<(), Failed> {
         let Upload { name, bytes, notes } = self.upload()?;
-        let path = self.path(&name, answers);
+        let path = self.path(noun, &name, answers);
         let send = |dry_run: bool| call.send(Method::Post, &format!("{path}&dry_run={dry_run}"), &bytes);
-        if !self.json && !notes.is_empty() {
+        if !as_json && !notes.is_empty() {
             writeln!(out, "{}\n", notes.join("\n"))?;
         }
         let mut response = send(true)?;
-        if !self.json {
-            preview(out, self.noun, &read(response.clone())?)?;
+        if !as_json {
+            preview(out, noun, &read(response.clone())?)?;
             // Contacts raise no questions, and neither does an older node.
             let questions: QuestionsView = read(response.clone()).unwrap_or_default();
             if self.dry_run || questions.unanswered_count > 0 {
@@ -66,21 +83,23 @@ impl Import<'_> {
         if !notes.is_empty() {
             response["workbook"] = notes.into();
         }
-        if self.json {
+        if as_json {
             print_json(out, &response)?;
+        } else if self.dry_run || view.new + view.changed + view.removed == 0 {
+            writeln!(out, "\nNothing was changed.")?;
         } else {
-            writeln!(out, "\n{}", self.outcome(&view))?;
+            writeln!(out, "\nThe {noun}s were imported.")?;
         }
-        match self.failure(&view, questions.held_back) {
+        match self.failure(noun, &view, questions.held_back) {
             None => Ok(()),
-            Some(_) if self.json => Err(Failed::Reported),
+            Some(_) if as_json => Err(Failed::Reported),
             Some(failure) => Err(failure),
         }
     }
 
-    fn path(&self, name: &str, answers: &Answers) -> String {
-        let Self { noun, replace, accept_loss, .. } = self;
-        let [name, columns] = [name, self.columns.unwrap_or_default()].map(escaped);
+    fn path(&self, noun: &str, name: &str, answers: &Answers) -> String {
+        let Self { replace, accept_loss, .. } = self;
+        let [name, columns] = [name, self.columns.as_deref().unwrap_or_default()].map(escaped);
         let [same, successor, colleague] = [&*answers.same, &*answers.successor, &*answers.colleague].map(escaped);
         format!(
             "/api/v1/{noun}s/import?name={name}&columns={columns}&replace={replace}&accept_loss={accept_loss}\
@@ -88,21 +107,14 @@ impl Import<'_> {
         )
     }
 
-    fn outcome(&self, view: &ImportView) -> String {
-        if self.dry_run || view.new + view.changed + view.removed == 0 {
-            return "Nothing was changed.".to_owned();
-        }
-        format!("The {}s were imported.", self.noun)
-    }
-
-    fn failure(&self, view: &ImportView, held_back: Option<String>) -> Option<Failed> {
+    fn failure(&self, noun: &str, view: &ImportView, held_back: Option<String>) -> Option<Failed> {
         if let Some(reason) = held_back {
             return Some(Failed::Reason(format!("{reason}; answer with --same, --successor or --colleague")));
         }
         match view.faults {
             0 => None,
             _ if view.users == 0 => {
-                Some(self.failed(&format!("it has no valid {}; correct it and import it again", self.noun)))
+                Some(self.failed(&format!("it has no valid {noun}; correct it and import it again")))
             }
             1 => Some(Failed::Reason("1 row is faulty; correct it and import the file again".to_owned())),
             faults => Some(Failed::Reason(format!("{faults} rows are faulty; correct them and import the file again"))),
@@ -110,7 +122,7 @@ impl Import<'_> {
     }
 
     fn upload(&self) -> Result<Upload, Failed> {
-        let mut file = File::open(self.file).map_err(|error| self.failed(&error))?;
+        let mut file = File::open(&self.file).map_err(|error| self.failed(&error))?;
         let mut bytes = Vec::new();
         (&mut file).take(8).read_to_end(&mut bytes).map_err(|error| self.failed(&error))?;
         if NotText::is_workbook(&bytes) {
@@ -126,7 +138,8 @@ impl Import<'_> {
     }
 
     fn upload_of_workbook(&self, file: impl Read) -> Result<Upload, Failed> {
-        let users = workbook::process::read(file, self.sheet, FILE_BYTES_MAX).map_err(|error| self.failed(&error))?;
+        let users = workbook::process::read(file, self.sheet.as_deref(), FILE_BYTES_MAX)
+            .map_err(|error| self.failed(&error))?;
         if self.replace && users.is_ambiguous {
             let reason = "several sheets have users, and --replace would remove those of the others; copy all users into \
                        one sheet, or name one with --sheet";

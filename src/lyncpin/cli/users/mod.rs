@@ -1,24 +1,23 @@
 //! `lyncpin users`: lists, adds, removes and imports users over a node's admin API.
 
-pub(super) mod import;
+pub(crate) mod import;
 pub(crate) mod questions;
 
 use std::io::{self, Write};
-use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use lyncpin_admin::ListedUserView;
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::files::workbook;
 use lyncpin_users::identity::Answers;
 use lyncpin_users::view::{EnteredUser, users_csv};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use self::import::Import;
-use self::questions::{AnswerOptions, QuestionCommand};
-use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
+use self::import::ImportOptions;
+use self::questions::AnswerOptions;
+use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, printable, read, table};
 pub use crate::offered::cli::users::{Users, What};
 
 /// The arguments of `lyncpin users`.
@@ -69,30 +68,23 @@ pub(crate) enum Action {
     },
     /// Add the users of a spreadsheet (Excel, LibreOffice, CSV), an export of Get-CsUser, or a file with [[user]].
     Import {
-        /// The file to import.
-        file: PathBuf,
-        /// Only show what would change, and each faulty row.
-        #[arg(long)]
-        dry_run: bool,
-        /// Remove users that were added by hand or imported, and are not in the file.
-        #[arg(long)]
-        replace: bool,
-        /// Do so even if that removes more than half of them.
-        #[arg(long)]
-        accept_loss: bool,
-        /// The sheet of a workbook [default: the first visible one with users].
-        #[arg(long, value_name = "NAME")]
-        sheet: Option<String>,
-        /// Correct the guessed columns, by name or number: device=Extension,name=2,mail=
-        #[arg(long, value_name = "FIELD=COLUMN,...")]
-        columns: Option<String>,
+        #[command(flatten)]
+        import: ImportOptions,
         #[command(flatten)]
         answers: AnswerOptions,
     },
     /// Use this node's users file and contacts file although they have lost more than half of their people.
     AcceptLoss,
-    #[command(flatten)]
-    Question(QuestionCommand),
+    /// List the questions of a change that is held back, grouped by what has changed, and the latest answers.
+    Questions,
+    /// Answer such questions. Name a question or a group by its id, or a group by its kind. `all` means the rest.
+    #[command(group = ArgGroup::new("answers").args(["same", "successor", "colleague"]).required(true).multiple(true))]
+    Answer(AnswerOptions),
+    /// Undo answers of the last seven days. Their questions open again.
+    Undo {
+        /// As `lyncpin users questions` lists it.
+        id: String,
+    },
     /// Only an import starts it.
     #[command(hide = true)]
     ReadWorkbook {
@@ -157,30 +149,18 @@ impl UsersCommand {
                 }
                 list(out, &read(found)?)
             }
-            Action::Add(add) => {
-                let body = serde_json::to_vec(&add.entered()).unwrap_or_default();
-                self.done(&call()?.send(Method::Post, "/api/v1/users", &body)?, out)
-            }
+            Action::Add(add) => self.post("/api/v1/users", &add.entered(), out),
             Action::Remove { who } => {
                 let call = call()?;
                 let user = entered(&call, who)?;
                 let path = format!("/api/v1/users/{}?version={}", escaped(&user.id), user.version);
                 self.done(&call.send(Method::Delete, &path, &[])?, out)
             }
-            &Action::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns, ref answers } => {
-                Import {
-                    noun: "user",
-                    file,
-                    sheet: sheet.as_deref(),
-                    columns: columns.as_deref(),
-                    dry_run,
-                    replace,
-                    accept_loss,
-                    json: self.json,
-                }
-                .run(&call()?, &Answers::from(answers), out)
-            }
-            Action::Question(command) => command.execute(&self.node, self.json, out),
+            Action::Import { import, answers } => import.run(&call()?, "user", &answers.into(), self.json, out),
+            Action::Questions if self.json => print_json(out, &call()?.get(QUESTIONS)?),
+            Action::Questions => Ok(questions::list(out, &read(call()?.get(QUESTIONS)?)?)?),
+            Action::Answer(answers) => self.post(QUESTIONS, &Answers::from(answers), out),
+            Action::Undo { id } => self.post(QUESTIONS, &Answers { undo: id.clone(), ..Answers::default() }, out),
             Action::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),
             Action::ReadWorkbook { memory_mb, sheet } => {
                 Ok(workbook::process::print(sheet.as_deref(), *memory_mb, out)?)
@@ -188,15 +168,21 @@ impl UsersCommand {
         }
     }
 
+    fn post(&self, path: &str, body: &impl Serialize, out: &mut impl Write) -> Result<(), Failed> {
+        let body = serde_json::to_vec(body).unwrap_or_default();
+        self.done(&Call::new(&self.node)?.send(Method::Post, path, &body)?, out)
+    }
+
     fn done(&self, done: &Value, out: &mut impl Write) -> Result<(), Failed> {
         if self.json {
             print_json(out, done)
         } else {
-            Ok(writeln!(out, "{}", done["done"].as_str().unwrap_or_default())?)
+            Ok(writeln!(out, "{}", printable(done["done"].as_str().unwrap_or_default()))?)
         }
     }
 }
 
+const QUESTIONS: &str = "/api/v1/questions";
 /// The most that the API returns.
 const USERS_MAX: usize = 200_000;
 

@@ -1,30 +1,14 @@
-//! `lyncpin users questions`, `answer` and `undo`, and the answers that `lyncpin users import` takes.
+//! Prints the questions about who a person is, and reads their answers from a command line.
 
 use std::io::{self, Write};
 
-use clap::{ArgGroup, Args, Subcommand};
+use clap::Args;
 use lyncpin_users::identity::{Answers, QuestionView, QuestionsView};
 
-use crate::cli::ctl::{Call, Failed, Method, NodeOptions, print_json, printable, read, table};
+use crate::cli::ctl::table;
 
-const PATH: &str = "/api/v1/questions";
 /// Earlier answers that are listed as text.
 const ANSWERED_MAX: usize = 10;
-
-/// A subcommand of `lyncpin users` that lists or answers questions.
-#[derive(Debug, Subcommand)]
-pub(crate) enum QuestionCommand {
-    /// List the questions of a change that is held back, grouped by what has changed, and the latest answers.
-    Questions,
-    /// Answer such questions. Name a question or a group by its id, or a group by its kind. `all` means the rest.
-    #[command(group = ArgGroup::new("answers").args(["same", "successor", "colleague"]).required(true).multiple(true))]
-    Answer(AnswerOptions),
-    /// Undo answers of the last seven days. Their questions open again.
-    Undo {
-        /// As `lyncpin users questions` lists it.
-        id: String,
-    },
-}
 
 /// The answers on a command line.
 #[derive(Debug, Default, Args)]
@@ -47,24 +31,7 @@ impl From<&AnswerOptions> for Answers {
     }
 }
 
-impl QuestionCommand {
-    pub(super) fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let call = Call::new(node)?;
-        let answers = match self {
-            Self::Questions if as_json => return print_json(out, &call.get(PATH)?),
-            Self::Questions => return Ok(list(out, &read(call.get(PATH)?)?)?),
-            Self::Answer(options) => Answers::from(options),
-            Self::Undo { id } => Answers { undo: id.clone(), ..Answers::default() },
-        };
-        let response = call.send(Method::Post, PATH, &serde_json::to_vec(&answers).unwrap_or_default())?;
-        if as_json {
-            return print_json(out, &response);
-        }
-        Ok(writeln!(out, "{}", printable(response["done"].as_str().unwrap_or_default()))?)
-    }
-}
-
-fn list(out: &mut impl Write, view: &QuestionsView) -> io::Result<()> {
+pub(super) fn list(out: &mut impl Write, view: &QuestionsView) -> io::Result<()> {
     if view.questions.is_empty() {
         writeln!(out, "No question is open.")?;
     } else {

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 
 use crate::cli::ctl::NodeOptions;
+use crate::cli::users::import::ImportOptions;
 use crate::cli::users::questions::AnswerOptions;
 use crate::cli::users::{Action, Add, EXAMPLES, UsersCommand};
 
@@ -99,12 +100,14 @@ impl From<&Users> for UsersCommand {
             }),
             What::Remove { who } => Action::Remove { who: who.clone() },
             What::Import { file, dry_run, replace, accept_loss, sheet, columns } => Action::Import {
-                file: file.clone(),
-                dry_run: *dry_run,
-                replace: *replace,
-                accept_loss: *accept_loss,
-                sheet: sheet.clone(),
-                columns: columns.clone(),
+                import: ImportOptions {
+                    file: file.clone(),
+                    dry_run: *dry_run,
+                    replace: *replace,
+                    accept_loss: *accept_loss,
+                    sheet: sheet.clone(),
+                    columns: columns.clone(),
+                },
                 answers: AnswerOptions::default(),
             },
             What::AcceptLoss => Action::AcceptLoss,

@@ -18,7 +18,7 @@ use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::FileRead;
 use lyncpin_users::files::{self, FileUsers, ImportRules};
 use lyncpin_users::identity::{Answers, PeopleRegister};
-use lyncpin_users::routes::import::{Plan, PresentList, Terms};
+use lyncpin_users::routes::import::{Plan, Terms};
 
 use super::*;
 
@@ -59,21 +59,14 @@ impl People {
     }
 
     fn preview(&self, table: &str, replace: bool, answers: &Answers) -> Plan {
-        let people = self.stakeholders();
-        let list = PresentList {
-            visit: &|visit| self.list.entries().for_each(|entry| visit(entry.source, entry.user)),
-            accounts: &self.accounts.load().unwrap(),
-            register: Some(&*people),
-            unlinked_system: &|_| None,
-        };
         let rules = ImportRules {
             bytes_max: usize::MAX,
             users_max: 1_000,
             columns: &Default::default(),
             plan: &Default::default(),
         };
-        let terms = Terms { replace, accept_loss: true, answers, voters: None };
-        let plan = Plan::new(&list, ("users.csv", table.into()), &rules, terms).unwrap();
+        let terms = Terms { replace, accept_loss: true, ..Terms::default() };
+        let plan = Plan::new(&self.present_list(), ("users.csv", table.into()), &rules, answers, terms).unwrap();
         assert_eq!(plan.view.faults, 0, "{:?}", plan.view.problems);
         plan
     }

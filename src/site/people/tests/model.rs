@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 
 use lyncpin_users::identity::Question;
-use lyncpin_users::source_rows;
 
 use super::company::Company;
 use super::history::{self, Event, History, LARGE_COMPANY};
@@ -132,9 +131,7 @@ impl Site {
         for page in (0..self.pages.len()).filter(|page| !self.open.contains(page)) {
             let is_disabled = company.layout.source == Source::Entered && company.is_disabled(self.pages[page].person);
             if !is_whole_list && !is_disabled {
-                let entries = self.people.entries_at(self.address_of(page).into_iter().collect()).await;
-                let removals = entries.into_values().flatten().map(|entry| (entry.user.id, None)).collect();
-                source_rows::revise(&self.people.list, removals).await.unwrap();
+                self.people.remove_entries(self.address_of(page).into_iter().collect(), Vec::new()).await.unwrap();
                 self.people.review().await.unwrap();
             }
             let phones = self.people.phones_of(&page.to_string());

@@ -9,11 +9,9 @@ mod licenses;
 mod survey;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::config::{self, Config, LastGood, LdapAddress};
-use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::config::{self, Config, LdapAddress};
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::user_list::ListedUser;
 use tokio::time::Instant;
@@ -102,14 +100,11 @@ pub(super) trait Controller {
 
     /// The deleted accounts that fit `condition`.
     async fn deleted(&mut self, domain: &str, condition: &str) -> Result<BTreeSet<Guid>, Cause>;
-
-    /// Writes a text as a value in a filter.
-    fn escaped(text: &str) -> String;
 }
 
 pub(super) struct Reader<C> {
     settings: config::ActiveDirectory,
-    mapping: Mapping,
+    pub mapping: Mapping,
     controller: C,
     /// Position in `servers`. `None`: not connected.
     server: Option<usize>,
@@ -169,14 +164,6 @@ impl<C: Controller> Reader<C> {
         }
     }
 
-    pub fn keep_copies(&mut self, copies: LastGood) {
-        self.mapping.people.keep_copies(copies);
-    }
-
-    pub fn use_dial_plan(&mut self, plan: Arc<DialPlan>) {
-        self.mapping.plan = plan;
-    }
-
     /// The number of users that an earlier run has read.
     pub fn expect(&mut self, users: usize) {
         self.expected = users;
@@ -203,10 +190,6 @@ impl<C: Controller> Reader<C> {
         let Some(cache) = &self.cache else { return Vec::new() };
         let of_read = cache.gap.iter().cloned();
         of_read.chain(Gap::find_in_accounts(cache.accounts.values())).chain(self.license_gaps(cache)).collect()
-    }
-
-    pub fn has_lync(&self) -> bool {
-        self.mapping.has_lync
     }
 
     /// Whether any account can be a user.
@@ -654,10 +637,6 @@ mod tests {
             let deleted: BTreeSet<Guid> = deleted.filter_map(|(id, _)| entry(*id, &[]).guid()).collect();
             domain.rows += deleted.len();
             Ok(deleted)
-        }
-
-        fn escaped(text: &str) -> String {
-            Connection::escaped(text)
         }
     }
 

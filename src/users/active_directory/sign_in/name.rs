@@ -1,8 +1,8 @@
 //! The names by which people sign in, and the account that each one means.
 
-use super::super::connection::Connection;
+use ldap3::ldap_escape;
+
 use super::super::forest::domain_of;
-use super::super::reader::Controller;
 use super::person::Person;
 use super::server::Forest;
 
@@ -38,10 +38,10 @@ impl TypedName {
 
     /// The condition for the accounts that it may mean.
     pub fn condition(&self) -> String {
-        let short = Connection::escaped(self.short());
+        let short = ldap_escape(self.short());
         match self {
             Self::Principal { suffix, .. } => {
-                format!("(|(userPrincipalName={short}@{})(sAMAccountName={short}))", Connection::escaped(suffix))
+                format!("(|(userPrincipalName={short}@{})(sAMAccountName={short}))", ldap_escape(suffix))
             }
             Self::Short(_) | Self::OfDomain { .. } => format!("(sAMAccountName={short})"),
         }

@@ -3,18 +3,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::super::account::ORIGINATOR;
+use super::super::account::{ACCOUNT_DISABLED, CONTROL, ORIGINATOR};
 use super::super::entry::{Entry, Guid};
 use super::super::forest::domain_of;
 use super::DomainAccount;
 use super::lock_out::LockOutPolicy;
 
 pub(super) const SIP: &str = "msRTCSIP-PrimaryUserAddress";
-const CONTROL: &str = "userAccountControl";
 const EXPIRES: &str = "accountExpires";
 const PASSWORD_SET: &str = "pwdLastSet";
-/// In `userAccountControl`.
-const ACCOUNT_DISABLED: i64 = 2;
 /// Active Directory counts ticks of 100 ns since 1601.
 const TICKS_PER_MS: u64 = 10_000;
 const MS_TO_1970: u64 = 11_644_473_600_000;

@@ -1,8 +1,8 @@
 //! Finds the domain account that a provider of single sign-on names.
 
+use ldap3::ldap_escape;
+
 use super::super::cause::NotRead;
-use super::super::connection::Connection;
-use super::super::reader::Controller;
 use super::person::{Person, SIP};
 use super::{DomainAccounts, is_closed};
 
@@ -20,7 +20,7 @@ impl DomainAccounts {
     /// All accounts that this name may mean. Except for a SID, it is in lower case.
     #[doc(hidden)]
     pub async fn find_provided(&self, kind: NameKind, name: &str) -> Result<Vec<Person>, NotRead> {
-        let text = Connection::escaped(name);
+        let text = ldap_escape(name);
         let by = |condition: String| self.people_with(condition);
         let mut people = match kind {
             NameKind::Sid => by(format!("(objectSid={text})")).await?,
@@ -53,7 +53,7 @@ impl DomainAccounts {
 
     /// A person's former account may still have the mail address, so a disabled one counts only if there is no other.
     pub(super) async fn people_with_mail(&self, mail: &str) -> Result<Vec<Person>, NotRead> {
-        let mut people = self.people_with(format!("(mail={})", Connection::escaped(mail))).await?;
+        let mut people = self.people_with(format!("(mail={})", ldap_escape(mail))).await?;
         // A domain controller ignores accents.
         people.retain(|person| person.mail.as_deref() == Some(mail));
         if !people.iter().all(is_closed) {

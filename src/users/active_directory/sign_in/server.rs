@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use ldap3::ldap_escape;
 use lyncpin_node::clock::since_epoch;
 use lyncpin_proto::config::{ActiveDirectory, LdapAddress};
 use tokio::sync::Mutex;
@@ -187,7 +188,7 @@ async fn note_shared_names(connection: &mut Connection, root: &str, people: &mut
     if unsure.is_empty() {
         return Ok(());
     }
-    let names: Vec<String> = unsure.iter().map(|person| Connection::escaped(&person.account.name)).collect();
+    let names: Vec<String> = unsure.iter().map(|person| ldap_escape(&person.account.name).into_owned()).collect();
     let mut holders = BTreeMap::<String, Vec<_>>::new();
     // One attribute at a time: without Lync's schema, a filter with both would have no index.
     for (attribute, scheme) in [(SIP, "sip:"), ("userPrincipalName", "")] {

@@ -2,7 +2,7 @@
 //! users file, an export of another program, or a vCard file.
 
 mod number;
-mod reader;
+pub(super) mod reader;
 mod table;
 #[cfg(test)]
 mod tests;

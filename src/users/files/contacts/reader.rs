@@ -13,11 +13,11 @@ use super::NUMBERS_MAX;
 use super::number::{is_italian_mobile, may_lack_zero, without_pin};
 use super::table::{ContactColumns, ContactTable};
 use crate::files::columns::in_code_page;
-use crate::files::import_columns::ImportColumn;
 use crate::files::load::PROBLEMS_MAX;
 use crate::files::spreadsheet::Damage;
 use crate::files::table::misread_name;
-use crate::files::vcard::{Card, Cards, is_vcard};
+use crate::files::vcard::{Cards, is_vcard};
+use crate::view::ImportColumnView;
 
 /// The most warnings that are kept for one file.
 const WARNINGS_MAX: usize = 10_000;
@@ -39,7 +39,7 @@ pub(crate) struct FileContacts {
     pub contacts: Vec<FileContact>,
     pub faults: Vec<Problem>,
     pub warnings: Vec<Problem>,
-    pub columns: Vec<ImportColumn>,
+    pub columns: Vec<ImportColumnView>,
     /// The [`name_key`] of each entry of which a number was left out.
     pub incomplete: BTreeSet<String>,
 }
@@ -53,9 +53,10 @@ pub(crate) struct FileContact {
 
 /// A row or a card.
 #[derive(Default)]
-pub(super) struct Entry {
+pub(in crate::files) struct Entry {
     pub line: usize,
     pub person: Person,
+    /// In lower case, without `urn:uuid:`. Empty: it has none.
     pub uid: String,
     pub numbers: Vec<Number>,
     /// Its letters beyond ASCII may be wrong.
@@ -65,16 +66,8 @@ pub(super) struct Entry {
     pub warnings: Vec<Problem>,
 }
 
-impl From<Card> for Entry {
-    fn from(card: Card) -> Self {
-        let Card { line, person, uid, numbers, is_guess, .. } = card;
-        let numbers = numbers.into_iter().map(|number| Number { text: number.text, line: number.line, column: None });
-        Self { line, person, uid, numbers: numbers.collect(), is_guess, ..Self::default() }
-    }
-}
-
 /// A number as it is written, and its place.
-pub(super) struct Number {
+pub(in crate::files) struct Number {
     pub text: String,
     pub line: usize,
     /// `None`: it is on a card, which no spreadsheet has saved.
@@ -114,9 +107,8 @@ pub(super) fn read(text: Text, columns: &ContactColumns, plan: &DialPlan, purpos
 }
 
 impl Reader<'_> {
-    #[allow(clippy::result_large_err, reason = "an entry is as large as a fault")]
     fn read_cards(&mut self, text: &Text) {
-        self.add_all(Cards::new(text).map(|card| card.map(Entry::from)));
+        self.add_all(Cards::new(text));
         self.warn_of_left_out("card", "", "add the numbers");
     }
 

@@ -11,12 +11,13 @@ use crate::files::columns::{
     resolve_ambiguous, values,
 };
 use crate::files::csv::swallowed_rows;
-use crate::files::import_columns::{BadChoice, ColumnChoice, ImportColumn, offered_columns};
+use crate::files::import_columns::{BadChoice, ColumnChoice, offered_columns};
 use crate::files::person::{self, with_company};
 use crate::files::phone::split_cucm_line;
 use crate::files::records::Record;
 use crate::files::table::{Table, folded};
 use crate::files::unread_columns::UnreadColumns;
+use crate::view::ImportColumnView;
 
 /// Names of a header that a message lists.
 const SHOWN_NAMES_MAX: usize = 100;
@@ -93,7 +94,7 @@ impl<'t> ContactTable<'t> {
     }
 
     /// The columns for a preview. A further column of numbers fills the field `number`.
-    pub fn columns(&self) -> Vec<ImportColumn> {
+    pub fn columns(&self) -> Vec<ImportColumnView> {
         let mut fields = FIELDS.to_vec();
         for phone in &self.phones {
             if FIELDS.iter().all(|(_, column)| column != phone) {

@@ -14,6 +14,7 @@ use crate::identity::{
     Answer, Comparison, Description, Extent, Key, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow,
     compare,
 };
+use crate::source_rows::SourceRow;
 
 /// The changes of an import that concern who the entered people are. Each person has the address before the import.
 #[derive(Debug, Default)]
@@ -32,11 +33,10 @@ pub struct Identities {
 }
 
 impl Identities {
-    pub(super) fn move_of(&self, source: Source, entry: &ListedUser) -> Option<&Option<String>> {
-        if source != Source::Entered || self.moves.is_empty() {
-            return None;
-        }
-        self.moves.get(&Address::of(&entry.appearance.sip))
+    /// The SIP address of an entered user after the import. `None`: the entry is removed.
+    pub(super) fn next_address<'e>(&'e self, entry: &'e ListedUser) -> Option<&'e str> {
+        let sip = entry.appearance.sip.as_str();
+        self.moves.get(&Address::of(sip)).map_or(Some(sip), Option::as_deref)
     }
 
     /// Notes a person who has no enabled row. `is_displaced`: the rows of another person have the address now.
@@ -67,18 +67,13 @@ impl Identities {
     }
 }
 
-/// A listed person who resembles a changed row.
-struct Listed {
-    person: Person,
-    sip: String,
-    /// False: the users file or Active Directory decides who this is.
-    is_only_entered: bool,
-}
-
 /// The two sides of the comparison, without the people whose rows are unchanged.
 #[derive(Default)]
 pub(super) struct Sides {
-    listed: Vec<Listed>,
+    /// The listed people who resemble a changed row. Those whom another source has too cannot wait.
+    people: Vec<Person>,
+    /// Their SIP addresses as they are written.
+    sips: BTreeMap<Address, String>,
     groups: Vec<Rows>,
     /// For each group, the positions of its rows in the file.
     positions: Vec<Vec<usize>>,
@@ -101,23 +96,15 @@ fn describe(rows: &[ImportedRow], positions: &[usize]) -> Description {
     description
 }
 
-/// The rows of a file, divided by whether they need the comparison.
-struct Groups {
-    /// The positions of the rows of each address that needs it.
-    changed: Vec<Vec<usize>>,
-    /// The hashes of the other addresses.
-    unchanged: BTreeSet<u64>,
-}
-
 /// Sets aside the rows that have the key and the name of the only entry at their address, so that a large list takes
-/// little memory.
+/// little memory. Returns the positions of the rows of each other address, and the hashes of the unchanged addresses.
 ///
 /// If a changed row's generated address already belongs to a listed person, the row gets an unused one.
 fn changed_groups(
-    list: &PresentList<'_>,
+    list: &PresentList,
     rows: &mut [ImportedRow],
-    describe_entry: &dyn Fn(ListedUser) -> Description,
-) -> Groups {
+    describe_entry: &dyn Fn(SourceRow) -> Description,
+) -> (Vec<Vec<usize>>, BTreeSet<u64>) {
     let mut groups: BTreeMap<(u64, bool), Vec<usize>> = BTreeMap::new();
     for (at, row) in rows.iter().enumerate() {
         groups.entry((key(&row.user), row.is_disabled)).or_default().push(at);
@@ -125,20 +112,20 @@ fn changed_groups(
 
     let mut listed = BTreeSet::new();
     let mut unchanged = BTreeSet::new();
-    (list.visit)(&mut |_, entry| {
-        let user = key(&entry);
+    for entry in list.entries() {
+        let user = key(&entry.user);
         // A person with several entries is always compared.
         if !listed.insert(user) {
             unchanged.remove(&user);
-            return;
+            continue;
         }
-        let Some(group) = groups.get(&(user, false)) else { return };
+        let Some(group) = groups.get(&(user, false)) else { continue };
         let (before, now) = (describe_entry(entry), describe(rows, group));
         let has_own_key = matches!(before.shared_key(&now), Some(Key::EmployeeId | Key::Address));
         if (has_own_key && !before.differs_in_name(&now)) || before.is_repeated_by(&now) {
             unchanged.insert(user);
         }
-    });
+    }
     groups.retain(|(user, is_disabled), _| *is_disabled || !unchanged.contains(user));
 
     let mut taken = listed.clone();
@@ -152,29 +139,26 @@ fn changed_groups(
             }
         }
     }
-    Groups { changed: groups.into_values().collect(), unchanged }
+    (groups.into_values().collect(), unchanged)
 }
 
 impl Sides {
     /// `replaces`: entered people without a row are removed.
-    pub fn read(list: &PresentList<'_>, rows: &mut [ImportedRow], replaces: bool) -> Self {
-        let ids = match list.register {
-            Some(register) if rows.iter().any(|row| row.employee_id.is_some()) => register.employee_ids(),
-            _ => BTreeMap::new(),
-        };
+    pub fn read(list: &PresentList, rows: &mut [ImportedRow], replaces: bool) -> Self {
+        let has_ids = rows.iter().any(|row| row.employee_id.is_some());
         let lacks_partitions = rows.iter().all(|row| row.absent.partition);
         let lacks_systems = rows.iter().all(|row| row.absent.system);
         // A missing column does not change the phone.
-        let describe_entry = |mut entry: ListedUser| {
+        let describe_entry = |SourceRow { user: mut entry, employee_id, .. }| {
             if lacks_partitions {
                 entry.appearance.partition = None;
             }
             if lacks_systems {
                 entry.appearance.system = None;
             }
-            with_address(&entry, ids.get(&Address::of(&entry.appearance.sip)).cloned())
+            with_address(&entry, if has_ids { employee_id } else { None })
         };
-        let Groups { changed: groups, unchanged } = changed_groups(list, rows, &describe_entry);
+        let (groups, unchanged) = changed_groups(list, rows, &describe_entry);
         let mut sides = Self::default();
         if groups.is_empty() {
             return sides;
@@ -186,9 +170,9 @@ impl Sides {
         let mut similar = BTreeSet::new();
         let mut concerned = BTreeSet::new();
         let mut entered = BTreeSet::new();
-        (list.visit)(&mut |source, entry| {
-            let user = key(&entry);
-            if source == Source::Entered {
+        for entry in list.entries() {
+            let user = key(&entry.user);
+            if entry.source == Source::Entered {
                 entered.insert(user);
             }
             if !unchanged.contains(&user) {
@@ -197,40 +181,46 @@ impl Sides {
                     concerned.insert(user);
                 }
             }
-        });
+        }
         sides.extent = Extent { people_count: entered.len(), changed_count: 0 };
 
-        for (at, group) in groups.iter().enumerate() {
+        for group in similar.into_iter().map(|at| &groups[at]) {
             let first = &rows[group[0]];
-            if similar.contains(&at) {
-                sides.positions.push(group.clone());
-                sides.groups.push(Rows {
-                    address: Address::of(&first.user.appearance.sip),
-                    description: describe(rows, group),
-                    lack_address: first.absent.address,
-                    are_disabled: first.is_disabled,
-                    ..Rows::default()
-                });
-            }
+            sides.positions.push(group.clone());
+            sides.groups.push(Rows {
+                address: Address::of(&first.user.appearance.sip),
+                description: describe(rows, group),
+                lack_address: first.absent.address,
+                are_disabled: first.is_disabled,
+                ..Rows::default()
+            });
         }
-        if !concerned.is_empty() {
-            sides.listed = listed_people(list, &concerned, &describe_entry, replaces);
-        }
-        sides
-    }
 
-    /// The rows are those of these questions. The other people have had their own rows in the same file.
-    pub fn restrict_to(&mut self, questions: &[Question]) {
-        let mut addresses: BTreeSet<&Address> = self.groups.iter().map(|rows| &rows.address).collect();
-        addresses.extend(questions.iter().map(|question| &question.address));
-        self.listed.retain(|one| addresses.contains(&one.person.address));
+        let without_row = if replaces { WithoutRow::Leaves } else { WithoutRow::Stays };
+        let mut people: BTreeMap<Address, Person> = BTreeMap::new();
+        for entry in list.entries().filter(|entry| concerned.contains(&key(&entry.user))) {
+            let address = entry.address();
+            sides.sips.entry(address.clone()).or_insert_with(|| entry.user.appearance.sip.clone());
+            let stake = if let PresentList::Stored(_, stake_at) = list { stake_at(&address) } else { Stake::Nothing };
+            let person =
+                people.entry(address.clone()).or_insert(Person { address, stake, without_row, ..Person::default() });
+            if entry.source != Source::Entered {
+                person.stake = Stake::Nothing;
+                person.without_row = WithoutRow::CannotWait;
+            }
+            person.description.add(&describe_entry(entry));
+        }
+        Self { people: people.into_values().collect(), ..sides }
     }
 
     /// Continues the comparison that has raised these questions.
-    pub fn resume(&mut self, questions: &[Question]) {
+    pub fn resume(&mut self, questions: &[Question], is_whole_file: bool) {
         let asked: BTreeMap<&Address, &Question> = questions.iter().map(|one| (&one.address, one)).collect();
-        for Listed { person, is_only_entered, .. } in &mut self.listed {
-            if *is_only_entered && let Some(question) = asked.get(&person.address) {
+        let stated: BTreeSet<&Address> = self.groups.iter().map(|rows| &rows.address).collect();
+        // Any other person has had their own rows in the same file.
+        self.people.retain(|one| is_whole_file || asked.contains_key(&one.address) || stated.contains(&one.address));
+        for person in self.people.iter_mut().filter(|person| person.without_row != WithoutRow::CannotWait) {
+            if let Some(question) = asked.get(&person.address) {
                 person.asked = question.is_held_back.then_some(question.kind);
                 person.without_row = if question.is_listed { WithoutRow::Stays } else { WithoutRow::Leaves };
             }
@@ -239,14 +229,11 @@ impl Sides {
 
     /// Compares the sides, and gives each question its rows.
     pub fn compare(&mut self, rows: &[ImportedRow], answered: &[(Question, Answer)]) -> Comparison {
-        let answers: BTreeMap<&Address, &Answer> =
-            answered.iter().map(|(one, answer)| (&one.address, answer)).collect();
-        let mut people = Vec::new();
-        for Listed { person, .. } in &mut self.listed {
+        let answers = BTreeMap::from_iter(answered.iter().map(|(one, answer)| (&one.address, answer)));
+        for person in &mut self.people {
             person.answer = answers.get(&person.address).copied().cloned();
-            people.push(person.clone());
         }
-        let mut comparison = compare(&people, &self.groups, self.extent);
+        let mut comparison = compare(&self.people, &self.groups, self.extent);
         let enabled = self.enabled_groups();
         for question in comparison.questions.values_mut() {
             let groups = Vec::from_iter(question.candidates.iter().map(|(address, _)| enabled[address]));
@@ -258,7 +245,7 @@ impl Sides {
     /// Warns of each move that only a name supports. In a part of the list, a new namesake looks the same.
     pub fn moves_by_name(&self, comparison: &Comparison, rows: &[ImportedRow]) -> Vec<Problem> {
         let mut warnings = Vec::new();
-        for (Listed { person, .. }, result) in self.listed.iter().zip(&comparison.results) {
+        for (person, result) in self.people.iter().zip(&comparison.results) {
             let MatchResult::Same(groups) = result else { continue };
             let (before, now) = (&person.description, &self.groups[groups[0]].description);
             let is_move_by_name = !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
@@ -283,15 +270,16 @@ impl Sides {
     }
 
     /// Gives the rows the addresses of their people, and takes out those that wait or are disabled.
-    pub fn apply(&self, comparison: Comparison, rows: &mut Vec<ImportedRow>) -> Identities {
+    pub fn apply(self, comparison: Comparison, rows: &mut Vec<ImportedRow>) -> Identities {
         let mut is_left_out: Vec<bool> = rows.iter().map(|row| row.is_disabled).collect();
         let stated = self.enabled_groups();
         let mut identities = Identities::default();
 
-        for (Listed { person, sip, is_only_entered }, result) in self.listed.iter().zip(&comparison.results) {
+        for (person, result) in self.people.iter().zip(&comparison.results) {
+            let is_only_entered = person.without_row != WithoutRow::CannotWait;
             let groups = match result {
                 MatchResult::Same(groups) => groups.as_slice(),
-                MatchResult::Replaced(group) if *is_only_entered => std::slice::from_ref(group),
+                MatchResult::Replaced(group) if is_only_entered => std::slice::from_ref(group),
                 MatchResult::Replaced(_) => continue,
                 MatchResult::HeldBack(groups) => {
                     for at in self.rows_of(groups) {
@@ -301,7 +289,7 @@ impl Sides {
                 }
                 MatchResult::Disabled | MatchResult::Absent => {
                     let is_disabled = *result == MatchResult::Disabled;
-                    let is_displaced = *is_only_entered && stated.contains_key(&person.address);
+                    let is_displaced = is_only_entered && stated.contains_key(&person.address);
                     identities.note_without_row(person, is_disabled, is_displaced);
                     continue;
                 }
@@ -310,18 +298,18 @@ impl Sides {
             // Rows without an address get that of their person, unless other rows of the file state it.
             let keeps_address = self.groups[groups[0]].lack_address && !stated.contains_key(&person.address);
             let of_rows = &rows[self.positions[groups[0]][0]].user.appearance.sip;
-            let next = if keeps_address { sip.clone() } else { of_rows.clone() };
+            let next = if keeps_address { self.sips[&person.address].clone() } else { of_rows.clone() };
             for at in self.rows_of(groups) {
                 if is_generated(&rows[at].user.appearance.sip) {
                     rows[at].user.appearance.sip.clone_from(&next);
                 }
             }
-            if *is_only_entered {
+            if is_only_entered {
                 identities.note_with_rows(person, next, matches!(result, MatchResult::Replaced(_)));
             }
         }
 
-        for (Listed { person, .. }, similar) in self.listed.iter().zip(&comparison.similar) {
+        for (person, similar) in self.people.iter().zip(&comparison.similar) {
             if identities.moves.get(&person.address) != Some(&None) {
                 continue;
             }
@@ -338,29 +326,4 @@ impl Sides {
         identities.waiting = comparison.questions.into_values().filter(|question| question.is_held_back).collect();
         identities
     }
-}
-
-/// The people with these hashes of their addresses.
-fn listed_people(
-    list: &PresentList<'_>,
-    users: &BTreeSet<u64>,
-    describe_entry: &dyn Fn(ListedUser) -> Description,
-    replaces: bool,
-) -> Vec<Listed> {
-    let mut people: BTreeMap<Address, Listed> = BTreeMap::new();
-    (list.visit)(&mut |source, entry| {
-        if !users.contains(&key(&entry)) {
-            return;
-        }
-        let sip = entry.appearance.sip.clone();
-        let person = Person { address: Address::of(&sip), without_row: WithoutRow::CannotWait, ..Person::default() };
-        let listed = people.entry(Address::of(&sip)).or_insert(Listed { person, sip, is_only_entered: true });
-        listed.is_only_entered &= source == Source::Entered;
-        listed.person.description.add(&describe_entry(entry));
-    });
-    for Listed { person, .. } in people.values_mut().filter(|listed| listed.is_only_entered) {
-        person.stake = list.register.map_or(Stake::Nothing, |register| register.stake(&person.address));
-        person.without_row = if replaces { WithoutRow::Leaves } else { WithoutRow::Stays };
-    }
-    people.into_values().collect()
 }

@@ -1,7 +1,6 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
 mod identities;
-mod phones;
 mod plan;
 pub(crate) mod upload;
 
@@ -25,13 +24,14 @@ use utoipa_axum::router::UtoipaMethodRouterExt;
 use utoipa_axum::routes;
 
 pub use self::identities::Identities;
-pub use self::plan::{Plan, PresentList, Stakeholders, Terms, is_same_line};
+pub use self::plan::{Plan, PresentList, Terms, is_same_line};
 use self::upload::Upload;
-use super::import_queue::ImportQueue;
+use super::import_queue::{ImportQueue, NotReceived};
 use super::list::dial_plan;
 use crate::feature::Users;
 use crate::files::{ColumnChoice, ImportRules};
-use crate::identity::{AnswerError, Answers, PeopleRegister, QuestionsView, summary};
+use crate::identity::{Answers, PeopleRegister, QuestionsView, summary};
+use crate::source_rows::SourceRow;
 use crate::view::ImportView;
 
 const EXAMPLE_FILE: &str =
@@ -120,22 +120,15 @@ async fn import(
     Query(how): Query<ImportOptions>,
     Query(answers): Query<Answers>,
     request: Request,
-) -> Response {
-    let limits = state.backend().users_config();
-    let (bytes, turn) = match imports.receive(request, &limits).await {
-        Ok(received) => received,
-        Err(refused) => return refused.into_response(),
-    };
+) -> Result<Response, NotReceived> {
     let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet } = how;
-    let Upload { name, bytes, sheets, notes, is_ambiguous } = match Upload::from_file(name, bytes, sheet, &limits).await
-    {
-        Ok(upload) => upload,
-        Err(error) => return error.into_response(),
-    };
+    let limits = state.backend().users_config();
+    let (bytes, turn) = imports.receive(request, &limits).await?;
+    let Upload { name, bytes, sheets, notes, is_ambiguous } = Upload::from_file(name, bytes, sheet, &limits).await?;
     if replace && is_ambiguous {
         let reason = "several sheets have users, and those of the others would be removed; choose a sheet, or copy \
                       all users into one";
-        return problem(StatusCode::CONFLICT, reason);
+        return Ok(problem(StatusCode::CONFLICT, reason));
     }
 
     let voters = state.backend().memory_limits().await;
@@ -143,81 +136,61 @@ async fn import(
         && let Err(error) = register.update().await
         && !dry_run
     {
-        return answer(Err(error));
+        return Ok(answer(Err(error)));
     }
 
+    let (bytes_max, users_max) = (limits.file_bytes_max, limits.users_max);
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let planning = move |backend: &dyn Backend| {
-        let bytes_max = limits.file_bytes_max;
-        let users_max = limits.users_max;
         let rules = ImportRules { bytes_max, users_max, columns: &columns, plan: &dial_plan(backend) };
-        let terms = Terms { replace, accept_loss, answers: &answers, voters: voters.as_deref() };
-        (plan_at(backend, (&name, bytes), &rules, terms), turn)
+        let terms = Terms { replace, accept_loss, backend: Some(backend), voters: voters.as_deref() };
+        (Plan::new(&present_list(backend), (&name, bytes), &rules, &answers, terms), turn)
     };
     let (mut plan, _turn) = match state.scans.run(state.backend(), planning).await {
         Ok((Ok(plan), turn)) => (plan, turn),
-        Ok((Err(error), _)) => return problem(StatusCode::CONFLICT, error.to_string()),
-        Err(unanswered) => return unanswered.into_response(),
+        Ok((Err(error), _)) => return Ok(problem(StatusCode::CONFLICT, error.to_string())),
+        Err(unanswered) => return Ok(unanswered.into_response()),
     };
 
     plan.view.sheets = sheets;
     plan.view.workbook = notes;
-    if plan.entered_after > limits.users_max {
+    if plan.entered_after > users_max {
         let all = plan.entered_after;
-        let users_max = limits.users_max;
         let reason = format!("{all} users would be entered, more than [users] users_max = {users_max}");
-        return problem(StatusCode::CONFLICT, reason);
+        return Ok(problem(StatusCode::CONFLICT, reason));
     }
 
     let questions = QuestionsView::new(&plan.questions, &plan.identities.waiting);
     if dry_run {
-        return Json(ImportResult { view: plan.view, questions }).into_response();
+        return Ok(Json(ImportResult { view: plan.view, questions }).into_response());
     }
     if let Some(reason) = objection(&plan, replace) {
-        return problem(StatusCode::CONFLICT, reason);
+        return Ok(problem(StatusCode::CONFLICT, reason));
     }
 
     let detail = (!plan.answered.is_empty()).then(|| Extension(AuditDetail(summary(&plan.answered))));
     let view = match enter(&*state.backend(), plan).await {
         Ok(view) => view,
-        Err(error) => return answer(Err(error)),
+        Err(error) => return Ok(answer(Err(error))),
     };
     if let Some(reason) = &questions.held_back {
         let advice = "the other rows were imported; answer under Users, or run `lyncpin users questions`";
-        return problem(StatusCode::CONFLICT, format!("{reason}; {advice}"));
+        return Ok(problem(StatusCode::CONFLICT, format!("{reason}; {advice}")));
     }
-    (detail, Json(ImportResult { view, questions })).into_response()
+    Ok((detail, Json(ImportResult { view, questions })).into_response())
 }
 
 fn register(backend: &dyn Backend) -> Option<Arc<dyn PeopleRegister>> {
     backend.feature::<Users>().ok()?.register.get().cloned()
 }
 
-fn plan_at(
-    backend: &dyn Backend,
-    file: (&str, Vec<u8>),
-    rules: &ImportRules<'_>,
-    terms: Terms<'_>,
-) -> Result<Plan, AnswerError> {
-    let register = register(backend).map(|register| register.stakeholders());
-    let list = PresentList {
-        visit: &|visit| backend.visit_users(visit),
-        accounts: &backend.accounts().and_then(|accounts| accounts.load()).unwrap_or_default(),
-        register: register.as_deref().map(|register| register as &dyn Stakeholders),
-        unlinked_system: &|system| backend.unlinked_system(system),
-    };
-    let mut plan = Plan::new(&list, file, rules, terms)?;
-
-    for change in plan.view.changes.iter_mut().filter(|change| change.change != "new") {
-        // The register still has a moved person under the former address.
-        let mut former = None;
-        if change.change == "changed" {
-            let moved = plan.identities.moves.iter().find(|(_, to)| to.as_ref() == Some(&change.user));
-            former = moved.map(|(from, _)| from.as_str());
-        }
-        change.person = backend.person_id(former.unwrap_or(&change.user));
+fn present_list(backend: &dyn Backend) -> PresentList {
+    if let Some(register) = register(backend) {
+        return register.present_list();
     }
-    Ok(plan)
+    let mut entries = Vec::new();
+    backend.visit_users(&mut |source, user| entries.push(SourceRow::new(source, user, None)));
+    PresentList::Copied(entries)
 }
 
 async fn enter(backend: &dyn Backend, mut plan: Plan) -> Result<ImportView, NotDone> {

@@ -7,55 +7,47 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
 
-use lyncpin_admin::AccountBook;
+use lyncpin_admin::Backend;
 use lyncpin_node::memory_limit::{ListSize, MemoryLimit};
 use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_proto::text::plural::listed;
 
 use super::identities::{Identities, Sides};
-use super::phones;
 use crate::entered::EmployeeIds;
-use crate::files::{Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
-use crate::identity::{Answer, AnswerError, Answers, Extent, Question, Stake};
+use crate::files::{Absent, Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
+use crate::identity::{Answer, AnswerError, Answers, Extent, Question, Stake, first_names};
 use crate::machine::UserImport;
-use crate::view::{ImportChangeView, ImportColumnView, ImportView, RowProblemView};
+use crate::source_rows::{self, SourceRow};
+use crate::view::{ImportChangeView, ImportView, RowProblemView};
 use crate::waiting::HeldRows;
-use crate::{UserList, UserRefused};
+use crate::{Difference, UserList, UserRefused};
 
 /// Changes and problems in one answer.
 const REPORTED_MAX: usize = 200;
 /// Lines of one user that are compared with other sources. Further rows count as different.
 const LINES_COMPARED_MAX: usize = 64;
-
-/// Passes each entry of the list to a function, with the sources in the order in which they count.
-pub type Visit<'v> = dyn Fn(&mut dyn FnMut(Source, ListedUser)) + 'v;
-
-/// The facts about the listed people that their entries do not show.
-pub trait Stakeholders {
-    fn stake(&self, address: &Address) -> Stake;
-
-    /// Reads every entry.
-    fn employee_ids(&self) -> BTreeMap<Address, String>;
-}
+/// Accounts that one warning names.
+const NAMED_MAX: usize = 20;
 
 /// The user list before an import.
-pub struct PresentList<'l> {
-    pub visit: &'l Visit<'l>,
-    pub accounts: &'l AccountBook,
-    /// `None`: no person has anything to lose.
-    pub register: Option<&'l dyn Stakeholders>,
-    /// Returns a warning if no link leads to a phone system.
-    pub unlinked_system: &'l dyn Fn(&str) -> Option<Problem>,
+pub enum PresentList {
+    /// The list of a node, with the stake of the person at each address.
+    Stored(Arc<UserList>, Box<dyn Fn(&Address) -> Stake + Send>),
+    /// The entries of a backend without a register of people.
+    Copied(Vec<SourceRow>),
 }
 
-impl PresentList<'_> {
-    fn unlinked_system_of(&self, row: &ImportedRow) -> Option<Problem> {
-        let system = row.user.appearance.system.as_deref()?;
-        let warning = (self.unlinked_system)(system)?;
-        Some(warning.at(row.line))
+impl PresentList {
+    /// The sources of each user are in the order in which they count.
+    pub(super) fn entries(&self) -> Box<dyn Iterator<Item = SourceRow> + '_> {
+        match self {
+            Self::Stored(list, _) => Box::new(source_rows::masked(list)),
+            Self::Copied(entries) => Box::new(entries.iter().cloned()),
+        }
     }
 }
 
@@ -77,13 +69,14 @@ pub struct Plan {
 }
 
 /// How an import is carried out.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub struct Terms<'v> {
     /// Entered users that are not in the file are removed.
     pub replace: bool,
     /// Even if those are most of them.
     pub accept_loss: bool,
-    pub answers: &'v Answers,
+    /// Supplies the accounts, phone systems and ids that a preview names.
+    pub backend: Option<&'v dyn Backend>,
     /// See [`lyncpin_admin::Backend::memory_limits`].
     pub voters: Option<&'v [MemoryLimit]>,
 }
@@ -91,9 +84,10 @@ pub struct Terms<'v> {
 impl Plan {
     /// Reads a file, and compares it with the list. The end of `name` selects the format.
     pub fn new(
-        list: &PresentList<'_>,
+        list: &PresentList,
         (name, bytes): (&str, Vec<u8>),
         rules: &ImportRules<'_>,
+        answers: &Answers,
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
         let (mut rows, problems, columns) = import_rows(name, bytes, rules);
@@ -101,41 +95,35 @@ impl Plan {
         let mut sides = Sides::read(list, &mut rows, terms.replace);
         let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
         questions.sort_by_cached_key(|question| question.before.to_string());
-        let answered = terms.answers.assign(&questions)?;
+        let answered = answers.assign(&questions)?;
         // A shared phone needs no answer, but a script may state that its earlier person has left.
         questions
             .retain(|one| !one.is_about_sharer() || answered.iter().any(|(other, _)| other.address == one.address));
         let mut plan = Self::with_answers(list, sides, (rows, problems), &answered, terms);
-        plan.view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
-        plan.questions = questions;
-        plan.answered = answered;
-        Ok(plan)
+        plan.view.columns = columns;
+        Ok(Self { questions, answered, ..plan })
     }
 
     /// Imports the rows that wait in these questions, or else the `whole_file`, with later answers.
     pub fn of_waiting_rows(
-        list: &PresentList<'_>,
+        list: &PresentList,
         questions: &[Question],
         whole_file: Option<HeldRows>,
         answered: &[(Question, Answer)],
     ) -> Self {
-        let mut rows = Vec::new();
-        let mut first_question = BTreeMap::new();
-        for (at, question) in questions.iter().enumerate() {
-            for row in &question.rows.imported {
-                if *first_question.entry(key(&row.user)).or_insert(at) == at {
-                    rows.push(row.clone());
-                }
+        let is_whole_file = whole_file.is_some();
+        let HeldRows { mut rows, replaces, .. } = whole_file.unwrap_or_default();
+        if !is_whole_file {
+            // The rows of one address may be a candidate in several questions.
+            let mut seen = BTreeSet::new();
+            for waiting in questions.iter().map(|question| &question.rows.imported) {
+                rows.extend(waiting.iter().filter(|row| !seen.contains(&key(&row.user))).cloned());
+                seen.extend(waiting.iter().map(|row| key(&row.user)));
             }
         }
-        let is_whole_file = whole_file.is_some();
-        let HeldRows { mut rows, replaces, .. } = whole_file.unwrap_or(HeldRows { rows, ..HeldRows::default() });
-        let terms = Terms { replace: replaces, accept_loss: true, answers: &Answers::default(), voters: None };
+        let terms = Terms { replace: replaces, ..Terms::default() };
         let mut sides = Sides::read(list, &mut rows, replaces);
-        if !is_whole_file {
-            sides.restrict_to(questions);
-        }
-        sides.resume(questions);
+        sides.resume(questions, is_whole_file);
         Self::with_answers(list, sides, (rows, Vec::new()), answered, terms)
     }
 
@@ -147,7 +135,7 @@ impl Plan {
     }
 
     fn with_answers(
-        list: &PresentList<'_>,
+        list: &PresentList,
         mut sides: Sides,
         (mut rows, mut problems): (Vec<ImportedRow>, Vec<Problem>),
         answered: &[(Question, Answer)],
@@ -156,9 +144,8 @@ impl Plan {
         let results = sides.compare(&rows, answered);
         let valid = rows.iter().filter(|row| !row.is_disabled).count();
         problems.extend(sides.moves_by_name(&results, &rows));
-        let identities = sides.apply(results, &mut rows);
         let extent = sides.extent;
-        drop(sides);
+        let identities = sides.apply(results, &mut rows);
 
         let mut employee_ids: EmployeeIds = identities.replaced.iter().map(|user| (*user, None)).collect();
         for row in &mut rows {
@@ -167,79 +154,12 @@ impl Plan {
             }
         }
 
-        // The rows are compared with the list as it is after the moves, without the people whose rows wait.
-        let held: BTreeSet<u64> = identities.waiting.iter().filter_map(|one| user_hash(one.address.as_str())).collect();
-        let after_moves = |visit: &mut dyn FnMut(Source, ListedUser)| {
-            (list.visit)(&mut |source, mut entry| {
-                match identities.move_of(source, &entry) {
-                    Some(Some(sip)) => entry.appearance.sip.clone_from(sip),
-                    Some(None) => return,
-                    None if held.contains(&key(&entry)) => return,
-                    None => {}
-                }
-                visit(source, entry);
-            });
-        };
-
-        if terms.replace {
-            let staying = staying_people(&identities, &held, &rows);
-            problems.extend(phones::ending_accounts(list.visit, list.accounts, staying));
-        }
-        problems.extend(phones::shared(&after_moves, &rows, terms.replace, REPORTED_MAX));
-        problems.extend(rows.iter().filter_map(|row| list.unlinked_system_of(row)).take(REPORTED_MAX));
-
-        let mut diff = Diff::new(rows, problems);
-        diff.note_identities(list, &identities, &held);
-        diff.held_back_among = (!identities.waiting.is_empty()).then_some(extent);
-        let mut plan = Self::compare(&after_moves, diff, terms);
-        plan.view.users = valid;
-        Self { identities, replaces: terms.replace, employee_ids: employee_ids.into(), ..plan }
-    }
-
-    fn compare(visit: &Visit<'_>, mut diff: Diff, terms: Terms<'_>) -> Self {
-        let mut users: BTreeMap<u64, User> = BTreeMap::new();
-        for (at, row) in diff.rows.iter().enumerate() {
-            users.entry(key(&row.user)).or_default().rows.push(at);
-        }
-
-        let mut before = diff.removed.count + diff.retained.len();
-        let mut others = ListSize::default();
-        visit(&mut |source, entry| {
-            before += usize::from(source == Source::Entered);
-            match users.get_mut(&key(&entry)) {
-                Some(user) => diff.notice(user, source, &entry),
-                None if source != Source::Entered => {}
-                None if terms.replace => diff.removed.add(|| change("removed", &entry, place(&entry))),
-                None => others.add_user(&entry.appearance, &entry.person),
-            }
-        });
-
-        // A user is compared as soon as all entered lines have come, so few of them wait in memory.
-        if users.values().any(|user| user.entered > 0) {
-            let mut waiting: BTreeMap<u64, Vec<ListedUser>> = BTreeMap::new();
-            visit(&mut |source, entry| {
-                let key = key(&entry);
-                if source != Source::Entered {
-                    return;
-                }
-                let Some(user) = users.get(&key) else { return };
-                let entries = waiting.entry(key).or_default();
-                entries.push(entry);
-                if entries.len() >= user.entered {
-                    diff.compare(user, entries);
-                    users.remove(&key);
-                    waiting.remove(&key);
-                }
-            });
-        }
-
-        // The remaining users have no entered lines. They are reported in the order of the file.
-        for at in 0..diff.rows.len() {
-            if let Some(user) = users.remove(&key(&diff.rows[at].user)) {
-                diff.compare(&user, &[]);
-            }
-        }
-        diff.finish(before, others, terms)
+        let has_faults = problems.iter().any(Problem::is_fault);
+        let mut diff = Diff { terms, identities, rows, problems, has_faults, ..Diff::default() };
+        let mut users = diff.read_rows();
+        diff.read_list(list, &mut users);
+        diff.compare_all(list, users);
+        Self { employee_ids: employee_ids.into(), ..diff.finish(valid, extent) }
     }
 }
 
@@ -247,98 +167,145 @@ pub(super) fn key(user: &ListedUser) -> u64 {
     user_hash(&user.appearance.sip).unwrap_or_default()
 }
 
-/// The hashes of the addresses whose people move to another address, wait for an answer, or have a row.
-fn staying_people(identities: &Identities, held: &BTreeSet<u64>, rows: &[ImportedRow]) -> BTreeSet<Option<u64>> {
-    let mut staying = held.clone();
-    for (from, to) in &identities.moves {
-        if to.is_some() {
-            staying.extend(user_hash(from.as_str()));
-        }
-    }
-    staying.extend(rows.iter().map(|row| key(&row.user)));
-    staying.into_iter().map(Some).collect()
-}
-
 /// A user of the file.
 #[derive(Default)]
 struct User {
     rows: Vec<usize>,
     /// Number of entered lines.
-    entered: usize,
+    entered_count: usize,
+    /// Those that are read so far.
+    entered: Vec<ListedUser>,
     /// The source that counts for the user now.
     source: Option<Source>,
 }
 
-/// How an imported row relates to the entries of the other sources.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum RowState {
-    Own,
-    /// The users file or Active Directory has the same entry.
-    Existing,
-    /// It is not entered, so that its source stays in charge.
-    Skipped,
-}
-
-/// Changes of one kind: their number, and the first ones.
-#[derive(Default)]
-struct Changes {
-    count: usize,
-    reported: Vec<ImportChangeView>,
-}
-
-impl Changes {
-    fn add(&mut self, change: impl FnOnce() -> ImportChangeView) {
-        self.count += 1;
-        if self.reported.len() < REPORTED_MAX {
-            self.reported.push(change());
-        }
-    }
+/// The kinds of changes, in the order of a preview.
+#[derive(Clone, Copy)]
+enum Change {
+    Removed,
+    Changed,
+    New,
 }
 
 /// The changes of the entries, once it is known whose rows these are.
 #[derive(Default)]
-struct Diff {
+struct Diff<'d> {
+    terms: Terms<'d>,
+    identities: Identities,
     rows: Vec<ImportedRow>,
-    states: Vec<RowState>,
+    /// The first row at each phone, by its hash.
+    phones: BTreeMap<u64, usize>,
+    /// The rows that the users file or Active Directory has too.
+    existing: BTreeSet<usize>,
+    /// Those of them that are not entered, so that their source stays in charge.
+    skipped: BTreeSet<usize>,
     problems: Vec<Problem>,
     has_faults: bool,
-    /// Lines that the file does not have, and that stay because a faulty or waiting row may be one of them.
+    /// Lines that the file does not have, and that stay because an unusable or waiting row may be one of them.
     retained: Vec<ListedUser>,
     /// Warnings that a row overrules another source.
     overruling: Vec<Problem>,
-    /// The addresses that entries had before their person's move, by id.
-    former_addresses: BTreeMap<String, String>,
-    /// The users whose rows may be a successor's, and so inherit no name or mail address.
-    replaced: BTreeSet<u64>,
-    /// The size of the list, if some rows are held back.
-    held_back_among: Option<Extent>,
-    new: Changes,
-    changed: Changes,
-    removed: Changes,
+    /// Warnings that a phone has two users after the import.
+    sharing: Vec<Problem>,
+    /// The entered lines before the import.
+    before_count: usize,
+    /// The entered lines that stay, of users who are not in the file.
+    others: ListSize,
+    /// For each [`Change`] its number, and the first ones.
+    counts: [usize; 3],
+    reported: [Vec<ImportChangeView>; 3],
 }
 
-impl Diff {
-    fn new(rows: Vec<ImportedRow>, problems: Vec<Problem>) -> Self {
-        Self {
-            states: vec![RowState::Own; rows.len()],
-            rows,
-            has_faults: problems.iter().any(Problem::is_fault),
-            problems,
-            ..Self::default()
+impl Diff<'_> {
+    /// Groups the rows by their users.
+    fn read_rows(&mut self) -> BTreeMap<u64, User> {
+        let mut users: BTreeMap<u64, User> = BTreeMap::new();
+        for (at, row) in self.rows.iter().enumerate() {
+            users.entry(key(&row.user)).or_default().rows.push(at);
+            let first = *self.phones.entry(row.user.appearance.phone_hash()).or_insert(at);
+            warn_of_sharer(&mut self.sharing, row, &self.rows[first].user);
+            if let (Some(backend), Some(system)) = (self.terms.backend, &row.user.appearance.system)
+                && self.problems.len() < REPORTED_MAX
+            {
+                self.problems.extend(backend.unlinked_system(system).map(|warning| warning.at(row.line)));
+            }
+        }
+        users
+    }
+
+    /// Notes the entries of the file's users, and decides about those of all other people.
+    fn read_list(&mut self, list: &PresentList, users: &mut BTreeMap<u64, User>) {
+        let held =
+            BTreeSet::from_iter(self.identities.waiting.iter().filter_map(|one| user_hash(one.address.as_str())));
+        let mut leavers = BTreeSet::new();
+        for SourceRow { source, user: entry, .. } in list.entries() {
+            let mut next = Some(key(&entry));
+            if source == Source::Entered {
+                self.before_count += 1;
+                next = self.identities.next_address(&entry).and_then(user_hash);
+            } else {
+                leavers.remove(&key(&entry));
+            }
+
+            if let Some(user) = next.and_then(|user| users.get_mut(&user)) {
+                self.notice(user, source, &entry);
+            } else if source != Source::Entered {
+                self.note_staying(&entry);
+            } else if held.contains(&key(&entry)) {
+                self.retained.push(entry);
+            } else if next.is_none() || self.terms.replace {
+                leavers.insert(key(&entry));
+                self.report(Change::Removed, &entry, &entry);
+            } else {
+                self.note_staying(&entry);
+                self.others.add_user(&entry.appearance, &entry.person);
+            }
+        }
+        self.problems.extend(self.terms.backend.and_then(|backend| ending_accounts(backend, &leavers)));
+    }
+
+    /// Compares each user as soon as all entered lines have come, so few of them wait in memory.
+    fn compare_all(&mut self, list: &PresentList, mut users: BTreeMap<u64, User>) {
+        for entry in list.entries().filter(|entry| entry.source == Source::Entered) {
+            let Some(key) = self.identities.next_address(&entry.user).and_then(user_hash) else { continue };
+            let Some(user) = users.get_mut(&key) else { continue };
+            user.entered.push(entry.user);
+            if user.entered.len() >= user.entered_count {
+                self.compare(key, user);
+                users.remove(&key);
+            }
+        }
+
+        // The remaining users have no entered lines. They are reported in the order of the file.
+        for at in 0..self.rows.len() {
+            if let Some((key, user)) = users.remove_entry(&key(&self.rows[at].user)) {
+                self.compare(key, &user);
+            }
         }
     }
 
-    fn note_identities(&mut self, list: &PresentList<'_>, identities: &Identities, held: &BTreeSet<u64>) {
-        self.replaced.clone_from(&identities.replaced);
-        if identities.moves.is_empty() && held.is_empty() {
+    /// This entry stays beside the rows, one of which may have its phone.
+    fn note_staying(&mut self, entry: &ListedUser) {
+        if let Some(at) = self.phones.remove(&entry.appearance.phone_hash()) {
+            warn_of_sharer(&mut self.sharing, &self.rows[at], entry);
+        }
+    }
+
+    /// Counts a change. An entry that is new or removed is both `before` and `after`.
+    fn report(&mut self, change: Change, before: &ListedUser, after: &ListedUser) {
+        self.counts[change as usize] += 1;
+        if self.counts[change as usize] > REPORTED_MAX {
             return;
         }
-        (list.visit)(&mut |source, entry| match identities.move_of(source, &entry) {
-            Some(Some(_)) => _ = self.former_addresses.insert(entry.id, entry.appearance.sip),
-            Some(None) => self.removed.add(|| change("removed", &entry, place(&entry))),
-            None if source == Source::Entered && held.contains(&key(&entry)) => self.retained.push(entry),
-            None => {}
-        });
+        let place = vec![format!("{} at {}", after.appearance.line, after.appearance.device)];
+        let person = self.terms.backend.and_then(|backend| backend.person_id(&before.appearance.sip));
+        let (word, person, details) = match change {
+            Change::Removed => ("removed", person, place),
+            Change::Changed => ("changed", person, Difference::between(before, after).iter().map(detail).collect()),
+            Change::New => ("new", None, place),
+        };
+        let (user, name) = (after.appearance.sip.clone(), after.person.name.clone());
+        self.reported[change as usize].push(ImportChangeView { change: word.to_owned(), user, name, person, details });
     }
 
     /// The list has this entry of a user of the file.
@@ -351,27 +318,29 @@ impl Diff {
                     // A further line does not give a licence back. Its partition may be another one.
                     Source::Entered if row.absent.licensed => row.user.appearance.licensed = entry.appearance.licensed,
                     Source::Entered => {}
-                    _ => complete(row, &entry.appearance),
+                    _ => complete(&mut row.user.appearance, row.absent, &entry.appearance),
                 }
             }
         }
         if source == Source::Entered {
-            user.entered += 1;
+            user.entered_count += 1;
             return;
         }
         for &at in user.rows.iter().take(LINES_COMPARED_MAX) {
             if is_same(&self.rows[at], &entry.appearance) {
-                self.states[at] = RowState::Existing;
+                self.existing.insert(at);
             }
         }
     }
 
     /// Compares the rows of a user with all lines that were entered for the user.
-    fn compare(&mut self, user: &User, entered: &[ListedUser]) {
-        let rows = self.rows_to_enter(user, entered);
-        let mut inheritable = entered.to_vec();
+    fn compare(&mut self, key: u64, user: &User) {
+        let rows = self.rows_to_enter(user);
+        let is_replaced = self.identities.replaced.contains(&key);
+        let mut inheritable = user.entered.clone();
         for entry in &mut inheritable {
-            if self.replaced.contains(&key(entry)) {
+            entry.appearance.sip = self.identities.next_address(entry).unwrap_or_default().to_owned();
+            if is_replaced {
                 entry.person.name.clear();
                 entry.person.mail.clear();
             }
@@ -384,52 +353,37 @@ impl Diff {
             imported.push((mem::replace(appearance, Appearance::new("", "", "")), mem::take(person)));
         }
         let import = UserImport::compare(&inheritable, imported);
-        for (at, user) in rows.iter().zip(import.users) {
-            self.rows[*at].user = user;
-        }
-
-        for row in import.new.iter().map(|n| &self.rows[rows[*n]]) {
-            self.new.add(|| change("new", &row.user, place(&row.user)));
-        }
-        let by_id: BTreeMap<&String, &ListedUser> = entered.iter().map(|entry| (&entry.id, entry)).collect();
-        for at in &rows {
-            let row = &mut self.rows[*at];
-            let Some(mut before) = by_id.get(&row.user.id).copied().cloned() else { continue };
-            if let Some(former) = self.former_addresses.remove(&before.id) {
-                before.appearance.sip = former;
-            }
-            complete(row, &before.appearance);
-            if row.user != before {
-                self.changed.add(|| change("changed", &row.user, differences(&before, &row.user)));
-            }
-        }
-
-        for surplus in import.surplus.iter().chain(&import.others).map(|at| &entered[*at]) {
-            if self.has_faults {
-                self.retained.push(surplus.clone());
+        let by_id: BTreeMap<&String, &ListedUser> = user.entered.iter().map(|entry| (&entry.id, entry)).collect();
+        for (at, mut after) in rows.into_iter().zip(import.users) {
+            if let Some(&before) = by_id.get(&after.id) {
+                complete(&mut after.appearance, self.rows[at].absent, &before.appearance);
+                if after != *before {
+                    self.report(Change::Changed, before, &after);
+                }
             } else {
-                self.removed.add(|| change("removed", surplus, place(surplus)));
+                self.report(Change::New, &after, &after);
+            }
+            self.rows[at].user = after;
+        }
+
+        for at in import.surplus.into_iter().chain(import.others) {
+            if self.has_faults && !is_replaced {
+                self.note_staying(&inheritable[at]);
+                self.retained.push(inheritable[at].clone());
+            } else {
+                self.report(Change::Removed, &user.entered[at], &user.entered[at]);
             }
         }
     }
 
     /// Skips rows that another source has, too. An entered copy would outlive the entry there, such as a disabled account.
-    fn rows_to_enter(&mut self, user: &User, entered: &[ListedUser]) -> Vec<usize> {
-        let mut foreign = Vec::new();
-        let mut imported = Vec::new();
-        for &at in &user.rows {
-            if self.states[at] == RowState::Existing && !is_among(&self.rows[at], entered) {
-                foreign.push(at);
-            } else {
-                imported.push(at);
-            }
-        }
+    fn rows_to_enter(&mut self, user: &User) -> Vec<usize> {
+        let is_foreign = |at: &usize| self.existing.contains(at) && !is_among(&self.rows[*at], &user.entered);
+        let (foreign, imported): (Vec<usize>, Vec<usize>) = user.rows.iter().copied().partition(is_foreign);
 
         // Either the other source stays in charge, or an export has listed its overruled entries beside the entered ones.
-        if imported.is_empty() == entered.is_empty() {
-            for at in &foreign {
-                self.states[*at] = RowState::Skipped;
-            }
+        if imported.is_empty() == user.entered.is_empty() {
+            self.skipped.extend(foreign);
             return imported;
         }
 
@@ -437,8 +391,8 @@ impl Diff {
         if let Some(source) = user.source
             && source != Source::Entered
             && self.overruling.len() < REPORTED_MAX
+            && let Some(row) = imported.first().map(|at| &self.rows[*at])
         {
-            let row = &self.rows[imported.first().copied().unwrap_or(user.rows[0])];
             let source = source.name();
             let problem = Problem::warning("overrules", "sip").at(row.line).value(&row.user.appearance.sip);
             let problem = problem.allowed(format!(
@@ -449,66 +403,60 @@ impl Diff {
         user.rows.clone()
     }
 
-    /// `before`: entered lines before the import. `others`: those that stay, of users who are not in the file.
-    fn finish(self, before: usize, others: ListSize, terms: Terms<'_>) -> Plan {
-        let Self { rows, states, problems, retained, overruling, held_back_among, new, changed, removed, .. } = self;
-        let valid = rows.len();
-        let rows = rows.into_iter().zip(states).filter(|(_, state)| *state != RowState::Skipped);
-        let mut users: Vec<ListedUser> = rows.map(|(row, _)| row.user).collect();
-        let skipped = skipped(valid - users.len());
-        users.extend(retained);
+    /// `valid_count` includes the rows that wait.
+    fn finish(self, valid_count: usize, extent: Extent) -> Plan {
+        let Self { terms, identities, problems, before_count: before, others: mut after, .. } = self;
+        let [removed, changed, new] = self.counts;
+        let unchanged = self.rows.len() - new - changed;
+        let rows = self.rows.into_iter().enumerate().filter(|(at, _)| !self.skipped.contains(at));
+        let mut users: Vec<ListedUser> = rows.map(|(_, row)| row.user).collect();
+        users.extend(self.retained);
 
-        let mut after = others;
         for user in &users {
             after.add_user(&user.appearance, &user.person);
         }
         let entered_after = after.people;
         let mut loss = Loss::detect(before, entered_after);
         // A file that changes many keys and also lacks many people is probably the wrong one.
-        if held_back_among.is_some_and(|extent| extent.are_many(removed.count)) {
-            loss = Some(Loss { before, after: before.saturating_sub(removed.count) });
+        if !identities.waiting.is_empty() && extent.are_many(removed) {
+            loss = Some(Loss { before, after: before.saturating_sub(removed) });
         }
         let loss = if terms.accept_loss { None } else { loss.map(held_back) };
-        let obstacle = after.too_large(new.count, changed.count, terms.voters).or(loss);
+        let obstacle = after.too_large(new, changed, terms.voters).or(loss);
 
         let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
-        let problems = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&overruling).chain(warnings);
+        let skipped = skipped(self.skipped.len());
+        let urgent = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&self.overruling);
+        let problems = urgent.chain(warnings).chain(&self.sharing);
         let view = ImportView {
-            is_entered: false,
-            users: valid,
-            new: new.count,
-            changed: changed.count,
-            unchanged: valid - new.count - changed.count,
-            removed: removed.count,
-            // Losses are listed first.
-            changes: [removed, changed, new]
-                .into_iter()
-                .flat_map(|changes| changes.reported)
-                .take(REPORTED_MAX)
-                .collect(),
+            users: valid_count,
+            new,
+            changed,
+            unchanged,
+            removed,
+            changes: self.reported.into_iter().flatten().take(REPORTED_MAX).collect(),
             // A row may have several.
             faults: faults.chunk_by(|one, next| one.line == next.line).count(),
             problems: problems.take(REPORTED_MAX).map(RowProblemView::from_problem).collect(),
             ..ImportView::default()
         };
-        Plan { users, view, entered_after, obstacle, ..Plan::default() }
+        Plan { identities, replaces: terms.replace, users, view, entered_after, obstacle, ..Plan::default() }
     }
 }
 
 /// A column that the file does not have changes nothing.
-fn complete(row: &mut ImportedRow, before: &Appearance) {
-    let appearance = &mut row.user.appearance;
+fn complete(appearance: &mut Appearance, absent: Absent, before: &Appearance) {
     // Lync sends the same line, whichever phone its user has.
-    if row.absent.line && (appearance.device == before.device || !is_generated(&before.sip)) {
+    if absent.line && (appearance.device == before.device || !is_generated(&before.sip)) {
         appearance.line.clone_from(&before.line);
     }
-    if row.absent.licensed {
+    if absent.licensed {
         appearance.licensed = before.licensed;
     }
-    if row.absent.partition {
+    if absent.partition {
         appearance.partition.clone_from(&before.partition);
     }
-    if row.absent.system {
+    if absent.system {
         appearance.system.clone_from(&before.system);
     }
 }
@@ -559,47 +507,37 @@ fn held_back(Loss { before, after }: Loss) -> Problem {
         .remedy("check that the file is complete; if the loss is meant, confirm it (--accept-loss, accept_loss=true)")
 }
 
-fn change(change: &str, user: &ListedUser, details: Vec<String>) -> ImportChangeView {
-    ImportChangeView {
-        change: change.to_owned(),
-        user: user.appearance.sip.clone(),
-        name: user.person.name.clone(),
-        person: None,
-        details,
+fn warn_of_sharer(warnings: &mut Vec<Problem>, row: &ImportedRow, other: &ListedUser) {
+    if warnings.len() < REPORTED_MAX && key(&row.user) != key(other) {
+        let warning = Problem::warning("station_shared", "device").at(row.line).value(&row.user.appearance.device);
+        warnings.push(warning.allowed(other.shares_phone()).remedy("if they do not share it, correct one of them"));
     }
 }
 
-fn place(user: &ListedUser) -> Vec<String> {
-    vec![format!("{} at {}", user.appearance.line, user.appearance.device)]
+/// Warns of the accounts of the people with these hashes of their addresses.
+fn ending_accounts(backend: &dyn Backend, leavers: &BTreeSet<u64>) -> Option<Problem> {
+    let mut names = Vec::new();
+    for account in backend.accounts().ok()?.load().ok()?.accounts() {
+        if account.user.as_deref().and_then(user_hash).is_some_and(|user| leavers.contains(&user)) {
+            names.push(account.name.clone());
+        }
+    }
+    if names.is_empty() {
+        return None;
+    }
+    let names = listed(&first_names(names, NAMED_MAX));
+    let warning = Problem::warning("accounts_end", "entry");
+    let warning = warning.allowed(format!("these accounts lose their person, and stop working: {names}"));
+    Some(warning.remedy("if one of these people stays, answer \"same person\", or import the row within a week"))
 }
 
 /// "device: 5101 → 5102"
-fn differences(before: &ListedUser, after: &ListedUser) -> Vec<String> {
-    let mut differences = Vec::new();
-    for ((name, before), (_, after)) in shown_fields(before).into_iter().zip(shown_fields(after)) {
-        if before != after {
-            differences.push(format!("{name}: {} → {}", or_none(before), or_none(after)));
-        }
-    }
-    differences
-}
-
-fn shown_fields(user: &ListedUser) -> [(&'static str, &str); 10] {
-    let ListedUser { appearance, person, .. } = user;
-    [
-        ("address", appearance.sip.as_str()),
-        ("line", appearance.line.as_str()),
-        ("device", appearance.device.as_str()),
-        ("partition", appearance.partition.as_deref().unwrap_or_default()),
-        ("phone system", appearance.system.as_deref().unwrap_or_default()),
-        ("licence", if appearance.licensed { "yes" } else { "no" }),
-        ("name", person.name.as_str()),
-        ("department", person.department.as_str()),
-        ("title", person.title.as_str()),
-        ("mail", person.mail.as_str()),
-    ]
-}
-
-fn or_none(text: &str) -> &str {
-    if text.is_empty() { "none" } else { text }
+fn detail(Difference { field, stored, sent }: &Difference) -> String {
+    let column = match *field {
+        "phone" => "device",
+        "mail address" => "mail",
+        other => other,
+    };
+    let [before, after] = [stored, sent].map(|text| if text.is_empty() { "none" } else { text });
+    format!("{column}: {before} → {after}")
 }

@@ -2,15 +2,13 @@
 
 use std::io;
 
-use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
-use lyncpin_admin::http::response::problem;
-use lyncpin_node::memory_limit::{NoRoom, Room};
+use lyncpin_node::memory_limit::Room;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::{NotText, Users};
 
 use crate::files::workbook::UsersSheet;
 use crate::files::workbook::process::{self, ReadError};
+use crate::routes::import_queue::NotReceived;
 
 /// The last three members are those of [`UsersSheet`], and empty for other files.
 #[derive(Default)]
@@ -22,33 +20,13 @@ pub(crate) struct Upload {
     pub is_ambiguous: bool,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum UploadError {
-    #[error(transparent)]
-    Workbook(#[from] ReadError),
-    #[error("{0}; divide the file, or raise the limit")]
-    NoRoom(#[from] NoRoom),
-}
-
-impl IntoResponse for UploadError {
-    fn into_response(self) -> Response {
-        let status = match self {
-            Self::NoRoom(_) | Self::Workbook(ReadError::TooLong | ReadError::OverLimit { .. }) => {
-                StatusCode::PAYLOAD_TOO_LARGE
-            }
-            Self::Workbook(_) => StatusCode::CONFLICT,
-        };
-        problem(status, self.to_string())
-    }
-}
-
 impl Upload {
     pub async fn from_file(
         name: String,
         bytes: Vec<u8>,
         sheet: Option<String>,
         limits: &Users,
-    ) -> Result<Self, UploadError> {
+    ) -> Result<Self, NotReceived> {
         if !NotText::is_workbook(&bytes) {
             return Ok(Self { name, bytes, ..Self::default() });
         }
