@@ -161,11 +161,11 @@ def open_users(site: Site) -> Browser:
 
 
 def upgrade_without_a_question(site: Site) -> None:
-    """Begins with release 0.5.0, which has made two people of Bert, and returns to it."""
+    """Begins with release 0.5.0, and returns to it. The two Berts have no addresses, so they stay two people."""
     provider = OidcProvider(site, PAGES)
     site.configure(settings(provider))
     site.use_table("file", "sip,line,device,name\nd@contoso.com,tel:5104,5104,Dora\ne@contoso.com,tel:5105,5105,\n")
-    table = "Name,Extension,E-Mail\nAnna Berg,5101,anna@contoso.com\nBert,5102,bert@contoso.com\nBert,5103,bert@contoso.com\n,5106,\n"
+    table = "Name,Extension,E-Mail\nAnna Berg,5101,anna@contoso.com\nBert,5102,\nBert,5103,\n,5106,\n"
     site.import_users(table)
     people = {f"510{n}": with_account(site, f"u{n}", f"510{n}") for n in range(2, 7)} | {
         "5101": at_phone(provider, "anna", "5101")
