@@ -63,8 +63,9 @@ class Office:
         self.staff.append(Employee(self.count, name, phone, surname, surname))
 
     def table(self) -> str:
-        """It also has a driver, who has no phone."""
-        driver = Employee(999, "Dave Driver", 0, "dave", "dave").cells() | {"line": "", "device": "", "Extension": ""}
+        """It also has a driver, whose phone is empty or a failed look-up."""
+        driver = Employee(999, "Dave Driver", 0, "dave", "dave").cells()
+        driver |= {"line": "", "device": "", "Extension": "#N/A" if "Work Email" in self.columns else ""}
         rows = [
             ",".join(cells[column] for column in self.columns) for cells in [driver, *map(Employee.cells, self.staff)]
         ]

@@ -10,6 +10,7 @@ use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{Appearance, Directory, user_hash};
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Person};
+use lyncpin_proto::text::plural::counted;
 use serde::{Deserialize, Serialize};
 
 use super::columns::SIP;
@@ -18,6 +19,7 @@ use super::csv;
 use super::import_columns::{ColumnChoice, ImportTable};
 use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, problem_of, whole};
 use super::row::{Absent, Place, Row};
+use super::spreadsheet::is_error_value;
 use crate::identity::Description;
 use crate::view::ImportColumnView;
 
@@ -45,6 +47,13 @@ pub struct ImportedRow {
     pub line: Option<usize>,
 }
 
+impl ImportedRow {
+    /// Whether a formula has failed to find the phone. The row then only shows that its person has not left.
+    pub(crate) fn lacks_phone(&self) -> bool {
+        is_error_value(&self.user.appearance.device)
+    }
+}
+
 /// How a file is read.
 pub struct ImportRules<'r> {
     pub bytes_max: usize,
@@ -59,7 +68,7 @@ pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
     let rules =
         ImportRules { bytes_max: usize::MAX, users_max, columns: &ColumnChoice::default(), plan: &DialPlan::default() };
     let (mut rows, problems, _) = import_rows(name, bytes.to_vec(), &rules);
-    rows.retain(|row| !row.is_disabled);
+    rows.retain(|row| !row.is_disabled && !row.lacks_phone());
     Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), problems }
 }
 
@@ -85,6 +94,14 @@ pub(crate) fn import_rows(
         let warning = found.table.field(SIP).is_none().then(without_addresses);
         let phones = found.phones(rules.plan);
         let (mut rows, mut problems) = csv::read_rows(found.table, phones, text, file, rows_max, problems_max);
+        // The formula that has failed for a phone often fills further cells.
+        for row in rows.iter_mut().filter(|row| is_error_value(&row.appearance.device)) {
+            for cell in [&mut row.appearance.sip, &mut row.person.name, &mut row.person.mail] {
+                if is_error_value(cell) {
+                    cell.clear();
+                }
+            }
+        }
         give_addresses(&mut rows, found.is_users_file);
         for row in &mut rows {
             complete(row, found.is_users_file, rules.plan);
@@ -107,14 +124,14 @@ fn without_addresses() -> Problem {
 }
 
 /// Generates an address for each person who has none. Rows get the same one if they have the same employee id, or the
-/// same name and mail address. In the form of a users file, only a disabled person may lack an address.
+/// same name and mail address. In the form of a users file, only a row that gives no phone may lack an address.
 fn give_addresses(rows: &mut [Row], is_users_file: bool) {
     let generated = rows.iter().map(|row| &row.appearance.sip).filter(|sip| is_generated(sip));
     let mut taken = generated.filter_map(|sip| user_hash(sip)).collect();
     let mut first_rows = BTreeMap::new();
     for at in 0..rows.len() {
         let Row { appearance, person, employee_id, is_disabled, .. } = &rows[at];
-        if !appearance.sip.is_empty() || (is_users_file && !is_disabled) {
+        if !appearance.sip.is_empty() || (is_users_file && !is_disabled && !is_error_value(&appearance.device)) {
             continue;
         }
         let key = match employee_id {
@@ -148,10 +165,20 @@ fn valid_rows(
     users_max: usize,
 ) -> (Vec<ImportedRow>, Vec<Problem>) {
     let refused = |rule, allowed: String, hint: &str| (Vec::new(), whole(path, rule, allowed, hint).1);
-    let mut disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
+    let disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
     if rows.len() > users_max {
         let allowed = format!("the file has more than users_max = {users_max} users");
         return refused("too_many_users", allowed, "raise [users] users_max (up to 200000), or import fewer users");
+    }
+
+    let has_address = |row: &Row| row.appearance.faults().all(|fault| fault.field() != Some("sip"));
+    let phoneless =
+        Vec::from_iter(rows.extract_if(.., |row| is_error_value(&row.appearance.device) && has_address(row)));
+    if let Some(first) = phoneless.first() {
+        let warning = Problem::warning("no_value", "").value(counted(phoneless.len(), "row"));
+        let warning = warning.allowed("rows whose phone is an error such as #N/A are skipped, first this one");
+        let remedy = "a listed person keeps the present phone; to take it away, empty the cell and replace the list";
+        problems.push(first.locate(warning.remedy(remedy), Some("device")));
     }
 
     rows.retain(|row| {
@@ -177,7 +204,7 @@ fn valid_rows(
 
     problems.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
     sort(&mut problems);
-    rows.append(&mut disabled);
+    rows.extend(phoneless.into_iter().chain(disabled));
     (rows.into_iter().map(imported_row).collect(), problems)
 }
 
@@ -199,7 +226,7 @@ fn faults_of_row(row: &Row) -> Vec<Problem> {
         faults.retain(|fault| fault.key != "line");
     }
     if faults.is_empty() {
-        // `#N/A` must not replace a phone that works.
+        // `4.93E+11` must not replace a phone that works.
         faults.extend(damage.map(|problem| Problem { severity: Severity::Fault, ..problem }));
     }
     faults

@@ -259,3 +259,30 @@ async fn a_disabled_leaver_does_not_become_a_successor_with_her_address_and_surn
         assert_eq!((people.phones_of("anna").len(), people.users_at("5101").len()), (0, 1));
     }
 }
+
+#[tokio::test]
+async fn a_failed_formula_keeps_the_phone_of_its_person_and_no_leaver() {
+    for header in ["Name,Extension,Note", "Name,Extension,E-Mail", "Name,Extension,sip"] {
+        for (cell, replace, phones) in [("a@x.test", true, 2), ("#N/A", true, 2), ("a@x.test", false, 3)] {
+            let people = imported(&format!("{header}\nAnna,5101,a@x.test\nBert,5102,b@x.test\n")).await;
+            let next = format!("{header}\nAnna,#N/A,{cell}\nDave,#REF!,#REF!\nCarl,5103,c@x.test\n");
+            let problems = people.preview(&next, replace, &Answers::default()).view.problems;
+            assert!(problems.iter().any(|one| one.value.as_deref() == Some("2 rows")), "{problems:?}");
+            people.import_table(&next, replace, &Answers::default()).await;
+            assert_eq!(
+                (people.phones_of("anna").concat().as_str(), people.list.entries().count()),
+                ("5101", phones),
+                "{next}"
+            );
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_successor_with_a_failed_formula_inherits_no_phone() {
+    for successor in ["", "all"] {
+        let people = imported(&file("Anna")).await;
+        people.import_table(&file("Carl").replace("5101", "#N/A"), false, &answers("successor", successor)).await;
+        assert_eq!(people.users_at("5101"), []);
+    }
+}

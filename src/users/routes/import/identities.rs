@@ -248,10 +248,12 @@ impl Sides {
         for (person, result) in self.people.iter().zip(&comparison.results) {
             let MatchResult::Same(groups) = result else { continue };
             let (before, now) = (&person.description, &self.groups[groups[0]].description);
-            let is_move_by_name = !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
+            let row = &rows[self.positions[groups[0]][0]];
+            let is_move_by_name =
+                !row.lacks_phone() && !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
             if is_move_by_name && person.without_row == WithoutRow::Stays && person.stake != Stake::Nothing {
                 let warning = Problem::warning("moved_by_name", "name")
-                    .at(rows[self.positions[groups[0]][0]].line)
+                    .at(row.line)
                     .allowed(format!("a listed person has this name, and moves to this phone: {before}"))
                     .remedy("if they are two people, import the earlier person's row alone, and then both rows");
                 warnings.push(warning);
@@ -279,15 +281,15 @@ impl Sides {
             let is_only_entered = person.without_row != WithoutRow::CannotWait;
             let groups = match result {
                 MatchResult::Same(groups) => groups.as_slice(),
-                MatchResult::Replaced(group) if is_only_entered => std::slice::from_ref(group),
-                MatchResult::Replaced(_) => continue,
+                MatchResult::Replaced(_) if !is_only_entered => continue,
+                MatchResult::Replaced(at) if !rows[self.positions[*at][0]].lacks_phone() => std::slice::from_ref(at),
                 MatchResult::HeldBack(groups) => {
                     for at in self.rows_of(groups) {
                         is_left_out[at] = true;
                     }
                     continue;
                 }
-                MatchResult::Disabled | MatchResult::Absent => {
+                MatchResult::Disabled | MatchResult::Absent | MatchResult::Replaced(_) => {
                     let is_disabled = *result == MatchResult::Disabled;
                     let is_displaced = is_only_entered && stated.contains_key(&person.address);
                     identities.note_without_row(person, is_disabled, is_displaced);

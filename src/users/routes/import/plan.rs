@@ -142,7 +142,7 @@ impl Plan {
         terms: Terms<'_>,
     ) -> Self {
         let results = sides.compare(&rows, answered);
-        let valid = rows.iter().filter(|row| !row.is_disabled).count();
+        let valid = rows.iter().filter(|row| !row.is_disabled && !row.lacks_phone()).count();
         problems.extend(sides.moves_by_name(&results, &rows));
         let extent = sides.extent;
         let identities = sides.apply(results, &mut rows);
@@ -171,6 +171,8 @@ pub(super) fn key(user: &ListedUser) -> u64 {
 #[derive(Default)]
 struct User {
     rows: Vec<usize>,
+    /// A further row has an error instead of a phone.
+    lacks_phone: bool,
     /// Number of entered lines.
     entered_count: usize,
     /// Those that are read so far.
@@ -217,9 +219,12 @@ struct Diff<'d> {
 }
 
 impl Diff<'_> {
-    /// Groups the rows by their users.
+    /// Groups the rows by their users, and takes out those without a phone.
     fn read_rows(&mut self) -> BTreeMap<u64, User> {
         let mut users: BTreeMap<u64, User> = BTreeMap::new();
+        for row in self.rows.extract_if(.., |row| row.lacks_phone()) {
+            users.entry(key(&row.user)).or_default().lacks_phone = true;
+        }
         for (at, row) in self.rows.iter().enumerate() {
             users.entry(key(&row.user)).or_default().rows.push(at);
             let first = *self.phones.entry(row.user.appearance.phone_hash()).or_insert(at);
@@ -367,7 +372,7 @@ impl Diff<'_> {
         }
 
         for at in import.surplus.into_iter().chain(import.others) {
-            if self.has_faults && !is_replaced {
+            if (self.has_faults || user.lacks_phone) && !is_replaced {
                 self.note_staying(&inheritable[at]);
                 self.retained.push(inheritable[at].clone());
             } else {
