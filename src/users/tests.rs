@@ -79,7 +79,7 @@ async fn a_file_that_is_saved_while_the_one_before_is_being_stored_replaces_that
     let first = a.local_file();
     a.take_file(user_list(&["alice 5101", "bob 5102"]), FileRead::WhileRunning).await;
     for file in [first, a.local_file()] {
-        a.with_own_file(|present| *present = file);
+        *a.local_file.lock() = file;
         publish(&a).await;
     }
     assert_eq!(served(&a).await, ["alice 5101", "bob 5102"]);
