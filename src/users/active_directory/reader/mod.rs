@@ -449,7 +449,6 @@ mod tests {
 
     use tokio::time::{advance, sleep};
 
-    use super::super::connection::Connection;
     use super::contacts::DELAY_MIN as CONTACTS_DELAY_MIN;
     use super::*;
 
