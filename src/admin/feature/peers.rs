@@ -51,8 +51,15 @@ pub enum PeerRequest {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TurnRequest {
-    Take { process: u64, hold_s: u64 },
-    End { process: u64 },
+    /// The turn ends after `hold_s`, and the drain after `drain_s` if that is given.
+    Take {
+        process: u64,
+        hold_s: u64,
+        drain_s: Option<u64>,
+    },
+    End {
+        process: u64,
+    },
 }
 
 /// A part of a failover rehearsal that a node performs on request.

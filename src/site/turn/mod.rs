@@ -3,9 +3,12 @@
 //! | a turn for | ends when |
 //! |---|---|
 //! | settings | the node serves again, or is fenced |
-//! | a stop | the machine's next process works, an administrator cancels it, or its time is over |
+//! | preparing a stop | the command no longer renews it |
+//! | a permitted stop | the machine's next process works, or an administrator cancels it |
 //!
-//! A node whose turn ends before it has stopped accepts users again. The turn only excludes the other machines.
+//! A reboot may follow its permission at any time, so time never passes that turn to another machine. Only the drain ends
+//! by time. New settings then apply beside the turn, so that a forgotten one does not block them.
+//!
 //! Whether a stop is harmless is decided by [`lyncpin_admin::stop`], also after a machine has not come back.
 
 pub mod contacts;
@@ -36,8 +39,10 @@ pub(crate) use self::record::{pass_on, take_for_settings};
 
 /// A load balancer needs this long to use a node again. Only then may the other node leave.
 pub const BALANCER_DELAY: Duration = Duration::from_secs(3);
-/// The longest turn that one request can take.
+/// The longest time that a request can name.
 pub const HOLD_MAX: Duration = Duration::from_secs(24 * 3_600);
+/// The length of a turn that only a restart ends. It is a time, a century, because a node of 0.7.0 ends every turn by time.
+const UNTIL_RESTART_S: u64 = 100 * 365 * 24 * 3_600;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Why a request has not changed the turn.
@@ -56,8 +61,8 @@ pub struct StopTurn {
     pair: ClusterNode,
     /// `None`: this is the witness. It writes no records, so it sends its requests to a node.
     node: Option<(Records, Weak<dyn Backend>)>,
-    /// This node has taken the turn, and must accept users again if it loses the turn.
-    is_held: AtomicBool,
+    /// This node's turn covers a drain, which the node must end afterwards.
+    covers_drain: AtomicBool,
 }
 
 impl Feature for StopTurn {
@@ -70,21 +75,22 @@ impl StopTurn {
     /// `None`: the node is single, or serves alone.
     pub fn new(context: &Context<'_>) -> Option<Self> {
         let node = Some((context.node.records.clone(), context.backend.clone()));
-        Some(Self { pair: context.node.pair.clone()?, node, is_held: AtomicBool::new(false) })
+        Some(Self { pair: context.node.pair.clone()?, node, covers_drain: AtomicBool::new(false) })
     }
 
     pub fn for_witness(pair: ClusterNode) -> Self {
-        Self { pair, node: None, is_held: AtomicBool::new(false) }
+        Self { pair, node: None, covers_drain: AtomicBool::new(false) }
     }
 
-    async fn take(&self, hold_s: u64) -> Result<Done, NotDone> {
+    async fn take(&self, hold_s: u64, until_restart: bool) -> Result<Done, NotDone> {
         if !(1..=HOLD_MAX.as_secs()).contains(&hold_s) {
             return Err(NotDone::refused(TurnError::Length));
         }
         if let Some(cut) = contacts::find_cut(&self.pair).await {
             return Err(NotDone::Failed(cut.says));
         }
-        self.request(TurnRequest::Take { process: *THIS_PROCESS, hold_s }).await?;
+        let turn_s = if until_restart { UNTIL_RESTART_S } else { hold_s };
+        self.request(TurnRequest::Take { process: *THIS_PROCESS, hold_s: turn_s, drain_s: Some(hold_s) }).await?;
         Ok(Done::new("this machine has the turn to stop"))
     }
 
@@ -101,19 +107,6 @@ impl StopTurn {
         }
         self.request(TurnRequest::End { process }).await?;
         Ok(Done::new("no machine has the turn to stop"))
-    }
-
-    /// Ends this node's turn, because its drain has been cancelled.
-    pub async fn give_back(&self) {
-        if self.is_here() {
-            // Err: the turn ends when its time is over.
-            let _ = self.request(TurnRequest::End { process: *THIS_PROCESS }).await;
-            self.is_held.store(false, Ordering::Relaxed);
-        }
-    }
-
-    fn is_here(&self) -> bool {
-        planned_stop(self.pair.replica()).is_some_and(|(_, stop)| stop.process == *THIS_PROCESS)
     }
 
     async fn request(&self, request: TurnRequest) -> Result<(), NotDone> {
@@ -133,9 +126,10 @@ impl StopTurn {
     pub async fn answer(&self, machine: &str, request: TurnRequest) -> Result<(), NotDone> {
         let Some((records, _)) = &self.node else { return Err(NotDone::failed(TurnError::NoNode)) };
         let edited = match request {
-            TurnRequest::Take { process, hold_s } => {
-                let until_ms = now_ms().saturating_add(hold_s.saturating_mul(1_000));
-                record::take_for_stop(records, machine, PlannedStop { process, until_ms }).await
+            TurnRequest::Take { process, hold_s, drain_s } => {
+                let after = |seconds: u64| now_ms().saturating_add(seconds.saturating_mul(1_000));
+                let stop = PlannedStop { process, until_ms: after(hold_s), drain_until_ms: drain_s.map(after) };
+                record::take_for_stop(records, machine, stop).await
             }
             TurnRequest::End { process } => record::end_stop(records, move |stop| stop.process == process).await,
         };
@@ -153,7 +147,7 @@ impl StopTurn {
             match &self.node {
                 Some((records, backend)) => {
                     self.end_if_expired(records).await;
-                    self.undrain_if_lost(backend).await;
+                    self.undrain_if_over(backend).await;
                 }
                 None => self.end_if_restarted().await,
             }
@@ -167,16 +161,17 @@ impl StopTurn {
         }
     }
 
-    async fn undrain_if_lost(&self, backend: &Weak<dyn Backend>) {
-        let is_here = self.is_here();
-        let was_here = self.is_held.swap(is_here, Ordering::Relaxed);
+    async fn undrain_if_over(&self, backend: &Weak<dyn Backend>) {
+        let stop = planned_stop(self.pair.replica());
+        let is_covered = stop.is_some_and(|(_, stop)| stop.process == *THIS_PROCESS && !stop.is_overdue());
+        let was_covered = self.covers_drain.swap(is_covered, Ordering::Relaxed);
         // Err: the process is being stopped.
-        if was_here
-            && !is_here
+        if was_covered
+            && !is_covered
             && let Some(backend) = backend.upgrade()
             && backend.execute(AdminCommand::Undrain).await.is_ok()
         {
-            backend.record(Entry::new(Kind::Node, "takes users, because its turn has ended without a stop"));
+            backend.record(Entry::new(Kind::Node, "takes users, because no stop has followed its drain"));
         }
     }
 
@@ -194,13 +189,11 @@ impl StopTurn {
 /// Shows in the status which machine has the turn to stop.
 pub fn trouble(pair: &ClusterNode) -> Option<TroubleView> {
     let (holder, stop) = planned_stop(pair.replica())?;
-    Some(TroubleView {
-        what: format!("{TURN_PREFIX}{holder}"),
-        says: format!("{holder} has the turn to stop"),
-        remedy: format!(
-            "other machines and new settings wait until it has restarted, at most until {} UTC. `lyncpin ctl \
-             prepare-stop --cancel` ends the turn",
-            utc(stop.until_ms)
-        ),
-    })
+    let mut remedy = "other machines wait until it has restarted. Restart it, or run `lyncpin ctl prepare-stop \
+                      --cancel` there; if it is down, run that on another machine"
+        .to_owned();
+    if !stop.is_overdue() {
+        remedy += &format!(". New settings wait at most until {} UTC", utc(stop.drain_end_ms()));
+    }
+    Some(TroubleView { what: format!("{TURN_PREFIX}{holder}"), says: format!("{holder} has the turn to stop"), remedy })
 }

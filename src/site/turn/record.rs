@@ -3,6 +3,7 @@
 use std::hash::{BuildHasher, RandomState};
 use std::sync::LazyLock;
 
+use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{FencedStore, RecordBody, Records, part_of};
@@ -20,6 +21,9 @@ struct Turn {
     /// `None`: the node replaces its gateway for new settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     stop: Option<PlannedStop>,
+    /// The node that replaces its gateway for new settings while the stop is overdue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    settings_node: Option<String>,
 }
 
 impl RecordBody for Turn {
@@ -31,6 +35,19 @@ impl RecordBody for Turn {
 pub(super) struct PlannedStop {
     pub process: u64,
     pub until_ms: u64,
+    /// `None`: the drain lasts as long as the turn.
+    pub drain_until_ms: Option<u64>,
+}
+
+impl PlannedStop {
+    pub fn drain_end_ms(self) -> u64 {
+        self.drain_until_ms.unwrap_or(self.until_ms)
+    }
+
+    /// Whether the machine should have restarted by now.
+    pub fn is_overdue(self) -> bool {
+        self.drain_end_ms() <= now_ms()
+    }
 }
 
 /// Why the turn is not free.
@@ -42,35 +59,74 @@ pub(super) enum Taken {
     ForSettings(String),
 }
 
-impl Turn {
-    /// Whether this node has the turn, and its restart is behind it.
-    fn is_used_by(&self, node: &str) -> bool {
-        self.node == node && self.stop.is_none_or(|stop| stop.process != *THIS_PROCESS)
+/// The content of the record, by purpose.
+#[derive(Clone, Default, PartialEq)]
+struct Holders {
+    stop: Option<(String, PlannedStop)>,
+    settings: Option<String>,
+}
+
+impl Holders {
+    fn from_record(turn: Option<&Turn>) -> Self {
+        let Some(turn) = turn else { return Self::default() };
+        match turn.stop {
+            Some(stop) => Self { stop: Some((turn.node.clone(), stop)), settings: turn.settings_node.clone() },
+            None => Self { stop: None, settings: Some(turn.node.clone()) },
+        }
     }
 
-    /// A fenced node loses a turn for settings. It keeps one for a stop, because a reboot fences it, too.
-    fn is_lost(&self, records: &Records) -> bool {
-        self.stop.is_none() && !records.store().members().iter().any(|member| *member.node == *self.node)
+    fn into_edit(self) -> Edit<Turn> {
+        match (self.stop, self.settings) {
+            (Some((node, stop)), settings_node) => Edit::Put(Turn { node, stop: Some(stop), settings_node }),
+            (None, Some(node)) => Edit::Put(Turn { node, stop: None, settings_node: None }),
+            (None, None) => Edit::Remove,
+        }
+    }
+
+    /// Frees the turns of this node whose restart is behind it. Returns whether it had one.
+    fn free_used(&mut self, node: &str) -> bool {
+        let stop = self.stop.take_if(|(holder, stop)| holder == node && stop.process != *THIS_PROCESS);
+        let settings = self.settings.take_if(|holder| holder == node);
+        stop.is_some() || settings.is_some()
     }
 }
 
-fn read(store: &dyn FencedStore) -> Option<Turn> {
-    part_of::<Turn, Turn>(&store.read(KEY)?).ok()
+fn read(store: &dyn FencedStore) -> Holders {
+    let turn = store.read(KEY).and_then(|record| part_of::<Turn, Turn>(&record).ok());
+    Holders::from_record(turn.as_ref())
+}
+
+async fn edit(records: &Records, change: impl Fn(&mut Holders) -> Result<(), Taken>) -> Result<(), EditError<Taken>> {
+    let decide = |turn: Option<&Turn>| {
+        let before = Holders::from_record(turn);
+        let mut holders = before.clone();
+        // A fenced node loses a turn for settings. It keeps one for a stop, because a reboot fences it, too.
+        holders.settings.take_if(|node| !records.store().members().iter().any(|member| *member.node == **node));
+        change(&mut holders)?;
+        if holders == before { Ok(Edit::Keep) } else { Ok(holders.into_edit()) }
+    };
+    records.edit(KEY, decide).await
 }
 
 /// The machine that has the turn to stop, according to this copy of the records.
 pub(super) fn planned_stop(store: &dyn FencedStore) -> Option<(String, PlannedStop)> {
-    let turn = read(store)?;
-    Some((turn.node, turn.stop?))
+    read(store).stop
 }
 
 /// False: the turn is taken, or there is no quorum.
 pub(crate) async fn take_for_settings(records: &Records, node: &str) -> bool {
-    let decide = |turn: Option<&Turn>| match turn {
-        Some(turn) if !turn.is_used_by(node) && !turn.is_lost(records) => Err(()),
-        _ => Ok(Edit::Put(Turn { node: node.to_owned(), stop: None })),
+    let take = |holders: &mut Holders| {
+        holders.free_used(node);
+        if holders.stop.as_ref().is_some_and(|(_, stop)| !stop.is_overdue()) {
+            return Err(Taken::ForStop);
+        }
+        if let Some(other) = &holders.settings {
+            return Err(Taken::ForSettings(other.clone()));
+        }
+        holders.settings = Some(node.to_owned());
+        Ok(())
     };
-    records.edit(KEY, decide).await.is_ok()
+    edit(records, take).await.is_ok()
 }
 
 /// Takes or renews the turn. A renewal never shortens it, because an earlier command may rely on it.
@@ -79,20 +135,23 @@ pub(super) async fn take_for_stop(
     machine: &str,
     wanted: PlannedStop,
 ) -> Result<(), EditError<Taken>> {
-    let decide = |turn: Option<&Turn>| {
-        if let Some(turn) = turn {
-            match turn.stop {
-                None if !turn.is_lost(records) => return Err(Taken::ForSettings(turn.node.clone())),
-                Some(_) if turn.node != machine => return Err(Taken::ForStop),
-                Some(held) if held.process == wanted.process && held.until_ms >= wanted.until_ms => {
-                    return Ok(Edit::Keep);
-                }
-                _ => {}
-            }
+    let take = |holders: &mut Holders| {
+        if let Some(node) = &holders.settings {
+            return Err(Taken::ForSettings(node.clone()));
         }
-        Ok(Edit::Put(Turn { node: machine.to_owned(), stop: Some(wanted) }))
+        let mut stop = wanted;
+        match &holders.stop {
+            Some((holder, _)) if holder != machine => return Err(Taken::ForStop),
+            Some((_, held)) if held.process == wanted.process => {
+                stop.until_ms = held.until_ms.max(wanted.until_ms);
+                stop.drain_until_ms = Some(held.drain_end_ms().max(wanted.drain_end_ms()));
+            }
+            _ => {}
+        }
+        holders.stop = Some((machine.to_owned(), stop));
+        Ok(())
     };
-    records.edit(KEY, decide).await
+    edit(records, take).await
 }
 
 /// Ends the turn for a stop, if it is the one that is meant.
@@ -100,21 +159,21 @@ pub(super) async fn end_stop(
     records: &Records,
     is_meant: impl Fn(PlannedStop) -> bool,
 ) -> Result<(), EditError<Taken>> {
-    let decide = |turn: Option<&Turn>| match turn {
-        Some(Turn { stop: Some(stop), .. }) if is_meant(*stop) => Ok(Edit::Remove),
-        _ => Ok(Edit::Keep),
+    let end = |holders: &mut Holders| {
+        holders.stop.take_if(|(_, stop)| is_meant(*stop));
+        Ok(())
     };
-    records.edit(KEY, decide).await
+    edit(records, end).await
 }
 
 /// Frees the turn if this node has used it. Call it regularly while the node serves.
 pub(crate) async fn pass_on(records: &Records, node: &str) {
-    let decide = |turn: Option<&Turn>| match turn {
-        Some(turn) if turn.is_used_by(node) => Ok(Edit::Remove),
-        _ => Err(()),
+    let free = |holders: &mut Holders| {
+        holders.free_used(node);
+        Ok(())
     };
-    if read(records.store().as_ref()).is_some_and(|turn| turn.is_used_by(node)) {
+    if read(records.store().as_ref()).free_used(node) {
         // Err: the next call tries again.
-        let _ = records.edit(KEY, decide).await;
+        let _ = edit(records, free).await;
     }
 }

@@ -27,6 +27,9 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
 struct NewTurn {
     /// The turn ends by itself after this many seconds, at most 86400.
     hold_s: u64,
+    /// Keep the turn until this machine has restarted. After `hold_s`, only its drain ends, and new settings apply again.
+    #[serde(default)]
+    until_restart: bool,
 }
 
 impl RequestBody for NewTurn {
@@ -41,7 +44,7 @@ impl RequestBody for NewTurn {
 )]
 async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> Response {
     let backend = state.backend();
-    answer(async { backend.feature::<StopTurn>()?.take(turn.hold_s).await }.await)
+    answer(async { backend.feature::<StopTurn>()?.take(turn.hold_s, turn.until_restart).await }.await)
 }
 
 /// End the turn of this machine, or of one that does not answer.

@@ -33,6 +33,19 @@ fn shows_turn(status: &Value) -> bool {
     status["cluster"]["troubles"].to_string().contains("has the turn")
 }
 
+async fn change_settings(pair: &Pair) {
+    let change = json!({ "base": 0, "sections": { "history": { "days_max": 7 } } });
+    assert_eq!(ask(pair.admin_address(1), "", "POST", "/api/v1/settings", change).await.0, 200);
+}
+
+async fn until_both_use(pair: &Pair, version: u64) {
+    let both_use = async || {
+        let (_, view) = ask(pair.admin_address(1), "", "GET", "/api/v1/settings", Value::Null).await;
+        view["nodes"][0]["version"] == version && view["nodes"][1]["version"] == version
+    };
+    WAIT.every_ms(200).until_async(format!("both nodes use version {version}"), both_use).await;
+}
+
 /// Runs the command and a restart on these machines at once.
 async fn restart_at_once(pair: &Pair, ids: &[u32]) {
     let away = Cell::new(None);
@@ -84,6 +97,8 @@ fn without_the_witness_a_drain_succeeds_but_nothing_permits_the_stop() {
         pair.spawn(3);
         prepare(&pair, 1, "1h").await;
         pair.order(1, "undrain").await;
+        is_refused(&pair, 2, "node1 has the turn to stop").await;
+        assert!(pair.ctl(1, &["prepare-stop", "--cancel"]).await.0);
         until_ready(&pair, 2).await;
     });
 }
@@ -114,29 +129,35 @@ fn a_turn_outlasts_a_repeated_command_and_excludes_machines_and_settings() {
         let at = pair.admin_address(1);
         prepare(&pair, 3, "1h").await;
         let turn = pair.until_status(1, shows_turn).await;
-        let change = json!({ "base": 0, "sections": { "history": { "days_max": 7 } } });
-        assert_eq!(ask(at, "", "POST", "/api/v1/settings", change).await.0, 200);
+        change_settings(&pair).await;
         prepare(&pair, 3, "1s").await;
         is_refused(&pair, 1, "the witness has the turn to stop").await;
         assert_eq!(ask(at, "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await.0, 409);
         let end = |status: &Value| status["cluster"]["troubles"][0]["remedy"].to_string();
         pair.until_status(1, |status| shows_turn(status) && end(status) >= end(&turn)).await;
-        let both_use = async |version: u64| {
-            let (_, view) = ask(at, "", "GET", "/api/v1/settings", Value::Null).await;
-            view["nodes"][0]["version"] == version && view["nodes"][1]["version"] == version
-        };
-        WAIT.every_ms(200).until_async("the settings wait", async || both_use(0).await).await;
+        until_both_use(&pair, 0).await;
         assert!(pair.ctl(3, &["prepare-stop", "--cancel"]).await.0);
-        WAIT.every_ms(200).until_async("the settings are in use", async || both_use(1).await).await;
+        until_both_use(&pair, 1).await;
     });
 }
 
 #[test]
-fn an_abandoned_turn_ends_by_itself_and_so_does_its_drain() {
+fn after_its_hold_a_turn_admits_users_and_settings_but_no_other_stop() {
     run(async {
         let pair = Pair::start(1).await;
-        prepare(&pair, 1, "1s").await;
-        until_ready(&pair, 2).await;
+        for id in [3, 1] {
+            prepare(&pair, id, "1s").await;
+            pair.until_status(2, |status| shows_turn(status) && !status.to_string().contains("settings wait")).await;
+            pair.until_status(1, |status| status["node"]["service"]["is_draining"] == false).await;
+            if id == 1 {
+                change_settings(&pair).await;
+                until_both_use(&pair, 1).await;
+            }
+            is_refused(&pair, 2, "has the turn to stop").await;
+            pair.end(id).await;
+            pair.spawn(id);
+            until_ready(&pair, 2).await;
+        }
     });
 }
 

@@ -1,7 +1,7 @@
 //! `lyncpin ctl prepare-stop`: exits with 0 only if this machine may stop, and no other one will.
 //!
 //! ```text
-//! check ─▶ take the turn ─▶ check ─▶ drain ─▶ check ─▶ keep the turn for --hold ─▶ check
+//! check ─▶ take the turn ─▶ check ─▶ drain ─▶ check ─▶ keep it until a restart ──▶ check
 //!   ▲                                                                                │
 //!   └────────────────────── after any obstacle, until --timeout ─────────────────────┘
 //! ```
@@ -39,7 +39,7 @@ pub(crate) struct PrepareStop {
     /// Fail if the machine may still not stop after this time.
     #[arg(long, value_name = "TIME", value_parser = duration::parse, default_value = "1h")]
     timeout: Duration,
-    /// If the machine has not restarted after this time, its turn and its drain end. At most 24h.
+    /// If the machine has not restarted after this time, its drain ends, and new settings apply again. It keeps the turn. At most 24h.
     #[arg(long, value_name = "TIME", value_parser = duration::parse, default_value = "30m")]
     hold: Duration,
     /// End the turn of this machine, or of one that does not answer.
@@ -110,7 +110,7 @@ impl Machine {
             return self.drain();
         }
         let drained = self.with_lease(|| self.drain())?;
-        self.take_turn(hold)?;
+        self.keep_turn(&cluster, hold)?;
         self.confirm(drained)
     }
 
@@ -139,6 +139,16 @@ impl Machine {
 
     fn take_turn(&self, hold: Duration) -> Result<(), Failed> {
         self.call.send(Method::Post, TURN, json!({ "hold_s": hold.as_secs() }).to_string().as_bytes()).map(drop)
+    }
+
+    /// Keeps the turn until the restart. A process of 0.7.0 cannot do that, so it takes its longest turn.
+    fn keep_turn(&self, cluster: &ClusterView, hold: Duration) -> Result<(), Failed> {
+        let report = self.among(cluster).and_then(|machine| machine.says.as_ref());
+        if report.is_some_and(|report| report.version.starts_with("0.7.")) {
+            return self.take_turn(HOLD_MAX);
+        }
+        let turn = json!({ "hold_s": hold.as_secs(), "until_restart": true });
+        self.call.send(Method::Post, TURN, turn.to_string().as_bytes()).map(drop)
     }
 
     /// Takes the turn, and renews it during this work.

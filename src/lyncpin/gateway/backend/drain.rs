@@ -19,7 +19,7 @@ use lyncpin_node::actor::tasks::has_panicked;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::text::plural::counted;
-use lyncpin_site::turn::{StopTurn, contacts};
+use lyncpin_site::turn::contacts;
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -131,9 +131,6 @@ impl NodeBackend {
             _ => {
                 set_drained(&self.node, false);
                 self.drain_state.set_ended(None);
-                if let Ok(turn) = (self as &dyn Backend).feature::<StopTurn>() {
-                    turn.give_back().await;
-                }
                 Ok(Done::new("takes users again"))
             }
         }
