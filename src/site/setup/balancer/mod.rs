@@ -1,48 +1,19 @@
 //! The HAProxy configuration of a pair. It needs no further file, because all health checks use HTTPS without a token.
 
+#[cfg(test)]
+mod examples;
+mod sections;
+
 use std::net::IpAddr;
 
 use lyncpin_proto::config::{Config, ListenAddress, Machine, Network};
 
+use self::sections::{Checks, STATS_SOCKET, backends};
 use super::host_and_port;
 
 const HEAD: &str = "\
 # HAProxy 2.4 or later, on a machine of its own. TLS is passed through, so the keys stay on the nodes.
 # Print it again with `lyncpin ctl balancer` after a change of nodes, ports, balancers or trusted peers.
-
-global
-    log /dev/log local0
-    # After a reload, the old process checks no node. So it must close its connections, which clients then open again.
-    hard-stop-after 2s
-    # Otherwise checks that have timed out together are repeated together, and a busy node never passes one again.
-    spread-checks 20
-    stats socket /run/haproxy/lyncpin.sock mode 660 level operator
-    user haproxy
-
-defaults
-    mode tcp
-    log global
-    option tcplog
-    option dontlognull
-    option tcpka
-    timeout connect 1s
-    timeout check 500ms
-    # Longer than the keep-alives of dialogs and pages.
-    timeout client 20m
-    timeout server 20m
-    retries 3
-    option redispatch 1
-    balance leastconn
-    # A frozen node still accepts connections, so they are closed when its check fails. A check sends no secret.
-    default-server check check-ssl verify none inter 500ms fastinter 100ms downinter 500ms fall 2 rise 1 on-marked-down shutdown-sessions
-
-# For keepalived: 200 while this balancer reaches a node.
-frontend alive
-    mode http
-    option httplog
-    bind ALIVE:5066
-    monitor-uri /
-    monitor fail if { nbsrv(admin_page) eq 0 }
 ";
 
 /// The setting that is missing for an HAProxy configuration.
@@ -80,7 +51,10 @@ impl<'a> Balancer<'a> {
     pub fn haproxy(&self) -> String {
         // Several trials on one machine differ in their loopback address.
         let alive = self.own_address().filter(IpAddr::is_loopback).unwrap_or(IpAddr::from([127, 0, 0, 1]));
-        let head = HEAD.replace("ALIVE", &alive.to_string());
+        let alive = sections::alive(&alive.to_string(), &["admin_page"]);
+        // A check sends no secret, so it need not verify the node.
+        let defaults = sections::head(&[STATS_SOCKET, "user haproxy"], "check-ssl verify none");
+        let head = format!("{HEAD}\n{defaults}\n{alive}");
         let parts = [Some(head), Some(self.admin_page()), self.phone_page(), self.redirect(), self.sip()];
         parts.into_iter().flatten().collect::<Vec<_>>().join("\n")
     }
@@ -91,7 +65,7 @@ impl<'a> Balancer<'a> {
         for node in &self.nodes {
             preferences += &format!("    use-server node{0} if {{ srv_is_up(ready/node{0}) }}\n", node.number);
         }
-        let servers = self.servers(self.admin_port, |_| String::new());
+        let servers = self.servers(self.admin_port, "");
         format!(
             "{frontend}
 # Prefers a node that is ready. If none is, the page is still there to show why.
@@ -107,14 +81,15 @@ backend ready
     fn phone_page(&self) -> Option<String> {
         let page = &self.config.phone_page;
         let port = tls_port(&page.listen)?;
-        Some(self.frontend("phone_page", port, &page.trusted_peers) + &self.backends("phone_page", port, "", "ready"))
+        let frontend = self.frontend("phone_page", port, &page.trusted_peers);
+        Some(frontend + &backends("phone_page", &Checks::http("phone_page", "ready"), &self.servers(port, "")))
     }
 
     fn redirect(&self) -> Option<String> {
         let page = &self.config.phone_page;
         let port = page.secure_listener().and(page.redirect_port)?;
         let frontend = self.frontend("redirect", port, &page.trusted_peers);
-        let servers = self.servers(port, |_| format!(" port {}", self.admin_port));
+        let servers = self.servers(port, &format!(" port {}", self.admin_port));
         Some(format!("{frontend}\nbackend redirect\n    option httpchk GET /livez\n{servers}"))
     }
 
@@ -130,7 +105,7 @@ backend ready
         // A check with a port of its own has no PROXY header.
         let options = format!(" send-proxy-v2 port {}", self.admin_port);
         let frontend = self.frontend("sip", sip.contact_port.unwrap_or(port), &sip.trusted_peers);
-        Some(frontend + &self.backends("sip", port, &options, "alone"))
+        Some(frontend + &backends("sip", &Checks::http("sip", "alone"), &self.servers(port, &options)))
     }
 
     /// Applies `trusted_peers`, because the pages see only the balancer's address.
@@ -151,39 +126,11 @@ backend ready
         )
     }
 
-    /// Continues a frontend. `alone`: a word in the response of a node that serves alone.
-    fn backends(&self, name: &str, port: u16, options: &str, alone: &str) -> String {
-        let servers = self.servers(port, |_| options.to_owned());
-        let in_order = self.servers(port, |is_first| {
-            if is_first {
-                format!("{options} on-marked-up shutdown-backup-sessions")
-            } else {
-                format!("{options} backup")
-            }
-        });
-        format!(
-            r#"    use_backend {name}_last_resort if {{ nbsrv({name}) eq 0 }}
-
-backend {name}
-    option httpchk GET /readyz
-{servers}
-# The first node that serves alone. While the pair has a quorum, this backend has no server, which is no emergency.
-backend {name}_last_resort
-    no log
-    log /dev/log local0 info notice
-    option httpchk GET /readyz?last-resort
-    http-check expect status 200
-    http-check expect string-lf "%[nbsrv({name}),iif(none,{alone})]"
-{in_order}"#
-        )
-    }
-
-    /// `options` receives whether the node is the first.
-    fn servers(&self, port: u16, options: impl Fn(bool) -> String) -> String {
+    fn servers(&self, port: u16, options: &str) -> String {
         let mut lines = String::new();
-        for (place, node) in self.nodes.iter().enumerate() {
+        for node in &self.nodes {
             let address = host_and_port(node.host(), port);
-            lines += &format!("    server node{} {address}{}\n", node.number, options(place == 0));
+            lines += &format!("    server node{} {address}{options}\n", node.number);
         }
         lines
     }
