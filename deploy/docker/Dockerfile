@@ -1,10 +1,19 @@
-# The gateway as an image: `docker build -f deploy/docker/Dockerfile -t lyncpin .` from the top of the sources.
-FROM rust:1.90-bookworm AS build
+# The gateway as an image (docs/install/containers.md). It is built in the top folder of the sources, or with
+# `--build-arg ORIGIN=release` in that of a release's archive.
+ARG ORIGIN=sources
+
+FROM rust:1.90-bookworm AS sources
 WORKDIR /src
 COPY . .
 # For `--version`, if the sources have no .git.
 ARG LYNCPIN_COMMIT
-RUN cargo build --release --locked --no-default-features --features legacy-tls --bin lyncpin
+RUN cargo build --release --locked --no-default-features --features legacy-tls --bin lyncpin \
+    && cp target/release/lyncpin /lyncpin
+
+FROM scratch AS release
+COPY bin/lyncpin /lyncpin
+
+FROM ${ORIGIN} AS program
 
 FROM debian:bookworm-slim
 # The public authorities verify Microsoft Teams, mail servers and other services on the Internet. Old Lync servers need OpenSSL.
@@ -13,7 +22,7 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 RUN useradd --system --uid 10001 --home-dir /var/lib/lyncpin --shell /usr/sbin/nologin lyncpin \
     && install -d -o lyncpin -g lyncpin -m 0700 /var/lib/lyncpin
-COPY --from=build /src/target/release/lyncpin /usr/bin/lyncpin
+COPY --from=program /lyncpin /usr/bin/lyncpin
 # For C libraries. With an arena for each thread, glibc keeps memory that others cannot use.
 ENV MALLOC_ARENA_MAX=2
 USER 10001:10001

@@ -40,9 +40,8 @@ services:
   haproxy:
     image: haproxy:2.6
     restart: always
-    depends_on: [node1, node2]
     ports: ["5065:5065", "443:8443"]
-    # haproxy.cfg is deploy/haproxy/tls.cfg, followed by the frontend and the backends of phone.cfg, with the addresses above.
+    # haproxy.cfg is deploy/haproxy/tls.cfg, followed by phone.cfg from `defaults` on, with the addresses above.
     # lyncpin-check.pem, lyncpin-ca.pem and phone-ca.pem (a copy of sip-ca.pem) lie beside it, readable for the
     # image's user: chown -R 99:99 deploy/docker/haproxy
     command: [haproxy, -W, -db, -f, /etc/haproxy/haproxy.cfg]

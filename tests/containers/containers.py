@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""The pods of deploy/kubernetes and the services of deploy/docker run, as far as they can without a container engine: commands, mounts,
-user, read-only root, names, probes and turns are the manifests' own; the image is this system's files with the program where the
-Dockerfile puts it. Users stay signed in while both nodes are rolled. run.sh starts it, as root."""
+"""Runs the services of deploy/docker with Podman, and the pods of deploy/kubernetes as far as they can without Kubernetes: commands,
+mounts, user, read-only root, names, probes and turns are the manifest's own, and the image is this system's files with the program.
+Users stay signed in while all machines are rolled. run.sh starts it, as root."""
 
 import contextlib
 import json
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -18,14 +17,15 @@ from pathlib import Path
 from typing import IO, Any
 
 import yaml
-from rig import PROGRAM, until
+from podman import Podman
+from rig import PROGRAM, NotYet, until
 
 DEPLOY = Path(__file__).parents[2] / "deploy"
 LAB = f"lc{os.getpid()}"
 USERS = 20
-# A file that a container sees: from where, at which path, "ro" or "rw"; of a "tmpfs", its mode.
-Mount = tuple[str | Path, str, str]
-FRONT_END, PBX = "192.0.2.10", "192.0.2.21"
+# A file that a container sees: from where, at which path, "ro" or "rw".
+Mount = tuple[Path, str, str]
+FRONT_END, HOST, PBX = "192.0.2.10", "192.0.2.20", "192.0.2.21"
 PHONE = "phone.contoso.com"
 
 
@@ -117,7 +117,7 @@ mount -t proc proc proc && mount --rbind /dev dev && cp "$HOSTS" etc/hosts
 touch usr/bin/lyncpin && mount --bind "$PROGRAM" usr/bin/lyncpin
 while [ "$1" != -- ]; do
     mkdir -p ".$2"
-    if [ "$1" = tmpfs ]; then mount -t tmpfs -o "mode=$3" tmpfs ".$2"; else mount --bind "$1" ".$2"; fi
+    mount --bind "$1" ".$2"
     if [ "$3" = ro ]; then mount -o remount,ro,bind ".$2"; fi
     shift 3
 done
@@ -269,22 +269,21 @@ def projected(secret: dict[str, Any], certs: Path, folder: Path, group: int) -> 
     return folder
 
 
-def has_only_own_keys(container: Container, certs: Path, own: set[str]) -> None:
+def has_only_own_keys(name: str, folders: list[Path], certs: Path, own: set[str]) -> None:
     """Compares contents, because a mount can rename a key."""
-    folders = [source for source, _, _ in container.mounts if isinstance(source, Path)]
     contents = [file.read_bytes() for folder in folders for file in folder.rglob("*") if file.is_file()]
     mounted = {key.stem for key in certs.glob("*.key") if any(key.read_bytes() in content for content in contents)}
     if mounted != own:
-        raise SystemExit(f"{container.name} mounts the private keys {sorted(mounted)} instead of {sorted(own)}")
+        raise SystemExit(f"{name} mounts the private keys {sorted(mounted)} instead of {sorted(own)}")
 
 
-def reaches_phone_page(site: Site, certs: Path, balancer: str) -> bool:
+def reaches_phone_page(site: Site, certs: Path, balancer: str, port: int = 8443) -> bool:
     """Not the page itself: a debug build reads that from the sources, which the user of a container may not open."""
     where = [
         "--cacert",
         str(certs / "phone-ca.pem"),
         "--connect-to",
-        f"{PHONE}:443:{balancer}:8443",
+        f"{PHONE}:443:{balancer}:{port}",
         f"https://{PHONE}/readyz?last-resort",
     ]
     return (
@@ -343,7 +342,7 @@ def kubernetes(site: Site) -> None:
                     hosts.write(f"{address} {name}.{service}.lyncpin.svc.cluster.local\n")
     own_keys = {"node-0": {"node-1", "sip", "phone"}, "node-1": {"node-2", "sip", "phone"}, "witness-0": {"node-3"}}
     for pod in pods.values():
-        has_only_own_keys(pod, certs, own_keys.get(pod.name, set()))
+        has_only_own_keys(pod.name, [source for source, _, _ in pod.mounts], certs, own_keys.get(pod.name, set()))
     for pod in pods.values():
         pod.start()
     ctl = ["lyncpin", "ctl", "--config", "/run/lyncpin/lyncpin.toml"]
@@ -382,15 +381,9 @@ def kubernetes(site: Site) -> None:
     print(f"kubernetes: the last node serves alone, {signed_out(site, users)} calls went well")
 
 
-def adopts(node: Container) -> bool:
-    return node.execute("lyncpin", "ctl", "config", "adopt").returncode == 0
-
-
-def compose(site: Site) -> None:
-    """The head of the file lists what its reader creates; the addresses are the file's own."""
-    file = yaml.safe_load((DEPLOY / "docker/compose.yml").read_text())
-    image = dict(re.findall(r"^(USER|ENTRYPOINT|CMD) (.*)$", (DEPLOY / "docker/Dockerfile").read_text(), re.MULTILINE))
-    identity = int(image["USER"].split(":")[0])
+def write_compose_files(site: Site) -> Path:
+    """Creates what the head of compose.yml lists, and returns its folder."""
+    manifest = (DEPLOY / "docker/compose.yml").read_text()
     certs, here = site.work / "certs", site.work / "docker"
     lyncpin(
         "certs",
@@ -405,7 +398,7 @@ def compose(site: Site) -> None:
     )
     phone_certificate(certs)
     phone_cfg = (DEPLOY / "haproxy/phone.cfg").read_text()
-    services = file["services"]
+    services = yaml.safe_load(manifest)["services"]
     address_of = {name: service["networks"]["pair"]["ipv4_address"] for name, service in services.items()}
     balancer = address_of["haproxy"]
     voters = {"192.0.2.31:7400": "node1:7400", "192.0.2.32:7400": "node2:7400", "192.0.2.33:7400": "witness:7400"}
@@ -415,6 +408,8 @@ def compose(site: Site) -> None:
         text = (DEPLOY / ("witness.toml" if id == 3 else "pair.toml")).read_text()
         for example, real in [*voters.items(), ("192.0.2.30", balancer), ("node-1.", f"node-{id}.")]:
             text = text.replace(example, real)
+        # All containers and their builds share this machine's processors.
+        text = text.replace("[cluster]\n", '[cluster]\npace = "wan"\n')
         if id != 3:
             text += '[phone_page]\nlisten = ["tls://0.0.0.0:8443"]\ncert = "phone.pem"\nkey = "phone.key"\n'
             for name, real in [("rccgw.pem", "sip.pem"), ("rccgw.key", "sip.key"), ("contoso-ca.pem", "sip-ca.pem")]:
@@ -425,11 +420,11 @@ def compose(site: Site) -> None:
         for name in [f"node-{id}.pem", f"node-{id}.key", "voters-ca.pem"]:
             shutil.copy(certs / name, folder / name)
         shutil.copy(site.work / "users.csv", folder / "users.csv")
-        owned(folder, identity)
+        owned(folder, 10001)
     folder = here / "haproxy"
     folder.mkdir()
     text = (DEPLOY / "haproxy/tls.cfg").read_text().replace("maxconn 45000", "maxconn 4000")
-    text += phone_cfg[phone_cfg.index("\nfrontend ") :]
+    text += phone_cfg[phone_cfg.index("\ndefaults") :]
     for example, real in [
         ("192.0.2.20", balancer),
         ("192.0.2.30", balancer),
@@ -445,56 +440,77 @@ def compose(site: Site) -> None:
     shutil.copy(certs / "sip-ca.pem", folder / "lyncpin-ca.pem")
     shutil.copy(certs / "phone-ca.pem", folder)
     owned(folder, 99)
-    containers = {}
-    for name, service in services.items():
-        with site.hosts.open("a") as hosts:
-            hosts.write(f"{address_of[name]} {name}\n")
-        is_own = "build" in service
-        mounts: list[Mount] = []
-        for volume in service["volumes"]:
-            source, path, *mode = volume.split(":")
-            folder = here / source if source.startswith("./") else owned(site.work / f"volume-{source}", identity)
-            mounts.append((folder, path, mode[0] if mode else "rw"))
-        for one in service["tmpfs"]:
-            path, _, rights = one.partition(":mode=")
-            mounts.append(("tmpfs", path, rights or "1777"))
-        given = service.get("command")
-        command = [*json.loads(image["ENTRYPOINT"]), *(given or json.loads(image["CMD"]))] if is_own else given
-        containers[name] = Container(site, name, address_of[name], command, mounts, identity if is_own else 99)
     own_keys = {
         "node1": {"node-1", "sip", "phone"},
         "node2": {"node-2", "sip", "phone"},
         "witness": {"node-3"},
         "haproxy": {client.name},
     }
-    for container in containers.values():
-        has_only_own_keys(container, certs, own_keys[container.name])
-    for container in containers.values():
-        container.start()
-    health = ["curl", "--silent", "--output", "/dev/null", "--write-out", "%{http_code}", "http://127.0.0.1:5066/"]
-    until("HAProxy has a node to send to", lambda: site.ask("haproxy", *health) == "200")
+    for name, service in services.items():
+        folders = [here / volume.partition(":")[0] for volume in service["volumes"] if volume.startswith("./")]
+        has_only_own_keys(name, folders, certs, own_keys[name])
+    (here / "compose.yml").write_text(manifest.replace("nofile: 131072", "nofile: 16384, nproc: 4096"))
+    return here
+
+
+def kill_and_upgrade(site: Site, podman: Podman) -> None:
+    def ctl(name: str, *arguments: str) -> Any:
+        output = podman.run("exec", f"lyncpin_{name}_1", "lyncpin", "ctl", "--json", *arguments, check=False)
+        answer = json.loads(output or '{"error": "no answer"}')
+        if "error" in answer:
+            raise NotYet(answer["error"])
+        return answer
+
+    def is_ready() -> bool:
+        cluster = ctl("node1", "status").get("cluster")
+        return bool(cluster and cluster["ready_for_upgrade"]["is_so"])
+
+    def sessions() -> set[str]:
+        return {session["id"] for session in ctl("node1", "sessions")["sessions"]}
+
+    def inspect(name: str, field: str) -> str:
+        return podman.run("inspect", "--format={{" + field + "}}", f"lyncpin_{name}_1")
+
+    certs = site.work / "certs"
+    podman.compose("up", "-d")
+    # The bridge of Podman 4.3 borrows a container's MAC address. If that one leaves, the others lose their gateway for seconds.
+    [bridge] = json.loads(site.ask("host", "ip", "-json", "link", "show", "type", "bridge"))
+    site.ip("host", "link", "set", bridge["ifname"], "address", bridge["address"])
+    image = podman.build_from_release(PROGRAM)
+    until("the pair is ready", is_ready)
     for name in ["node1", "node2"]:
-        until(f"{name} has stored its settings", partial(adopts, containers[name]))
+        until(f"{name} has stored its settings", partial(ctl, name, "config", "adopt"))
+    until("the pair is ready with them", is_ready)
+    until("the phone page answers", lambda: reaches_phone_page(site, certs, HOST, 443))
+    users = signed_in(site, certs, [HOST])
+    until("all users have signed in", lambda: len(sessions()) == USERS)
+    dialogs = sessions()
+
+    for name in ["node1", "node2", "witness"]:
+        podman.compose("exec", "-T", name, "lyncpin", "ctl", "prepare-stop", "--timeout=3m")
+        podman.compose("up", "-d", "--no-deps", "--force-recreate", name)
+        assert inspect(name, ".Image") == image, f"{name} has the old image"
+    until("the pair is ready after the upgrade", is_ready)
+
+    # The drain of node2 has left all sessions at node1.
+    until("node1 has calls", lambda: ctl("node1", "status")["node"]["service"]["calls"])
+    os.kill(int(inspect("node1", ".State.Pid")), signal.SIGKILL)
+    until("Podman has restarted node1", lambda: inspect("node1", ".RestartCount") != "0")
+    until("the pair is ready after the crash", is_ready)
+    assert sessions() == dialogs, "the sessions have changed"
+    print(f"compose: upgraded and killed, {USERS} users stayed signed in, {signed_out(site, users)} calls went well")
+
+
+def compose(site: Site) -> None:
+    site.machine("host", HOST)
     site.machine("browser", "192.168.65.1")
-    until("the phone page answers", lambda: reaches_phone_page(site, certs, balancer))
-    until("HAProxy has a node to send to again", lambda: site.ask("haproxy", *health) == "200")
-    users = signed_in(site, certs, [balancer])
-    time.sleep(4)
-
-    def is_redundant(name: str) -> bool:
-        return '"spare_failures": 1' in site.ask(
-            name, str(PROGRAM), "ctl", "--admin", "http://127.0.0.1:8480", "--json", "status"
-        )
-
-    for name in ["node1", "node2"]:
-        container = containers[name]
-        container.stop(int(services[name]["stop_grace_period"].rstrip("s")))
-        container.start()
-        until(f"{name} is back", partial(is_redundant, name))
-        time.sleep(2)
-    print(
-        f"compose: pair and HAProxy up, both nodes restarted, {USERS} users stayed signed in, {signed_out(site, users)} calls went well"
-    )
+    podman = Podman(write_compose_files(site), f"{LAB}-host")
+    try:
+        podman.build_bases()
+        podman.build_from_release(Path(os.environ.get("LYNCPIN_PREVIOUS", PROGRAM)))
+        kill_and_upgrade(site, podman)
+    finally:
+        podman.remove_containers()
 
 
 ATTEMPTS = {attempt.__name__: attempt for attempt in [kubernetes, compose]}

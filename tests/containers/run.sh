@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # The container manifests are what docker compose and Kubernetes take them for: every key and type against their own schemas,
-# unknown keys refused; then the manifests are run (containers.py). keepalived reads its example. As root.
-# Usage: tests/containers/run.sh [kubernetes|compose]... LYNCPIN names the program.
+# unknown keys refused; then the manifests are run (containers.py). keepalived reads its example. As root, after `.ci/install patch`.
+# Usage: tests/containers/run.sh [kubernetes|compose]... LYNCPIN names the program, and LYNCPIN_PREVIOUS that of the first image.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 tools=target/manifests
-if [ ! -x "$tools/bin/check-jsonschema" ] || [ ! -x "$tools/bin/kubernetes-validate" ]; then
+if [ ! -x "$tools/bin/podman-compose" ]; then
     python3 -m venv "$tools"
-    "$tools/bin/pip" install --quiet check-jsonschema kubernetes-validate
+    "$tools/bin/pip" install --quiet check-jsonschema kubernetes-validate podman-compose
 fi
 "$tools/bin/check-jsonschema" --builtin-schema vendor.compose-spec deploy/docker/compose.yml
 "$tools/bin/kubernetes-validate" --strict deploy/kubernetes/lyncpin.yaml
