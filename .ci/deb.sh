@@ -25,7 +25,8 @@ for file in usr/bin/lyncpin usr/lib/systemd/system/lyncpin.service usr/lib/syste
     usr/share/doc/lyncpin/examples/pair.toml usr/share/doc/lyncpin/examples/witness.toml \
     usr/share/doc/lyncpin/examples/haproxy/tls.cfg usr/share/doc/lyncpin/examples/kamailio/kamailio.cfg \
     usr/share/doc/lyncpin/examples/kamailio/tls.cfg usr/share/doc/lyncpin/examples/docker/compose.yml \
-    usr/share/doc/lyncpin/examples/kubernetes/lyncpin.yaml; do
+    usr/share/doc/lyncpin/examples/kubernetes/lyncpin.yaml usr/share/doc/lyncpin/examples/ansible/patch.yml \
+    etc/needrestart/conf.d/lyncpin.conf; do
     test -e "$work/tree/$file" || test -e "$work/tree/$file.gz" || { echo "not in the package: $file"; exit 1; }
 done
 # As in the repository, so that the links resolve which tests/tidy has checked.

@@ -253,6 +253,8 @@ def debian_package(package: dict[str, Any], architecture: str, tree: Path, out: 
     info.mkdir()
     (info / "control").write_text(control(package, version, architecture, tree))
     (info / "md5sums").write_text(sums)
+    settings = [path.relative_to(tree) for path in files if path.is_relative_to(tree / "etc")]
+    (info / "conffiles").write_text("".join(f"/{path}\n" for path in settings))
     for script in (ROOT / package["metadata"]["deb"]["maintainer-scripts"]).iterdir():
         shutil.copyfile(script, info / script.name)
         (info / script.name).chmod(0o755)

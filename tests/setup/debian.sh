@@ -8,10 +8,13 @@ case ${1:-} in
     *) echo "$0: the release of Debian is 12 or 13" >&2 && exit 2 ;;
 esac
 # The containers reach no mirror, so they already have the packages that ours depends on or recommends.
-system=$PWD/target/debian-$suite
+packages=systemd,systemd-sysv,dbus,ca-certificates,iproute2,keepalived,procps
+# The tools of a patch night.
+packages+=,needrestart,openssh-server,python3
+system=$PWD/target/debian-$suite-$(cksum <<<$packages | cut -d ' ' -f 1)
 if [ ! -e "$system" ]; then
     rm -rf "$system.new"
-    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,ca-certificates,iproute2,keepalived,procps "$suite" "$system.new" >/dev/null
+    debootstrap --variant=minbase --include=$packages "$suite" "$system.new" >/dev/null
     mv "$system.new" "$system"
 fi
 echo "$system"

@@ -63,24 +63,32 @@ ethernet() {
 }
 # And some with a service manager of their own, which starts nothing by itself.
 boot() {
-    local at=$work/$1 supervisor
+    local at=$work/$1
     progress "$1 boots"
     mkdir -p "$at"/{new,work,root}
     mount -t overlay overlay -o "lowerdir=${2:-}${system:-/},upperdir=$at/new,workdir=$at/work" "$at/root"
     # A container may be configured to unpack no documentation.
-    rm -rf "$at"/root/etc/systemd/system/*.wants "$at"/root/etc/dpkg/dpkg.cfg.d "$at"/root/etc/{lyncpin,haproxy,keepalived/keepalived.conf}
+    find "$at/root/etc/dpkg/dpkg.cfg.d" -type f ! -name needrestart -delete
+    rm -rf "$at"/root/etc/systemd/system/*.wants "$at"/root/etc/{lyncpin,haproxy,keepalived/keepalived.conf}
     mkdir -p "$at"/root/etc/{haproxy,keepalived}
     : >"$at/root/etc/machine-id"
+    power_on "$1" basic.target
+}
+# power_on MACHINE TARGET. A machine that reboots stays off until this is called again.
+power_on() {
+    local at=$work/$1 supervisor
     # In a control group of its own: two service managers in one would find each other's processes.
     (
         for group in $groups; do
+            if [ -d "$group/$lab-$1" ]; then find "$group/$lab-$1" -depth -type d -exec rmdir {} +; fi
             mkdir "$group/$lab-$1"
             echo "$BASHPID" >"$group/$lab-$1/cgroup.procs"
         done
         exec systemd-nspawn --quiet --register=no --keep-unit --machine="$lab-$1" --directory="$at/root" --capability=CAP_NET_ADMIN \
-            --network-namespace-path="/run/netns/$lab-$1" --console=pipe --boot systemd.unit=basic.target
+            --network-namespace-path="/run/netns/$lab-$1" --console=pipe --boot "systemd.unit=$2"
     ) </dev/null >"$work/$1.log" 2>&1 &
     supervisor=$!
+    echo $supervisor >"$work/$1.supervisor"
     # "degraded": one of this system's own units does not like it there.
     until pgrep --parent $supervisor >"$work/$1.pid" && on "$1" systemctl is-system-running 2>/dev/null | grep -q 'running\|degraded'; do
         kill -0 $supervisor || fail "$1 does not boot"
