@@ -22,8 +22,8 @@ pub(super) struct OrderHeaders {
     #[param(rename = "lyncpin-deadline", nullable = false, pattern = "^[0-9a-f]{1,8}\\.[0-9]+$")]
     deadline: Option<String>,
     /// Random, and the same in each copy of this request. Copies get the first one's result. After a failover a copy
-    /// never dials again, but it would send digits again. It gets 409 if the first one has ended the call, as a transfer
-    /// does.
+    /// never dials again, but it would send digits again. It can get 409 if the first one has changed the call, as a
+    /// hold or a transfer does.
     #[param(rename = "lyncpin-command-id", nullable = false, pattern = "^[0-9A-Za-z-]{1,64}$")]
     id: Option<String>,
 }
