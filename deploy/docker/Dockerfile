@@ -1,6 +1,6 @@
 # The gateway as an image (docs/install/containers.md). It is built in the top folder of the sources, or with
 # `--build-arg ORIGIN=release` in that of a release's archive.
-ARG ORIGIN=sources
+ARG ORIGIN
 
 FROM rust:1.90-bookworm AS sources
 WORKDIR /src
@@ -13,7 +13,8 @@ RUN cargo build --release --locked --no-default-features --features legacy-tls -
 FROM scratch AS release
 COPY bin/lyncpin /lyncpin
 
-FROM ${ORIGIN} AS program
+# Podman 4.3 would skip the first stage if the default stood at the ARG.
+FROM ${ORIGIN:-sources} AS program
 
 FROM debian:bookworm-slim
 # The public authorities verify Microsoft Teams, mail servers and other services on the Internet. Old Lync servers need OpenSSL.
