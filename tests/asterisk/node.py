@@ -62,7 +62,7 @@ class Node:
             phones.append(
                 f'[{n}](phone)\naors = {n}\ncallerid = "Phone {n}" <{n}>\n[{n}](place)\nmailboxes = {n}@default\n'
             )
-            hints.append(f"exten => {n},hint,PJSIP/{n}&Custom:DND{n}\n")
+            hints.append(f"exten => {n},hint,PJSIP/{n}&Custom:DND{n},CustomPresence:{n}\n")
             mailboxes.append(f"{n} => 1234,Phone {n}")
         (etc / "phones.conf").write_text("".join(phones))
         (etc / "each-queue.conf").write_text("".join(f"[q{n}](queue)\n" for n in self.numbers[:QUEUES_MAX]))

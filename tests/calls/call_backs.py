@@ -1,12 +1,12 @@
 """Customers who have reached no person, and who then owes them a call."""
 
 import signal
+import time
 from collections.abc import Callable
-from urllib.parse import quote
 
-from cases import FOR_SALES, calls_back
+from cases import FOR_SALES, GIVES_UP_AFTER_S, calls_back
 from office import RIGHTS, A, B, C, D, F, Office, request
-from rig import NODES, PASSWORD, NotYet, accepted, until
+from rig import NODES, until
 
 
 def gives_up_in(office: Office, caller: str, queue: str) -> None:
@@ -25,10 +25,10 @@ def empty_queue(office: Office) -> None:
     office.owes("+49307010", F)
     for phone in (B, C):
         office.ask(f"cli queue add member Local/{phone}@from-internal/n to 600")
-    office.owes("+49307010", B, C)
+    office.owes("+49307010", B, C, F)
     office.presses_done(C, "+49307010")
     office.page_shows(B, "recent", number="tel:+49307010", is_pending=False, answered_by=f"Person {C}", route=FOR_SALES)
-    office.owes("+49307020", B, C)
+    office.owes("+49307020", B, C, F)
     office.ask(f"{C} mode auto")
     office.ask("outside:0307020 dial 600")
     office.page_shows(C, "calls", state="talking")
@@ -64,6 +64,8 @@ def site_chooses_the_numbers_of_the_front_desk(office: Office) -> None:
     calls_back(office, B, "0307140")
     office.owes("+49307140")
 
+    misses(office, [B, C], "0307165", "0891230")
+    office.owes("+49307165", B, C, F)
     misses(office, [F], "0307170", F)
     own = office.page_shows(F, "recent", number="tel:+49307170", is_pending=True, is_for_front_desk=False)
     office.page(B, "/done-all", {"at_ms": own["at_ms"]})
@@ -71,6 +73,7 @@ def site_chooses_the_numbers_of_the_front_desk(office: Office) -> None:
     office.page(F, "/done-all", {"at_ms": own["at_ms"]})
     office.owes("+49307150")
     office.owes("+49307160")
+    office.owes("+49307165", B, C)
     office.owes("+49307170", F)
 
 
@@ -85,10 +88,10 @@ def customer_is_not_reached(office: Office) -> None:
     def presses_not_reached(phone: str) -> None:
         row = office.page_shows(phone, "recent", number="tel:+49307180", can_reopen=True)
         office.page(phone, "/not-reached", {"number": row["number"], "at_ms": row["at_ms"]})
-        office.owes("+49307180", B, C)
+        office.owes("+49307180", B, C, F)
 
     misses(office, [B, C], "0307180", "0891234")
-    office.owes("+49307180", B, C)
+    office.owes("+49307180", B, C, F)
     office.do(B, "call", number="0307180")
     office.owes("+49307180")
     # B still hears the mailbox, and the end of that call settles nothing.
@@ -112,29 +115,55 @@ def colleague_answers_the_next_call(office: Office) -> None:
     office.page_shows(C, "recent", number="tel:+49307190", result="missed", is_pending=False, answered_by=f"Person {B}")
 
 
-def only_agent_has_never_opened_the_page(office: Office) -> None:
-    request("http://127.0.0.1:8481/api/v1/people", {"name": "Agent", "device": "5190", "password": PASSWORD})
-    member = "member Local/5190@from-internal/n"
-    office.ask(f"cli queue add {member} to 600")
-    office.ask(f"cli queue pause {member}")
-    # B's page shows that the nodes have read the queue since.
-    for command, is_logged_in in [("add member {} to 600", True), ("remove member {} from 600", False)]:
-        office.ask("cli queue " + command.format(f"Local/{B}@from-internal/n"))
-        office.page_shows(B, "queues", is_logged_in=is_logged_in)
-    gives_up_in(office, "0307200", "600")
-    office.owes("+49307200", F)
-    office.presses_done(F, "+49307200")
-    office.ask(f"cli queue remove {member} from 600")
-    # Asterisk has no such phone, and a later case expects a monitor for every user.
-    users = "http://127.0.0.1:8481/api/v1/users"
-    [agent] = [entry for entry in request(users)["users"] if entry["device"] == "5190"]
-    accepted("DELETE", f"{users}/{quote(agent['id'])}?version={agent['version']}")
+def leaves_message(office: Office, caller: str) -> None:
+    until("the mailbox answers", lambda: "'application': 'VoiceMail'" in str(office.ask("channels")))
+    time.sleep(2 * GIVES_UP_AFTER_S)
+    office.hang_up(f"outside:{caller}")
+
+
+def direct_number_without_channelvars(office: Office) -> None:
+    file = office.folder / "etc/manager.conf"
+    usual = file.read_text()
+    file.write_text(usual.replace(",EXTTOCALL", ""))
+    for command in ("manager reload", f"database put DND {B} YES", f"database put AMPUSER {B}/voicemail default"):
+        office.ask(f"cli {command}")
+    for caller, number in [("0307200", "0897707"), ("0307210", "0897717")]:
+        office.ask(f"outside:{caller} dial {number}")
+        leaves_message(office, caller)
+        office.owes(f"+49{caller[1:]}", B)
+        office.crm.gets("ended", B, number=f"+49{caller[1:]}", result="missed")
+    file.write_text(usual)
+    for command in ("manager reload", f"database del DND {B}", f"database del AMPUSER {B}/voicemail"):
+        office.ask(f"cli {command}")
+
+
+def agent_asks_in_vain_and_passes_the_customer_on(office: Office) -> None:
+    """The queue's Local channels are transferred instead of the customer's own."""
+    for caller, number, team in [("0307220", "650001", ()), ("0307230", "700", (A, F)), ("0307240", f"*{C}", (C, F))]:
+        office.ask(f"outside:{caller} dial 62{A}")
+        office.picks_up(A)
+        held = office.page_shows(A, "calls")["id"]
+        office.do(A, "consult", call=held, number=B)
+        office.page_shows(B, "calls", state="incoming")
+        office.do(A, "reconnect", held=held, active=office.page_shows(A, "calls", state="ringing")["id"])
+        office.do(A, "transfer", call=office.page_shows(A, "calls", state="talking")["id"], number=number)
+        office.page_shows(A, calls=[])
+        time.sleep(2 * GIVES_UP_AFTER_S)
+        office.hang_up(f"outside:{caller}")
+        office.crm.gets("completed", number=f"+49{caller[1:]}")
+        office.owes(f"+49{caller[1:]}", *team)
+    office.owes(f"+4989123{A}")
+    office.owes("+49307220")
 
 
 def busy_phones(office: Office) -> None:
     for phone in (B, C):
         office.ask(f"{phone} mode busy")
-    for caller, number, team in [("0307040", "0891230", (B, C)), ("0307050", "0891231", (B, C)), ("0307060", B, (B,))]:
+    for caller, number, team in [
+        ("0307040", "0891230", (B, C, F)),
+        ("0307050", "0891231", (B, C, F)),
+        ("0307060", B, (B,)),
+    ]:
         office.ask(f"outside:{caller} dial {number}")
         office.owes(f"+49{caller[1:]}", *team)
         office.hang_up()
@@ -144,7 +173,7 @@ def busy_phones(office: Office) -> None:
     office.owes("+49307040")
     office.do(C, "clear_recent")
     until("only open call-backs are left", lambda: all(row["is_pending"] for row in office.page(C)["recent"]))
-    office.owes("+49307050", B, C)
+    office.owes("+49307050", B, C, F)
 
 
 def another_number_of_the_contact(office: Office) -> None:
@@ -179,12 +208,7 @@ def empty_parking_space(office: Office) -> None:
     office.ask(f"outside:0307100 dial {A}")
     for state in ("incoming", "talking"):
         call = office.page_shows(A, "calls", state=state)["id"]
-        try:
-            office.do(A, "transfer", call=call, number="705")
-        except NotYet as refusal:
-            assert "invalid_number" in str(refusal), refusal
-        else:
-            raise AssertionError("the caller was sent to an empty space")
+        office.refuses("invalid_number", A, "transfer", call=call, number="705")
         if state == "incoming":
             office.picks_up(A)
     office.phone_is("outside:0307100", "up")
@@ -194,7 +218,8 @@ def empty_parking_space(office: Office) -> None:
 CASES: list[Callable[[Office], None]] = [
     empty_queue,
     queue_without_a_team,
-    only_agent_has_never_opened_the_page,
+    direct_number_without_channelvars,
+    agent_asks_in_vain_and_passes_the_customer_on,
     customer_is_not_reached,
     colleague_answers_the_next_call,
     busy_phones,

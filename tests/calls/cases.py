@@ -173,7 +173,7 @@ def two_parking_lots(office: Office) -> None:
     with (office.folder / "etc/res_parking.conf").open("a") as file:
         file.write("\n[other]\ncontext => other-lot\nparkpos => 701-720\n")
     office.ask("cli module reload res_parking.so")
-    office.ask("cli dialplan add extension 799,1,Park(other) into from-internal")
+    office.ask("cli dialplan add extension 799,1,Park(other) into from-internal-xfer")
     for phone, number in {B: "700", C: "799"}.items():
         office.ask(f"outside:030{phone} dial {phone}")
         office.picks_up(phone)
@@ -348,16 +348,53 @@ def label_beside_a_name(office: Office) -> None:
 
 
 def wrong_number_is_announced(office: Office) -> None:
-    office.do(A, "call", number="0399553")
-    office.page_shows(A, "recent", number="tel:+49399553", failure="invalid_number")
-    office.crm.gets("ended", A, result="failed", failure="invalid_number")
-    office.hang_up()
+    for number, failure in {"399553": "invalid_number", "399554": "congestion"}.items():
+        office.do(A, "call", number=f"0{number}")
+        office.page_shows(A, "calls", state="failed")
+        assert "'application': 'Playback'" in str(office.ask("channels"))
+        office.hang_up(A)
+        office.page_shows(A, "recent", number=f"tel:+49{number}", failure=failure)
+        office.crm.gets("ended", A, result="failed", failure=failure)
+
+
+def forwarding_to_a_mistyped_extension(office: Office) -> None:
+    office.refuses("invalid_number", A, "forward", number="1033")
+
+
+def conference_with_a_recorded_call(office: Office) -> None:
+    office.do(A, "call", number="0398550")
+    held = office.page_shows(A, "calls", state="talking")["id"]
+    office.do(A, "consult", call=held, number=B)
+    office.picks_up(B)
+    active = office.page_shows(A, "calls", state="talking", number=f"tel:{whole(B)}")["id"]
+    office.do(A, "conference", held=held, active=active)
+    office.page_shows(A, "calls", others=2, state="talking")
+    office.phone_is(A, "up")
+    assert any(
+        "/monitor/" in str(office.ask(f"cli mixmonitor list {one['channel']}")) for one in office.ask("channels")
+    )
+    office.hang_up(B, A)
+
+
+def outside_party(office: Office) -> None:
+    for caller, number, ringing in [("outside:040555012", A, A), (A, "040555012", "outside:040555012"), (A, B, B)]:
+        office.ask(f"{caller} dial {number}")
+        office.phone_is(ringing, "ringing")
+        office.crm.gets("ringing", A)
+        office.hang_up(caller)
+        wanted = None if number == B else {"number": "+4940555012", "name": "Hafen GmbH"}
+        assert office.crm.gets("completed")["outside_party"] == wanted
+        office.begin_case()
 
 
 def another_forwarding_at_the_phone(office: Office) -> None:
     for code, target in [(f"*72{B}", f"tel:{whole(B)}"), (f"*72{C}", f"tel:{whole(C)}"), ("*73", None)]:
         office.ask(f"{A} dial {code}")
         office.page_shows(A, forwarded_to=target)
+        office.phone_is(A)
+    for code, target in [(f"*52{B}", f"tel:{whole(B)}"), ("*53", None)]:
+        office.ask(f"{A} dial {code}")
+        office.page_shows(A, forwarded_if_no_answer=target)
         office.phone_is(A)
 
 
@@ -498,7 +535,7 @@ def callers_leave_before_their_events_arrive(office: Office) -> None:
     office.ask("outside:0307778 mode withheld")
     office.ask(f"cli database put DND {D} YES")
     for step in ("1,Set(CALLERID(num-pres)=prohib)", f"2,Dial(PJSIP/{E})"):
-        office.ask(f"cli dialplan add extension 798,{step} into from-trunk")
+        office.ask(f"cli dialplan add extension 798,{step} into from-pstn")
     office.ask(f"cli queue add member PJSIP/{F} to 600")
     with office.delayed_links():
         for caller, number in [("outside:03077781", "798"), ("outside:0307778", "600")]:
@@ -732,6 +769,9 @@ CASES: list[Callable[[Office], None]] = [
     group_with_a_slow_phone,
     label_beside_a_name,
     wrong_number_is_announced,
+    forwarding_to_a_mistyped_extension,
+    conference_with_a_recorded_call,
+    outside_party,
     another_forwarding_at_the_phone,
     queue_in_rounds,
     mailbox_of_a_mobile_lifts,

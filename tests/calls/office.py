@@ -210,6 +210,14 @@ class Office(Asterisk):
     def do(self, phone: str, command: str, **members: str) -> None:
         self.page(phone, "/command", {"do": command} | members)
 
+    def refuses(self, problem: str, phone: str, command: str, **members: str) -> None:
+        try:
+            self.do(phone, command, **members)
+        except NotYet as refusal:
+            assert problem in str(refusal), refusal
+        else:
+            raise AssertionError(f"{command} {members} was accepted")
+
     def picks_up(self, phone: str) -> None:
         super().picks_up(phone)
         self.page_shows(phone, "calls", state="talking")

@@ -181,7 +181,7 @@ class Asterisk(Lab):
         self.host, self.folder = node["host"], Path(node["folder"])
         # As in the guide. The Rust tests use the lab without this setting.
         with (self.folder / "etc/manager.conf").open("a") as file:
-            file.write("\n[general](+)\nchannelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres)\n")
+            file.write("\n[general](+)\nchannelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres),EXTTOCALL\n")
         self.ask("cli manager reload")
 
     def ask(self, line: str) -> Any:

@@ -29,7 +29,7 @@ exten => _{outside_line}{emergency},1,Goto(provider,{emergency},1)
 
 [provider]
 exten => _X.,1,Set(CONNECTEDLINE(num,i)=${{EXTEN}})
- same => n,Gosub(dial-out,s,1(${{EXTEN}}))
+ same => n,Gosub(macro-dialout-trunk,s,1(${{EXTEN}}))
 
 [former-outside]
 """

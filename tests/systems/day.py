@@ -122,7 +122,8 @@ class Day:
             return True
 
         until("the phone system has recorded each story", is_recorded)
-        return Judge(self.office.crm, self.pages, self.phones.record(), told)
+        consultations = sum(team.unanswered_consultations for team in self.teams)
+        return Judge(self.office.crm, self.pages, self.phones.record(), told, consultations)
 
     def run(self, failovers: int) -> None:
         self.split_teams()
@@ -140,7 +141,7 @@ class Day:
                 self.shift(fault)
         self.until_ready()
         judge = self.judge()
-        lost = [customer for customer, call in judge.calls.items() if call.unanswered]
+        lost = [customer for customer, call in judge.calls.items() if call.owed_by()]
         print(f"{len(judge.calls)} calls, {len(lost)} call-backs, {failovers} failovers")
         judge.until_right(judge.crm_faults, judge.call_back_faults)
         for customer in lost[::2]:
@@ -159,7 +160,7 @@ def main() -> None:
     failovers = int(os.environ.get("FAILOVERS", "1"))
     print(f"SEED={seed} FAILOVERS={failovers}")
     link = ASTERISK_KEYS if system is RealAsterisk else {"standby_monitors": failovers > 0 and system is not Genesys}
-    office = Office(folder, system, link=link, with_password=PHONES)
+    office = Office(folder, system, link=link, with_password=PHONES, is_imported=system is RealAsterisk)
     try:
         run_cases(["random_day"], lambda _: Day(office, seed).run(failovers), share_a_site=True)
     finally:

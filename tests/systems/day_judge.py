@@ -2,7 +2,8 @@
 
 * A customer's call has one `call.completed`, and its key is in the `call.ended` of each phone that took part. Only a call that the
   phone system has split may have further keys.
-* If phones have rung since the last answer, their people share one open call-back with the customer's number. There is no other.
+* An outside caller who did not reach the person or team that they were last sent to gets one call-back, for that person or team.
+  There is no other.
 """
 
 from collections.abc import Callable, Iterator
@@ -22,7 +23,16 @@ def e164(phone: str) -> str:
 class Judge:
     """Each check yields all its faults, so that one run shows every kind of them."""
 
-    def __init__(self, crm: Crm, pages: dict[str, Page], calls: dict[str, LoggedCall], stories: dict[str, str]) -> None:
+    def __init__(
+        self,
+        crm: Crm,
+        pages: dict[str, Page],
+        calls: dict[str, LoggedCall],
+        stories: dict[str, str],
+        consultations: int,
+    ) -> None:
+        """Each of the unanswered `consultations` is an internal call that the colleague has missed."""
+        self.consultations = consultations
         self.crm, self.pages, self.calls, self.stories = crm, pages, calls, stories
         self.settled: set[str] = set()
 
@@ -47,17 +57,16 @@ class Judge:
             if call.is_split
             for event in self.crm.events("ended", number=customer)
         }
+        further = []
         for event in self.crm.events("completed", joined=None):
             # At Asterisk, a code or a cancelled consultation on the page is a call of its own.
-            if (
-                event["number"] not in self.calls
-                and event["key"] not in split
-                and not event["pbx_id"].startswith("lyncpin-")
-            ):
-                yield f"the CRM has a further call: {event}"
-        for event in self.crm.events("ended", result="missed"):
-            if event["number"] not in self.calls:
-                yield f"the CRM has a further missed call: {event}"
+            is_known = event["number"] in self.calls or event["key"] in split
+            if not is_known and not event["pbx_id"].startswith("lyncpin-"):
+                further.append(event)
+        missed = [event for event in self.crm.events("ended", result="missed") if event["number"] not in self.calls]
+        for events in (further, missed):
+            if len(events) > self.consultations or any(event["number"] not in map(e164, PHONES) for event in events):
+                yield f"the CRM has further calls: {events}"
 
     def call_faults(self, customer: str, call: LoggedCall) -> Iterator[str]:
         completed = self.crm.events("completed", number=customer, joined=None)
@@ -73,6 +82,8 @@ class Judge:
         for event in completed[:1]:
             if (seen := {name: event[name] for name in wanted}) != wanted:
                 yield f"call.completed has {seen} instead of {wanted}"
+            if (event.get("outside_party") or {}).get("number") != customer:
+                yield f"call.completed has the outside party {event.get('outside_party')}"
             if call.pbx_id not in (None, event["pbx_id"]):
                 yield f"call.completed has the id {event['pbx_id']} instead of {call.pbx_id}"
         keys = {event["key"] for event in [*completed, *self.crm.events("ended", number=customer)]}
@@ -93,7 +104,7 @@ class Judge:
             yield f"{phone} has {results}, and the call was missed at {sorted(call.missed_at())}"
         elif ("answered" in results) != (phone in call.talked):
             yield f"{phone} has {results}, and {call.talked} have talked"
-        elif bool(results) != (phone in call.phones | {call.dialled}) or set(results) - {
+        elif bool(results) != (phone in call.phones | call.sent_to | {call.dialled}) or set(results) - {
             "answered",
             "answered_elsewhere",
             "missed",
@@ -111,14 +122,17 @@ class Judge:
         for phone in PHONES:
             for row in self.open_call_backs(phone):
                 owing.setdefault(row["number"].removeprefix("tel:"), []).append(phone)
+            for row in self.pages[phone].ask()["recent"]:
+                if row["can_reopen"] and row["number"].removeprefix("tel:") not in self.settled:
+                    yield f"{phone} has had a call-back for {row['number']}"
         for number, phones in owing.items():
-            wanted = sorted(self.calls[number].missed_at()) if number in self.calls.keys() - self.settled else []
+            wanted = sorted(self.calls[number].owed_by()) if number in self.calls.keys() - self.settled else []
             if phones != wanted:
                 yield f"{self.named(number)}: the call-back is open for {phones} instead of {wanted}"
 
     def press_done(self, customer: str) -> None:
         """One person does. If the team shares one call-back, that settles it for all."""
-        phone = min(self.calls[customer].missed_at())
+        phone = min(self.calls[customer].owed_by())
         [row] = [row for row in self.open_call_backs(phone) if row["number"] == f"tel:{customer}"]
         self.pages[phone].ask("/done", {"number": row["number"], "at_ms": row["at_ms"]})
         self.settled.add(customer)

@@ -5,11 +5,14 @@ A customer is an E.164 number, and calls once.
 
 import csv
 import json
+import re
 import shutil
 import tempfile
 import threading
 import time
 from abc import ABC, abstractmethod
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
@@ -22,6 +25,11 @@ TEAMS = list(zip(PHONES[::2], PHONES[1::2], strict=True))
 Members = tuple[str, str]
 # How long a phone rings before a double passes its call on.
 RINGS_S = 0.3
+GIVES_UP_AFTER_S = 0.8
+
+
+def direct_number(phone: str) -> str:
+    return f"089770{5109 - int(phone)}"
 
 
 @dataclass
@@ -38,15 +46,21 @@ class LoggedCall:
     pbx_id: str | None = field(default=None, compare=False)
     # The dialled number, if the phone system also reports a phone that forwards without ringing.
     dialled: str = field(default="", compare=False)
+    # The person to whom the customer was sent last, or who has parked the call, if no phone has talked since.
+    sent_to: set[str] = field(default_factory=set, compare=False)
+    last_talked: str = field(default="", compare=False)
     is_conference: bool = field(default=False, compare=False)
     # The call has continued under an id that the phone system does not relate to the first one.
     is_split: bool = field(default=False, compare=False)
 
     def missed_at(self) -> set[str]:
-        """The phones whose people owe the call-back."""
-        if self.dialled in PHONES and not self.talked:
-            return self.unanswered | {self.dialled}
-        return self.unanswered
+        """The phones that have a missed call. A phone that has its entry already gets another only if it rings."""
+        dialled = {self.dialled} if self.dialled in PHONES and not self.talked else set()
+        return self.unanswered | dialled | (self.sent_to - self.phones - {self.dialled})
+
+    def owed_by(self) -> set[str]:
+        """The person or team that the customer was last sent to, and has not reached."""
+        return self.missed_at() | self.sent_to
 
     def rings(self, phone: str) -> None:
         self.phones.add(phone)
@@ -55,6 +69,8 @@ class LoggedCall:
     def talks(self, phone: str) -> None:
         self.phones.add(phone)
         self.unanswered.clear()
+        self.sent_to.clear()
+        self.last_talked = phone
         if phone not in self.talked:
             self.talked.append(phone)
 
@@ -123,12 +139,12 @@ class AsteriskPhones(Phones):
     def press(self, party: str, command: str) -> None:
         self.lab.ask(f"{party.replace('+49', 'outside:0')} {command}")
 
-    def draw(self, customer: str, *prefixes: str) -> str:
+    def draw(self, customer: str, *ways: str) -> str:
         """One of several ways through the lab's dial plan."""
-        return Random(f"{self.seed} {customer}").choice(prefixes)
+        return Random(f"{self.seed} {customer}").choice(ways)
 
     def call(self, customer: str, phone: str) -> None:
-        self.press(customer, f"dial {self.draw(customer, '', '', '61')}{phone}")
+        self.press(customer, "dial " + self.draw(customer, direct_number(phone), f"61{phone}"))
 
     def call_together(self, customer: str, members: Members) -> None:
         prefix = self.draw(customer, "*1", "*2", "*3")
@@ -144,10 +160,21 @@ class AsteriskPhones(Phones):
         self.call_with_rule("CFU", customer, phone, to)
 
     def call_with_rule(self, rule: str, customer: str, phone: str, to: str) -> None:
-        self.lab.ask(f"cli database put {rule} {phone} {to}")
-        self.press(customer, f"dial {phone}")
-        self.until_in(to, "ringing")
-        self.lab.ask(f"cli database del {rule} {phone}")
+        with self.stored(rule, phone, to):
+            self.press(customer, f"dial {phone}")
+            self.until_in(to, "ringing")
+
+    @contextmanager
+    def stored(self, family: str, key: str, value: str) -> Iterator[None]:
+        self.lab.ask(f"cli database put {family} {key} {value}")
+        yield
+        self.lab.ask(f"cli database del {family} {key}")
+
+    def leave_message(self, customer: str, phone: str) -> None:
+        until("the mailbox answers", lambda: customer[3:] in str(self.lab.ask(f"cli database get VOICEMAIL {phone}")))
+        self.until_in(customer, "up")
+        time.sleep(GIVES_UP_AFTER_S)
+        self.hang_up(customer)
 
     def answer(self, phone: str) -> None:
         self.press(phone, "answer")
@@ -175,12 +202,13 @@ class AsteriskPhones(Phones):
     def complete_transfer(self, phone: str) -> None:
         self.press(phone, "join")
 
-    def park_for(self, phone: str, colleague: str) -> None:
+    @contextmanager
+    def parked_by(self, phone: str) -> Iterator[None]:
         with self.parking:
             self.press(phone, "transfer 700")
             self.until_in(phone)
             until("the call is parked", self.has_parked_call)
-            self.press(colleague, "dial 701")
+            yield
             until("the call has left its space", lambda: not self.has_parked_call())
 
     def has_parked_call(self) -> bool:
@@ -201,7 +229,7 @@ class AsteriskPhones(Phones):
         calls: dict[str, LoggedCall] = {}
         # The phone of each channel that has talked and has not ended.
         talking: dict[str, str] = {}
-        for kind, name, channel, link, number, dialled, *_ in rows:
+        for kind, name, channel, link, number, dialled, arguments, _ in rows:
             phone = name.removeprefix("PJSIP/").rpartition("-")[0]
             if kind == "CHAN_START" and phone == self.PROVIDER and channel == link:
                 calls[f"+49{number[1:]}"] = begun = LoggedCall(pbx_id=link, dialled=dialled)
@@ -209,6 +237,10 @@ class AsteriskPhones(Phones):
             call = by_channel.get(channel)
             if call and kind == "CHAN_END" and channel == call.pbx_id:
                 call.is_conference = len({talking[other] for other in related[channel] & talking.keys()}) > 1
+            if call and kind == "PARK_START":
+                call.sent_to = {call.last_talked}
+            if call and kind == "APP_START" and (person := re.match(r"(?:macro-exten-vm,s,1\()?(\d+)", arguments)):
+                call.sent_to = {person[1]}
             if not call or phone not in PHONES:
                 continue
             if kind == "CHAN_START" and channel != link:

@@ -5,16 +5,24 @@ A story is how the call arrives, and the steps that follow. Each step waits for 
 
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from random import Random
 
-from day_phones import AsteriskPhones, DoublePhones, LoggedCall, Members, Phones
+from day_phones import (
+    GIVES_UP_AFTER_S,
+    AsteriskPhones,
+    DoublePhones,
+    LoggedCall,
+    Members,
+    Phones,
+    direct_number,
+)
 from lync import Client, Refused
 from office import Page, shows
 from rig import until
 
 Step = Callable[["Team"], None]
 Story = Sequence[Step]
-GIVES_UP_AFTER_S = 0.8
 
 
 class Team:
@@ -24,6 +32,7 @@ class Team:
         self.phones, self.clients, self.members, self.random = phones, clients, members, Random(f"{seed} {members}")
         self.one, self.other = members
         self.customer = ""
+        self.unanswered_consultations = 0
         # By customer: what the phone system should record, and the story in words.
         self.meant: dict[str, LoggedCall] = {}
         self.stories: dict[str, str] = {}
@@ -182,6 +191,14 @@ class Team:
             )
         self.rings(self.one)
 
+    def client_asks_in_vain(self) -> None:
+        calls = self.client_consults(self.other)
+        self.phones.until_in(self.other, "ringing")
+        self.hesitate()
+        self.clients[self.one].do("reconnect", **calls)
+        self.unanswered_consultations += 1
+        self.talks()
+
     def client_conference(self) -> None:
         client = self.clients[self.one]
         self.client_consults(self.other)
@@ -195,9 +212,58 @@ class Team:
 
     # Only Asterisk has these.
 
-    def park(self) -> None:
+    @property
+    def asterisk(self) -> AsteriskPhones:
         assert isinstance(self.phones, AsteriskPhones)
-        self.phones.park_for(self.one, self.other)
+        return self.phones
+
+    def reaches_mailbox(self, customer: str) -> None:
+        with self.asterisk.stored("AMPUSER", f"{self.one}/voicemail", "default"):
+            self.asterisk.press(customer, f"dial {direct_number(self.one)}")
+            self.asterisk.leave_message(customer, self.one)
+
+    def do_not_disturb(self) -> None:
+        with self.asterisk.stored("DND", self.one, "YES"):
+            self.reaches_mailbox(self.customer)
+
+    def busy_tone(self) -> None:
+        with self.asterisk.stored("DND", self.one, "YES"):
+            self.asterisk.press(self.customer, f"dial {direct_number(self.one)}")
+            self.phones.until_in(self.customer)
+
+    def unplugged(self) -> None:
+        def has_contact() -> bool:
+            return f"{self.one}/sip:" in str(self.asterisk.lab.ask("cli pjsip show contacts"))
+
+        self.asterisk.press(self.one, "unregister")
+        until("the phone is unplugged", lambda: not has_contact())
+        self.reaches_mailbox(self.customer)
+        self.asterisk.press(self.one, "register")
+        until("the phone is back", has_contact)
+
+    def second_caller_finds_it_busy(self) -> None:
+        with self.asterisk.stored("CW", self.one, "OFF"):
+            self.reaches_mailbox(self.new_customer("busy without call waiting"))
+
+    def transfer_to_mailbox(self) -> None:
+        self.phones.blind_transfer(self.one, f"*{self.other}")
+        self.asterisk.leave_message(self.customer, self.other)
+
+    def transfer_to_do_not_disturb(self) -> None:
+        with self.asterisk.stored("DND", self.other, "YES"):
+            self.phones.blind_transfer(self.one, self.other)
+            self.phones.until_in(self.customer)
+        # A phone keeps its call if Asterisk reports the transfer as failed.
+        with suppress(KeyError):
+            self.hang_up()
+
+    def park_and_forget(self) -> None:
+        with self.asterisk.parked_by(self.one):
+            self.give_up()
+
+    def park(self) -> None:
+        with self.asterisk.parked_by(self.one):
+            self.asterisk.press(self.other, "dial 701")
         self.change_places()
         self.talks()
 
@@ -207,9 +273,8 @@ class Team:
         self.talks()
 
     def client_tries_mobile(self) -> None:
-        assert isinstance(self.phones, AsteriskPhones)
         client, mobile = self.clients[self.one], f"0172{self.one}2"
-        dialled = self.phones.lab.ask("dialled").get(mobile, 0)
+        dialled = self.asterisk.lab.ask("dialled").get(mobile, 0)
         calls = self.client_consults(mobile)
         try:
             client.do("connect", **calls)
@@ -217,7 +282,7 @@ class Team:
             client.do("reconnect", **calls)
         else:
             raise AssertionError("the transfer to a ringing mobile was not refused")
-        assert self.phones.lab.ask("dialled")[mobile] == dialled + 1, "the mobile is called once"
+        assert self.asterisk.lab.ask("dialled")[mobile] == dialled + 1, "the mobile is called once"
         self.talks()
 
     def client_transfer_beside_waiting_call(self) -> None:
@@ -240,12 +305,13 @@ def stories(phones: Phones, random: Random, has_clients: bool) -> list[Story]:
     handovers: list[Story] = [[Team.consult, Team.colleague_answers, Team.transfer]]
     conferences: list[Story] = []
     if is_asterisk:
-        handovers.append([Team.park])
+        handovers += [[Team.park], [Team.second_caller_finds_it_busy]]
     else:
         conferences.append([Team.consult, Team.colleague_answers, Team.conference])
     if has_clients:
         ringing_transfers += [[Team.client_blind_transfer], [Team.client_transfer_ringing]]
         conferences.append([Team.client_conference])
+        handovers.append([Team.client_asks_in_vain])
     if has_clients and is_asterisk:
         handovers.append(
             [Team.client_pause, Team.client_tries_mobile, Team.client_transfer_beside_waiting_call, Team.answer]
@@ -256,10 +322,14 @@ def stories(phones: Phones, random: Random, has_clients: bool) -> list[Story]:
     endings += [[*handover, Team.customer_leaves] for handover in handovers]
     endings += [[*transfer, Team.give_up] for transfer in ringing_transfers]
     endings += [[*conference, Team.customer_leaves, Team.hang_up] for conference in conferences]
+    if is_asterisk:
+        endings += [[Team.transfer_to_mailbox], [Team.transfer_to_do_not_disturb], [Team.park_and_forget]]
     random.shuffle(endings)
 
     beginnings: list[Story] = [[Team.direct, Team.pick_up], *([arrival, Team.answer] for arrival in arrivals)]
     drawn: list[Story] = [[arrival, Team.give_up] for arrival in arrivals]
+    if is_asterisk:
+        drawn += [[Team.do_not_disturb], [Team.busy_tone], [Team.unplugged]]
     for at, ending in enumerate(endings):
         middle = random.choice(handovers) if random.random() < 0.25 else []
         drawn.append([*beginnings[at % len(beginnings)], *middle, *ending])

@@ -112,6 +112,7 @@ class Office:
         is_pair: bool = True,
         link: Mapping[str, object] = {},
         with_password: Collection[str] = (A,),
+        is_imported: bool = False,
     ) -> None:
         """A single node applies settings at once, because it waits for no other. `link` adds keys to those of the guide."""
         self.nodes = NODES if is_pair else NODES[:1]
@@ -135,14 +136,27 @@ class Office:
                 "webhooks": {"receivers": [RECEIVER]},
             }
         )
-        for phone in PHONES:
-            person = {"name": f"Person {phone}", "device": phone, "user": f"sip:{phone}@contoso.com"}
-            self.admin("POST", "people", person | ({"password": PASSWORD} if phone in with_password else {}))
+        if is_imported:
+            self.import_from_freepbx()
+        else:
+            for phone in PHONES:
+                person = {"name": f"Person {phone}", "device": phone, "user": f"sip:{phone}@contoso.com"}
+                self.admin("POST", "people", person | ({"password": PASSWORD} if phone in with_password else {}))
         self.lync = {
             user["device"]: Client(self.front_end, user["user"], user["line"])
             for user in self.admin("GET", "users")["users"]
         }
         self.page = Page(self.front_end, A)
+
+    def import_from_freepbx(self) -> None:
+        """The columns are those of the Bulk Handler. Each person then accepts an invitation."""
+        table = "extension,password,name,voicemail,outboundcid,sipname,tech,dial,description,voicemail_email\n"
+        for phone in PHONES:
+            table += f"{phone},,Person {phone},default,,,pjsip,PJSIP/{phone},Desk,{phone}@contoso.com\n"
+        self.admin("POST", "users/import", table.encode())
+        for invitation in self.admin("POST", "invitations", {})["invitations"]:
+            body = {"token": invitation["link"].rpartition("=")[2], "password": PASSWORD}
+            served("POST", "http://127.0.0.1:8081/api/v1/phone/invitation", body)
 
     def start(self, voter: int) -> None:
         """Each machine has its own folder `run`, as it has its own /run."""

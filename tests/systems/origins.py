@@ -21,7 +21,7 @@ MOBILE = Party("+4915125550122", "015125550122")
 ZURICH = Party("+41445550123", "0041445550123")
 MUNICH = {**DIAL_PLAN, "outside_line": "0"}
 # The number 601 adds the outside line to its callers after a greeting, and 600 does not.
-INBOUND = """[from-trunk]
+INBOUND = """[from-pstn]
 exten => 601,1,Answer()
  same => n,Wait(0.3)
  same => n,Set(CALLERID(num)=0${CALLERID(num)})
@@ -168,7 +168,7 @@ def main() -> None:
         Path(tempfile.gettempdir()), RealAsterisk, is_pair=False, link={"park_number": "700", "queues": ["600"]}
     )
     desk = Desk(office)
-    desk.usual_routes = desk.usual_routes.replace("[from-trunk]\n", INBOUND)
+    desk.usual_routes = desk.usual_routes.replace("[from-pstn]\n", INBOUND)
     desk.move_to(COUNTRIES["germany"])
     office.save({"dial_plan": MUNICH})
     for party in (MOBILE, BERLIN):

@@ -65,7 +65,9 @@ impl Block {
 
     /// A variable that was requested with `Status`; empty if it is not set.
     pub fn variable(&self, name: &str) -> &str {
-        let of_name = |(key, value): (&str, &'_ str)| key == "Variable" && value.split('=').next() == Some(name);
+        let of_name = |(key, value): (&str, &'_ str)| {
+            matches!(key, "Variable" | "ChanVariable") && value.split('=').next() == Some(name)
+        };
         let found = self.fields().find(|field| of_name(*field)).and_then(|(_, value)| value.split_once('='));
         found.map_or("", |(_, value)| if value == "(null)" { "" } else { value })
     }

@@ -32,7 +32,7 @@ const CHANNEL_IS_HIDDEN: &str = "check whether your dial plan bars calls by a ph
     from a client runs on a Local channel, and would pass such a bar. If it does, set \"Channel for calls from \
     clients\" (dial_channel) to \"phone\"";
 const NO_PRESENTATIONS: &str = "a caller who hangs up while the link is slow may be listed without a number, and get no \
-    call-back. In manager.conf, add channelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres) to [general]";
+    call-back. In manager.conf, add channelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres),EXTTOCALL to [general]";
 
 /// One result of the check, for the administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -165,9 +165,7 @@ fn describe(side_effect: SideEffect, accepted: &[SideEffect]) -> String {
         SideEffect::Answer => "answer on a phone without remote control",
         SideEffect::Resume => "resume a call that a phone without remote control holds itself",
         SideEffect::Redirect => "redirect a call that rings for a group, or for a queue without Local channels",
-        SideEffect::Transfer => {
-            "consult in a call from a queue without Local channels, or add a party to an outgoing call that is recorded"
-        }
+        SideEffect::Transfer => "consult in a call from a queue without Local channels",
     };
     format!("clients cannot {refused}. To allow it, add \"{keyword}\" to {SIDE_EFFECTS}")
 }
@@ -185,7 +183,7 @@ pub fn effect(side_effect: SideEffect) -> &'static str {
         SideEffect::Redirect => "a redirect takes the caller from the whole group, and a queue logs it as ABANDON",
         SideEffect::Transfer => {
             "a queue without Local channels logs a transfer after consultation or a conference as a completed call, \
-             and a conference ends a recording on the phone's held channel"
+             and a conference can end a recording on the phone's held channel"
         }
     }
 }

@@ -234,6 +234,9 @@ impl AsteriskDriver {
                 outputs.extend(first.map(|body| Output::Received(Received::Event(Event { xref, body }))));
             }
             Finish::ForUser(extension, outcome) => {
+                if let Outcome::GetForwarding { list } = &outcome {
+                    self.monitors.note_targets(device, list);
+                }
                 answer(outcome);
                 self.monitors.set_extension(device, extension);
             }

@@ -240,6 +240,9 @@ impl AsteriskDriver {
 
         let Some(change) = self.channels.apply(event, block, now) else { return };
         self.follow_up(event, block, &change, now, outputs);
+        if let Some(whole_calls) = &mut self.whole_calls {
+            outputs.extend(whole_calls.follow_caller(block, &self.link, &self.channels));
+        }
         match event {
             "Newchannel" => self.on_new_channel(block, outputs),
             "Hangup" => outputs.extend(self.note_hangup(block.get("Uniqueid"), now)),
@@ -259,7 +262,7 @@ impl AsteriskDriver {
             self.monitors.initiated(channel, outputs);
         }
         if let Some((ended, cause)) = &change.ended {
-            outputs.extend(self.monitors.ask_for_target(ended));
+            self.monitors.ask_for_targets(ended, outputs);
             if *cause == USER_BUSY {
                 self.refused_as_busy(&ended.id, now);
             }
@@ -284,10 +287,6 @@ impl AsteriskDriver {
 
     /// Notes the target, so that the end of the call at the transferring phone is reported as a transfer.
     fn on_blind_transfer(&mut self, block: &Block) {
-        if let Some(calls) = &mut self.whole_calls {
-            calls.sent_on(block);
-        }
-
         let id = block.get("TransfererUniqueid");
         if let Kind::Pjsip(device) = Kind::from_name(block.get("TransfererChannel")) {
             let call = self.channels.get(id).map_or(original(id), |channel| &channel.call);
@@ -424,9 +423,10 @@ impl AsteriskDriver {
             (Some((kind @ (lost_events::NAME_EXISTS | lost_events::ID_EXISTS), channel)), _) => {
                 outputs.extend(self.existence_answered(kind, channel, block, now));
             }
-            // The lamp reports the end of a forwarding.
-            (Some((monitors::TARGET, _)), Ok("") | Err(_)) => {}
-            (Some((monitors::FORWARDING | monitors::TARGET, device)), Ok(to)) => {
+            (Some((kind, device)), Ok(to)) if FORWARDING_TYPES.contains(&kind) => {
+                self.monitors.compare_target(device, kind, to, outputs);
+            }
+            (Some((monitors::FORWARDING, device)), Ok(to)) => {
                 self.monitors.forwards(device, FORWARDING_TYPES[0], to, outputs)
             }
             (Some((kind, channel)), _) if WholeCalls::is_question(kind) => {

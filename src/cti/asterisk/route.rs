@@ -27,8 +27,17 @@ const ANSWERING: &str = "agentrequest authenticate background chanspy confbridge
 const SILENT: [&str; 9] = ["execif", "gosubif", "gotoif", "mset", "noop", "set", "system", "trysystem", "verbose"];
 const DIALLING: [&str; 3] = ["dial", "retrydial", "followme"];
 /// Parts of the names of the sounds with which dial plans reject a number.
-const REJECTIONS: [&str; 8] =
-    ["invalid", "cannot-complete", "check-number", "noservice", "not-in-service", "wrong-number", "no-route", "denied"];
+const REJECTIONS: [&str; 9] = [
+    "invalid",
+    "cannot-complete",
+    "check-number",
+    "noservice",
+    "not-in-service",
+    "wrong-number",
+    "no-route",
+    "denied",
+    "all-circuits",
+];
 
 /// How far a [`Route`] has got. It never goes back.
 ///
@@ -132,6 +141,11 @@ impl Route {
                 }
             }
         }
+    }
+
+    /// The cause of the last refusal, if this application announces it. FreePBX signals it only afterwards.
+    pub fn announced_refusal(&self, application: &str, data: &str) -> Option<u16> {
+        self.refusal.filter(|_| application.eq_ignore_ascii_case("playback") && is_rejection(data))
     }
 
     /// For a call that was running before the link came up.

@@ -64,9 +64,8 @@ fn act(action: Action) -> Output {
 
 /// Whether only its application can show that the call is answered or has failed.
 fn is_progress_hidden(channel: &Channel) -> bool {
-    channel.stage == Stage::Up
-        && channel.bridge.is_none()
-        && channel.route.as_ref().is_some_and(|route| route.is_open())
+    let Some(route) = &channel.route else { return false };
+    route.is_open() && channel.bridge.is_none() && (channel.stage == Stage::Up || route.refusal.is_some())
 }
 
 /// Whether this channel exists only because Asterisk holds a call for a phone.
@@ -274,9 +273,7 @@ impl AsteriskDriver {
             (SENT_NUMBER, Some(Channel { dial: Some(dial), .. })) => dial.presentation = presentation,
             (DIALLED, Some(_)) => channels.set_dialled(id, block.get("Value")),
             (HOLDER, Some(channel)) => channel.is_held |= block.get("Value") == "1",
-            (APPLICATION, Some(Channel { route: Some(route), .. })) if is_row => {
-                route.runs(block.get("Application"), block.get("Data"), now);
-            }
+            (APPLICATION, Some(_)) if is_row => channels.follow_application(id, block, now),
             _ => {}
         });
         // While it dials, events report the progress.

@@ -1,8 +1,7 @@
 //! Decides who owes a lost caller a call-back, and how long its record is kept.
 //!
-//! The people whose phones were called owe it, and so does the queue in which the caller gave up. If there is no such
-//! queue and none of those people uses the phone page, the front desk stands in: for a group, and for the numbers that the
-//! site has chosen. A caller without a number is only a missed call.
+//! An outside caller who did not reach the person or team that they were last sent to gets one, for that person or team.
+//! The front desk shares those of groups, queues and its own numbers. A caller without a number is only a missed call.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -31,7 +30,7 @@ const SHARED_MAX: usize = 20_000;
 pub(crate) struct LostCall {
     /// The call, with the caller as its party.
     pub call: PhoneCall,
-    /// The users of the phones that were called since the last answer.
+    /// The users to whom the caller was sent since the last answer.
     pub users: Vec<String>,
     pub system: Option<String>,
     /// The caller has given up in the queue `call.group`.
@@ -40,7 +39,7 @@ pub(crate) struct LostCall {
     pub is_external: bool,
 }
 
-/// The calls for which the front desk stands in.
+/// The calls whose call-backs the front desk shares.
 #[derive(Default)]
 pub(super) struct FrontDeskScope {
     has_groups: bool,
@@ -150,17 +149,14 @@ impl CallFeed {
 
     fn team(&self, lost: &LostCall) -> Vec<Owner> {
         let mut team = Vec::new();
-        let mut is_on_a_page = false;
-        for user in &lost.users {
-            is_on_a_page |= self.records.store().read(&personal_phone::key(user)).is_some();
-            if let Some(person_at) = self.person_at.get() {
+        if let Some(person_at) = self.person_at.get() {
+            for user in &lost.users {
                 team.extend(person_at(&Address::of(user)).map(Owner::Person));
             }
         }
-
         if lost.is_in_queue {
             team.push(Owner::Queue { system: lost.system.clone(), name: lost.call.group.clone() });
-        } else if !is_on_a_page && lost.is_external && self.front_desk.includes(&lost.call) {
+        } else if lost.is_external && self.front_desk.includes(&lost.call) {
             team.push(Owner::FrontDesk);
         }
         team.sort();
@@ -289,8 +285,7 @@ mod tests {
         for (number, change, wanted) in
             [("tel:5102", shown, Some("tel:5102")), ("tel:5102", None, None), ("", shown, None)]
         {
-            let whole =
-                Some(Whole { users: Default::default(), joined: String::new(), call_back: Some(Box::default()) });
+            let whole = Some(Whole { call_back: Some(Box::default()), ..Whole::default() });
             let mut completed = PhoneCall { number: number.to_owned(), change, whole, ..PhoneCall::default() };
             assert_eq!(take_call_back(&mut completed).map(|taken| taken.call.number).as_deref(), wanted);
         }

@@ -37,6 +37,12 @@ pub fn payload(event: &CallEvent) -> Value {
     if let Some(whole) = &call.whole {
         payload["data"]["users"] = json!(whole.users);
         payload["data"]["joined"] = json!(given(&whole.joined));
+        payload["data"]["outside_party"] = match &whole.outside_party {
+            Some(party) if call.is_outgoing => json!({ "number": plain(&party.number), "name": party.name }),
+            // The entry has the caller from the reports of both nodes.
+            Some(_) => json!({ "number": plain(&call.number), "name": call.name }),
+            None => Value::Null,
+        };
     }
     payload
 }

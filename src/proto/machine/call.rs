@@ -244,6 +244,19 @@ impl Calls {
     }
 }
 
+/// Whether the event is about a call that fails at the called device before it has rung, as at a busy Avaya station.
+/// No further event need follow, so the call must not be added to `calls`.
+pub fn is_turned_away(local_device: &str, calls: &Calls, event: &EventBody) -> bool {
+    let EventBody::Failed { connection, calling, called, .. } = event else { return false };
+    if connection.device != local_device || calls.contains(&connection.call) {
+        return false;
+    }
+    match calling {
+        DeviceRef::Device(caller) => caller != local_device,
+        _ => called.as_device() == Some(local_device),
+    }
+}
+
 fn insert_party(call: &mut Call, device: &str, state: LocalState, replace: bool) {
     let has_room = call.parties.len() < PARTIES_MAX;
     match call.parties.get_mut(device) {

@@ -46,11 +46,11 @@ pub struct CallBack {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Owner {
-    /// The person's phone has rung, or was busy.
+    /// The caller was sent to this person.
     Person(PersonId),
     /// Its members, while they are logged in.
     Queue { system: Option<String>, name: String },
-    /// It stands in if no other owner uses the phone page.
+    /// The call was for a group, or for one of the front desk's numbers.
     FrontDesk,
 }
 

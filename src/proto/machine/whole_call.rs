@@ -103,6 +103,12 @@ pub struct WholeCall {
     /// How often `caller` was corrected.
     pub changes: u32,
     pub called: String,
+    /// The extension to which the dial plan has routed `called`. Empty: not known.
+    pub called_extension: String,
+    /// A number was passed to an outside line.
+    pub has_called_line: bool,
+    /// `origin` was in another call when it began this one.
+    pub is_consultation: bool,
     /// The queue's name, or the group's number.
     pub group: String,
     /// All that have or had a part.
@@ -114,8 +120,9 @@ pub struct WholeCall {
     pub joined: String,
     /// It has ended, and no person has answered since the caller entered the queue `group`.
     pub is_abandoned: bool,
-    /// The number to which the caller was transferred last, if no person has answered since.
-    pub transferred_to: String,
+    /// It has ended, and no person has answered since the caller was sent to this number or to its mailbox. A parked
+    /// caller waits for the device that has answered last.
+    pub sent_to: String,
     /// It has ended, and these devices were called since the last answer. A busy one may have had no part.
     pub unanswered_at: BTreeSet<String>,
     /// It has not ended, and these devices ring or have rung since the last answer, each for this caller.

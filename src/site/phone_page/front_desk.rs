@@ -116,22 +116,17 @@ impl PhonePage {
     }
 
     /// The queues to which each person's phone is logged in, by the key of the person. While a phone system cannot be
-    /// reached, its last list counts. The front desk stands in if no member of a queue uses the page.
+    /// reached, its last list counts. The front desk has every queue.
     pub(super) fn queues_by_member(&self) -> BTreeMap<String, Vec<Owner>> {
         let users = self.node.rules.load().directory.clone();
         let mut queues: BTreeMap<String, Vec<Owner>> = BTreeMap::new();
         for system in self.systems.keys() {
             let Some(link) = self.node.links.of_system(system).min_by_key(|link| !link.is_up()) else { continue };
             for Queue { name, members, .. } in &link.front_desk.load().queues {
-                let mut keys: BTreeSet<String> = BTreeSet::new();
+                let mut keys = BTreeSet::clone(&self.people.rights.front_desk());
                 for member in members {
                     let Some(device) = users.device_of_number(&member.phone, system.as_deref()) else { continue };
                     keys.extend(users.entries_of_device(device, system.as_deref()).map(|entry| key(entry.sip)));
-                }
-                // A person without a record does not use the page.
-                keys.retain(|key| self.node.records.store().read(key).is_some());
-                if keys.is_empty() {
-                    keys = BTreeSet::clone(&self.people.rights.front_desk());
                 }
                 for key in keys {
                     let queue = Owner::Queue { system: system.clone(), name: name.clone() };

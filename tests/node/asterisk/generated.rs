@@ -72,8 +72,8 @@ impl Plan {
     /// Starts an Asterisk with this plan.
     pub fn start(&self) -> Lab {
         let lab = lab(&[]);
-        let includes = "[from-internal]\ninclude => generated\ninclude => parkedcalls\n";
-        replace(&lab, "extensions.conf", "[from-internal]\n", includes);
+        let includes = "[from-internal-xfer]\ninclude => generated\ninclude => parkedcalls\n";
+        replace(&lab, "extensions.conf", "[from-internal-xfer]\n", includes);
         let contexts = format!("[generated]\n{}\n[bad-number]\n{}\n[unused]\n", self.extensions, self.catch_all);
         replace(&lab, "extensions.conf", "[bad-number]\n", &contexts);
         replace(&lab, "pjsip.conf", "allow = ulaw", &format!("allow = {}", self.codec));

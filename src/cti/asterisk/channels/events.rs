@@ -17,6 +17,7 @@ use crate::asterisk::dial_plan::CONTEXT;
 use crate::asterisk::number::{number, passed_to_line};
 use crate::asterisk::originated::Purpose;
 use crate::asterisk::route::{NO_CIRCUIT, Progress, Route, USER_BUSY, is_refusal};
+use crate::asterisk::stand_in::is_first_half;
 
 /// Effect of an event on the calls.
 #[derive(Debug, Default)]
@@ -117,8 +118,11 @@ impl Channels {
         {
             route.refusal = Some(cause);
         }
+        // The caller's application may now announce the refusal.
+        let caller = self.get(id).and_then(|channel| self.caller_of(channel)).map(|caller| caller.id.clone());
         let mut ended = None;
-        let change = self.change(&[id], |channels| ended = channels.remove(id));
+        let mut change = self.change(&[id], |channels| ended = channels.remove(id));
+        change.channels.extend(caller);
         Change { is_partial: true, ended: ended.map(|channel| (channel, cause)), ..change }
     }
 
@@ -454,6 +458,31 @@ impl Channels {
             let parked_ms = block.get("ParkingDuration").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
             parked.moved_at.get_or_insert(Moment(now.0.saturating_sub(parked_ms)));
         }
+    }
+
+    /// Reads a channel's progress from its row of `Status`.
+    pub fn follow_application(&mut self, id: &str, status: &Block, now: Moment) {
+        let (application, data) = (status.get("Application"), status.get("Data"));
+        let Some(Channel { route: Some(route), stage, .. }) = self.all.get_mut(id) else { return };
+        if let Some(cause) = route.announced_refusal(application, data) {
+            route.fails(cause);
+            if let Some(route) = self.clients_route_mut(id) {
+                route.fails(cause);
+            }
+        } else if *stage == Stage::Up {
+            route.runs(application, data, now);
+        }
+    }
+
+    /// The route of the phone's channel, if this Local channel dials for a client.
+    fn clients_route_mut(&mut self, id: &str) -> Option<&mut Route> {
+        let half = self.other_half(self.get(id)?)?;
+        let phone = self.caller_of(half)?;
+        if !is_first_half(half, phone.device()?) {
+            return None;
+        }
+        let phone_id = phone.id.clone();
+        self.route_mut(&phone_id)
     }
 
     pub fn set_held(&mut self, id: &str, is_held: bool) {

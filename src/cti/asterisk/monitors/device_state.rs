@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{DeviceRef, EventBody, FORWARDING_TYPES};
+use lyncpin_proto::csta::{DeviceRef, EventBody, FORWARDING_TYPES, ForwardItem};
 use lyncpin_proto::id::Moment;
 
 use super::{Monitor, Monitors};
@@ -16,8 +16,6 @@ use crate::asterisk::watch::ask;
 
 /// Prefix of the ActionIDs that read a device's forwarding after its lamp has changed.
 pub const FORWARDING: &str = "forwarding";
-/// Prefix of the ActionIDs that read a device's forwarding after it has dialled a feature code.
-pub const TARGET: &str = "target";
 /// Prefix of the ActionIDs that read the user who is logged in at a device.
 pub const USER: &str = "user";
 
@@ -28,8 +26,8 @@ pub struct Endpoint {
     pub extension: Option<String>,
     /// In FreePBX's device-and-user mode, the user who must be logged in there.
     pub expected_user: Option<String>,
-    /// The database family for the forwarding of all calls, empty if there is none.
-    pub forwarding_family: String,
+    /// The database families of the first three [`FORWARDING_TYPES`], each empty if there is none.
+    pub forwarding_families: [String; 3],
     /// Each with its voicemail context.
     pub mailboxes: Vec<String>,
     pub is_unavailable: bool,
@@ -59,8 +57,9 @@ impl Monitors {
             }
         } else if let Some(extension) = name.strip_prefix("Custom:CF") {
             for (device, Monitor { endpoint, .. }) in self.of_user(extension) {
-                if !endpoint.forwarding_family.is_empty() {
-                    outputs.push(ask(read_database(&endpoint.forwarding_family, extension), FORWARDING, device));
+                let [family, ..] = &endpoint.forwarding_families;
+                if !family.is_empty() {
+                    outputs.push(ask(read_database(family, extension), FORWARDING, device));
                 }
             }
         } else if let Some(device) = name.strip_prefix("PJSIP/")
@@ -70,14 +69,39 @@ impl Monitors {
         }
     }
 
-    /// This channel has ended. If its feature code has replaced one forwarding by another, no lamp has changed.
-    pub fn ask_for_target(&self, channel: &Channel) -> Option<Output> {
-        channel.dialled.as_deref().filter(|dialled| !dialled.is_empty() && is_feature_code(dialled))?;
-        let device = channel.device()?;
-        let Monitor { endpoint, forwarding, .. } = self.all.get(device)?;
-        let may_be_forwarded = !endpoint.forwarding_family.is_empty() && forwarding.as_deref() != Some("");
-        let extension = endpoint.extension.as_deref().filter(|_| may_be_forwarded)?;
-        Some(ask(read_database(&endpoint.forwarding_family, extension), TARGET, device))
+    /// This channel has ended. A feature code can change a forwarding without changing a lamp.
+    pub fn ask_for_targets(&self, channel: &Channel, outputs: &mut Vec<Output>) {
+        let (Some(device), Some(dialled)) = (channel.device(), &channel.dialled) else { return };
+        if dialled.is_empty() || !is_feature_code(dialled) {
+            return;
+        }
+        let Some(Monitor { endpoint, .. }) = self.all.get(device) else { return };
+        let Some(extension) = &endpoint.extension else { return };
+        for (forwarding_type, family) in FORWARDING_TYPES.iter().zip(&endpoint.forwarding_families) {
+            if !family.is_empty() {
+                outputs.push(ask(read_database(family, extension), forwarding_type, device));
+            }
+        }
+    }
+
+    /// Reports an answer to [`Self::ask_for_targets`] if it differs from the known target.
+    pub fn compare_target(&mut self, device: &str, forwarding_type: &str, to: &str, outputs: &mut Vec<Output>) {
+        let Some(monitor) = self.all.get(device) else { return };
+        if monitor.targets.get(forwarding_type).map_or("", String::as_str) != to {
+            self.forwards(device, forwarding_type, to, outputs);
+        }
+    }
+
+    /// A client has read these forwardings. A lamp reports the end of the first type, but of no other one.
+    pub fn note_targets(&mut self, device: &str, list: &[ForwardItem]) {
+        let Some(monitor) = self.all.get_mut(device) else { return };
+        for item in list {
+            if let Some(to) = &item.to
+                && item.forwarding_type != FORWARDING_TYPES[0]
+            {
+                monitor.targets.insert(item.forwarding_type.clone(), to.clone());
+            }
+        }
     }
 
     /// No event reports a log-in at a phone. A user logs in with a call, so this is asked when one begins or ends.
@@ -110,7 +134,8 @@ impl Monitors {
     /// Reports a forwarding, which is off if `to` is empty. The service and the lamp that it changes give one event.
     pub fn forwards(&mut self, device: &str, forwarding_type: &str, to: &str, outputs: &mut Vec<Output>) {
         let Some(monitor) = self.all.get_mut(device) else { return };
-        if forwarding_type == FORWARDING_TYPES[0] && monitor.forwarding.replace(to.to_owned()).as_deref() == Some(to) {
+        let former = monitor.targets.insert(forwarding_type.to_owned(), to.to_owned());
+        if forwarding_type == FORWARDING_TYPES[0] && former.as_deref() == Some(to) {
             return;
         }
         let (device, forwarding_type) = (DeviceRef::device(device), forwarding_type.to_owned());

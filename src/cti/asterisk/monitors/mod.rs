@@ -11,7 +11,7 @@ use lyncpin_proto::machine::call::CALLS_MAX;
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::party::Party;
 
-pub use self::device_state::{Endpoint, FORWARDING, TARGET, USER};
+pub use self::device_state::{Endpoint, FORWARDING, USER};
 use super::channel::Channel;
 use super::channels::{Change, Channels};
 use super::party::is_clarified;
@@ -32,8 +32,8 @@ struct Monitor {
     /// Until then the events of one step are collected.
     collects_until: Option<Moment>,
     endpoint: Endpoint,
-    /// The target of the forwarding of all calls as last reported, empty if it is off.
-    forwarding: Option<String>,
+    /// The last known target of each type of forwarding, empty if it is off.
+    targets: BTreeMap<String, String>,
 }
 
 /// The monitors of one link, by device and by cross-reference id.

@@ -3,7 +3,7 @@
 use lyncpin_proto::csta::Failure;
 
 use super::{Planned, Planner, is_plain, setting};
-use crate::asterisk::actions::{NO_EXTENSION, look_up, look_up_step, read_on};
+use crate::asterisk::actions::{NO_EXTENSION, look_up, look_up_step, read, read_on};
 use crate::asterisk::channel::Channel;
 use crate::asterisk::modules::Module;
 use crate::asterisk::number::{caller_id, number};
@@ -60,6 +60,17 @@ impl<'a> Planner<'a> {
         let context = self.context(device)?;
         let [configured_id] = self.ask([setting(device, "callerid")])?;
         self.exists_for(context, called, caller_id(configured_id).1.unwrap_or(device))
+    }
+
+    /// FreePBX's context for phones takes every number. Its context for transfers is the same without the catch-all.
+    pub(super) fn may_forward_to(&self, device: &str, called: &str) -> Planned<bool> {
+        if self.is_freepbx(device)? {
+            let [context] = self.ask([read("TRANSFER_CONTEXT")])?;
+            if !context.is_empty() && !self.exists_for(context, called, device)? {
+                return Ok(false);
+            }
+        }
+        self.may_dial(device, called)
     }
 
     fn exists_for(&self, context: &str, called: &str, calling: &str) -> Planned<bool> {

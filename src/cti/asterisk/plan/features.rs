@@ -91,10 +91,11 @@ impl Planner<'_> {
         let settings = ["context", "callerid", "mailboxes", "aors"].map(|name| setting(device, name));
         let state = self.request_all([state].into_iter().chain(settings).collect())?[0];
         self.endpoint_context(device)?;
+        let families = self.families(device)?;
         Ok(Endpoint {
             extension: self.extension(device)?,
             expected_user: self.expected_user(device)?,
-            forwarding_family: self.families(device)?.always,
+            forwarding_families: [families.always, families.busy, families.no_answer],
             mailboxes: self.mailboxes(device)?,
             is_unavailable: Endpoint::is_unavailable(state),
             is_lent: self.is_lent(device)?,
@@ -184,7 +185,7 @@ impl Planner<'_> {
         let (_, family, lamp) = supported.ok_or_else(Failure::invalid_forwarding_type)?;
         let extension = self.user(device)?;
         if let Some(to) = to {
-            if !self.may_dial(device, to)? || self.leads_to(to, &extension, &families.always)? {
+            if !self.may_forward_to(device, to)? || self.leads_to(to, &extension, &families.always)? {
                 return Err(Failure::invalid_forwarding_destination().into());
             }
             if !self.is_colleague(to)? && !self.may_forward_outside(device)? {

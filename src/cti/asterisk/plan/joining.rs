@@ -200,7 +200,7 @@ impl<'a> Planner<'a> {
         Ok(vec![Step::Send(actions), sent, Step::Until(Goal::Ended(channel.id.clone()))])
     }
 
-    /// Connects the two bridges. The phone keeps the active call.
+    /// Connects the two bridges. The phone keeps the active call, or the held one if only that is recorded.
     pub(super) fn conference(&self, held: &ConnectionId, active: &ConnectionId) -> Plan {
         let (first, second) = self.sides(held, active)?;
         if second.leg.call.local != LocalState::Connected || !second.leg.was_answered {
@@ -209,19 +209,32 @@ impl<'a> Planner<'a> {
         if first.peers.is_empty() || second.peers.is_empty() {
             return Err(Failure::request_incompatible_with_connection().into());
         }
-        self.may_leave(first.local)?;
 
-        // The held call's channel ends, and its recording with it.
-        let [ends, stays] =
+        // One of the phone's channels ends, and its recording with it.
+        let [held_file, active_file] =
             self.ask([first.stand_in, second.stand_in].map(|channel| read_on(&channel.id, "MIXMONITOR_FILENAME")))?;
-        if !ends.is_empty() && stays.is_empty() {
-            self.allowed(SideEffect::Transfer)?;
+        let (mut conference, mut stays, mut ends) = (active, &second, &first);
+        let mut steps = Vec::new();
+        if !held_file.is_empty() && active_file.is_empty() {
+            if self.can_resume_in_place(first.local)? {
+                steps = [self.hold(active)?, self.retrieve(held, false)?].concat();
+                (conference, stays, ends) = (held, &first, &second);
+            } else {
+                self.allowed(SideEffect::Transfer)?;
+            }
         }
+        self.may_leave(ends.local)?;
 
-        let steps = [self.join(second.local, first.stand_in)?, end([first.local], NORMAL_CLEARING)].concat();
+        steps.extend(self.join(stays.local, ends.stand_in)?);
+        steps.extend(end([ends.local], NORMAL_CLEARING));
         let parties = first.leg.call.parties.keys().chain(second.leg.call.parties.keys()).map(String::as_str);
-        let connections = rows(&active.call, std::iter::once(&*active.device).chain(parties));
-        Ok((steps, Finish::Is(Outcome::ConferenceCall { conference: active.clone(), connections })))
+        let connections = rows(&conference.call, std::iter::once(&*active.device).chain(parties));
+        Ok((steps, Finish::Is(Outcome::ConferenceCall { conference: conference.clone(), connections })))
+    }
+
+    /// Whether a held call keeps this channel when it is resumed.
+    fn can_resume_in_place(&self, channel: &Channel) -> Planned<bool> {
+        Ok(!channel.is_hold_channel() && (!channel.is_held || self.obeys(channel)?))
     }
 
     /// A queue that has called the phone without a Local channel logs the end of that channel as the end of the call.

@@ -20,7 +20,7 @@ use lyncpin_proto::machine::whole_call::{Answer, CallChange, CallNews, End, Name
 use super::questions::Lending;
 use super::{Member, party, party_at};
 use crate::asterisk::channel::{Channel, ChannelId, Presentation, Stage};
-use crate::asterisk::channels::Channels;
+use crate::asterisk::channels::{self, Channels};
 use crate::asterisk::number::{is_extension, is_respelling};
 use crate::asterisk::party::is_clarified;
 use crate::asterisk::report::{cause, only_party, refusal_for};
@@ -52,8 +52,8 @@ pub(super) struct CallTracker {
     pub has_queue: bool,
     /// That question was about the caller, and no person has answered since.
     pub is_waiting: bool,
-    /// See [`WholeCall::transferred_to`], which is only reported with the end.
-    pub transferred_to: String,
+    /// See [`WholeCall::sent_to`], which is only reported with the end.
+    pub sent_to: String,
     /// See [`WholeCall::unanswered_at`].
     unanswered_at: BTreeSet<String>,
     parts: Vec<OpenPart>,
@@ -150,14 +150,16 @@ impl OpenPart {
 }
 
 impl CallTracker {
-    pub fn new(id: &str, first: &Channel, order: u64, is_partial: bool, now: Moment) -> Self {
+    pub fn new(id: &str, first: &Channel, channels: &Channels, order: u64, is_partial: bool, now: Moment) -> Self {
+        let is_consultation =
+            channels.of_device(device_of(first)).any(|other| other.call != first.call && other.stage == Stage::Up);
         let is_caller = first.dialled.is_some();
         let mut origin = None;
         if is_caller {
             origin = Some((first.id.clone(), party(&first.number, &first.caller_name, &first.first_name)));
         }
         Self {
-            call: WholeCall { id: id.to_owned(), is_partial, started_at: now, ..WholeCall::default() },
+            call: WholeCall { id: id.to_owned(), is_partial, is_consultation, started_at: now, ..WholeCall::default() },
             reported: None,
             channels: BTreeSet::new(),
             links: Vec::new(),
@@ -166,7 +168,7 @@ impl CallTracker {
             extension: String::new(),
             has_queue: false,
             is_waiting: false,
-            transferred_to: String::new(),
+            sent_to: String::new(),
             unanswered_at: BTreeSet::new(),
             parts: Vec::new(),
             connected: BTreeSet::new(),
@@ -218,6 +220,30 @@ impl CallTracker {
         }
     }
 
+    /// After an answer, the dial plan's variable may still name a person who has been reached.
+    pub fn set_called_extension(&mut self, extension: &str) {
+        if self.call.answer.is_none() && !extension.is_empty() {
+            extension.clone_into(&mut self.call.called_extension);
+        }
+    }
+
+    pub fn park_caller(&mut self) {
+        if let Some(answer) = &self.last_answer {
+            self.sent_to.clone_from(&answer.by);
+        }
+    }
+
+    /// A caller from a line for whom no phone rings and no queue is known, and the channel that runs the dial plan for it.
+    pub fn unattended_caller<'a>(&self, channels: &'a Channels) -> Option<(&'a Channel, &'a Channel)> {
+        let caller = channels.get(&self.origin.as_ref()?.0)?;
+        let is_phone = caller.purpose().is_some() || caller.device() == Some(&caller.number);
+        if is_phone || (self.has_queue && self.is_waiting) {
+            return None;
+        }
+        let [channels::End::DialPlan(end)] = channels.reach(caller).ends[..] else { return None };
+        (end.bridge.is_none() && channels.ringing_for(end).is_empty()).then_some((caller, end))
+    }
+
     pub fn devices_that_met(&self, channel: &Channel) -> Vec<String> {
         self.met.iter().filter(|(leg, _)| *leg == channel.call).map(|(_, device)| device.clone()).collect()
     }
@@ -249,6 +275,7 @@ impl CallTracker {
 
     /// Notes the ringing at once, because the part begins only after Asterisk has answered the questions about it.
     pub fn note_ringing(&mut self, channel: &Channel, channels: &Channels) {
+        self.call.has_called_line |= channel.is_called_line();
         let is_new = channel.stage == Stage::Ringing && !self.call.devices.contains(device_of(channel));
         if is_new && !self.has_phone_off_hook(channels) {
             self.rung_in_time.insert(channel.id.clone());
@@ -352,7 +379,7 @@ impl CallTracker {
 
     fn end(&mut self) {
         self.call.is_abandoned = self.has_queue && self.is_waiting;
-        self.call.transferred_to = std::mem::take(&mut self.transferred_to);
+        self.call.sent_to = std::mem::take(&mut self.sent_to);
         self.call.unanswered_at = std::mem::take(&mut self.unanswered_at);
         self.call.end = Some(End { at: self.last_hang_up, result: self.result(), failure: self.failure });
     }
@@ -582,7 +609,7 @@ impl CallTracker {
 
         // The caller has reached a person, so the earlier attempts no longer count as unanswered.
         self.is_waiting = false;
-        self.transferred_to.clear();
+        self.sent_to.clear();
         self.unanswered_at.clear();
     }
 

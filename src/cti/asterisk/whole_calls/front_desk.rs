@@ -128,7 +128,7 @@ impl WholeCalls {
 }
 
 /// A transferred caller may wait behind a Local pair.
-fn caller_at<'a>(channel: &'a Channel, channels: &'a Channels) -> Option<&'a Channel> {
+pub(super) fn caller_at<'a>(channel: &'a Channel, channels: &'a Channels) -> Option<&'a Channel> {
     if channel.is_party() { Some(channel) } else { channels.reach(channels.other_half(channel)?).parties().next() }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! events ─▶ channels ─▶ members: the phones and lines of each call ─▶ tracker: its parts and its result ─▶ news
-//!                          └─▶ questions: is the phone lent, is the number withheld, which group?
+//!                          └─▶ questions: is the phone lent, is the number withheld, where is the caller?
 //! ```
 //!
 //! A channel begins in the call that its `Linkedid` names. Two calls become one when their channels are connected, as
@@ -22,8 +22,8 @@ use lyncpin_proto::machine::whole_call::{CallNews, NamedParty};
 
 use self::call_tracker::CallTracker;
 use self::caller_name::party;
-use self::front_desk::DeskReader;
 pub use self::front_desk::FRONT_DESK;
+use self::front_desk::{DeskReader, caller_at};
 use self::questions::Lending;
 use super::Output;
 use super::block::Block;
@@ -65,6 +65,8 @@ pub struct WholeCalls {
     members: HashMap<ChannelId, Member>,
     due: BTreeSet<(Moment, CallId)>,
     calls_begun: u64,
+    /// When to ask where the unattended callers are. `None`: there is no call.
+    search_at: Option<Moment>,
     desk: DeskReader,
     news: Vec<CallNews>,
 }
@@ -129,19 +131,41 @@ impl WholeCalls {
         }
     }
 
-    /// A party was sent to another number. If that rings no phone, only this event shows whom the caller has missed.
-    pub fn sent_on(&mut self, block: &Block) {
-        let party = block.get("TransfereeUniqueid");
-        let Some(member) = self.members.get(party) else { return };
-        let Some(tracker) = self.trackers.get_mut(&member.call) else { return };
-        if tracker.is_caller(party) {
-            block.get("Extension").clone_into(&mut tracker.transferred_to);
+    /// Notes where an event sends a caller. If no phone rings there, nothing else shows whom the caller has missed.
+    pub fn follow_caller(&mut self, block: &Block, link: &Cti, channels: &Channels) -> Option<Output> {
+        match block.get("Event") {
+            "BlindTransfer" if block.get("Result") == "Success" => {
+                let transferee = channels.get(block.get("TransfereeUniqueid"))?;
+                let tracker = self.tracker_of_caller(&caller_at(transferee, channels)?.id)?;
+                let number = block.get("Extension");
+                let mailbox = link.mailbox_code.as_ref().and_then(|code| number.strip_prefix(code.as_str()));
+                // `ParkedCall` can overtake this event.
+                if transferee.parking_space.is_none() {
+                    mailbox.filter(|mailbox| is_extension(mailbox)).unwrap_or(number).clone_into(&mut tracker.sent_to);
+                }
+            }
+            "ParkedCall" | "ParkedCallSwap" => {
+                let parked = caller_at(channels.get(block.get("ParkeeUniqueid"))?, channels)?;
+                self.tracker_of_caller(&parked.id)?.park_caller();
+            }
+            "Newstate" | "Hangup" => {
+                let tracker = self.tracker_of_caller(block.get("Uniqueid"))?;
+                tracker.set_called_extension(block.variable(questions::CALLED_EXTENSION));
+                return questions::ask_for_place(tracker, channels);
+            }
+            _ => {}
         }
+        None
+    }
+
+    /// The call that this channel has begun.
+    fn tracker_of_caller(&mut self, id: &str) -> Option<&mut CallTracker> {
+        self.trackers.get_mut(&self.members.get(id)?.call).filter(|tracker| tracker.is_caller(id))
     }
 
     fn channel_changed(&mut self, channel: &Channel, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         if !self.members.contains_key(&channel.id) {
-            self.add(channel, now, outputs);
+            self.add(channel, channels, now, outputs);
         }
         let Some(member) = self.members.get_mut(&channel.id) else { return };
         if member.is_fetching.is_none()
@@ -157,7 +181,7 @@ impl WholeCalls {
         self.check_at(&call, now.after_ms(COLLECT_MS));
     }
 
-    fn add(&mut self, channel: &Channel, now: Moment, outputs: &mut Vec<Output>) {
+    fn add(&mut self, channel: &Channel, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         let replaced = match channel.purpose() {
             Some(Purpose::Replaces(replaced)) => self.members.get(replaced),
             _ => None,
@@ -168,9 +192,10 @@ impl WholeCalls {
             None => self.by_link.get(&channel.linked).unwrap_or(&channel.linked).clone(),
         };
 
+        self.search_at.get_or_insert(now.after_ms(questions::SEARCH_EVERY_MS));
         let tracker = self.trackers.entry(call.clone()).or_insert_with(|| {
             self.calls_begun += 1;
-            CallTracker::new(&call, channel, self.calls_begun, !self.is_listed, now)
+            CallTracker::new(&call, channel, channels, self.calls_begun, !self.is_listed, now)
         });
         tracker.channels.insert(channel.id.clone());
         if self.by_link.insert(channel.linked.clone(), call.clone()).is_none() {
@@ -193,7 +218,7 @@ impl WholeCalls {
     }
 
     pub fn deadline(&self) -> Option<Moment> {
-        self.due.first().map(|(at, _)| *at).into_iter().chain(self.desk.deadline()).min()
+        self.due.first().map(|(at, _)| *at).into_iter().chain(self.desk.deadline()).chain(self.search_at).min()
     }
 
     pub fn tick(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
@@ -206,6 +231,7 @@ impl WholeCalls {
                 self.check(call, channels, now);
             }
         }
+        self.search_callers(channels, now, outputs);
         self.read_front_desk(link, channels, now, outputs);
     }
 

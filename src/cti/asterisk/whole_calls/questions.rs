@@ -1,5 +1,5 @@
-//! Asks for what no event reports about a call: whether a phone is lent, a caller's number withheld, and which queue
-//! or ring group has the caller.
+//! Asks for what no event reports about a call: whether a phone is lent, a caller's number withheld, and which queue,
+//! ring group, extension or mailbox has the caller.
 
 use std::collections::VecDeque;
 
@@ -11,6 +11,7 @@ use crate::Output;
 use crate::asterisk::actions::read_on;
 use crate::asterisk::block::{Action, Block};
 use crate::asterisk::channel::{Channel, Presentation};
+use crate::asterisk::channels::Channels;
 use crate::asterisk::job::Answers;
 use crate::asterisk::number::number;
 use crate::asterisk::plan::{Planner, Stop, logged_in_user, setting};
@@ -20,10 +21,15 @@ use crate::asterisk::watch::ask;
 const LENT: &str = "lent";
 const CALLER: &str = "caller";
 const QUEUE: &str = "queue";
+const PLACE: &str = "place";
 const TRUST: &str = "trust";
 
-/// The variables that [`ring_group`] reads.
-const GROUP_VARIABLES: &str = "RingGroupMethod,NODEST,FMGRP";
+/// The variable in which FreePBX has the extension that it calls. Events have it if `channelvars` names it.
+pub(super) const CALLED_EXTENSION: &str = "EXTTOCALL";
+/// That one, and the variables that [`ring_group`] reads.
+const VARIABLES: &str = "EXTTOCALL,RingGroupMethod,NODEST,FMGRP";
+/// No event shows that an answered caller moves on, as from a menu to a mailbox.
+pub(super) const SEARCH_EVERY_MS: u64 = 500;
 
 /// In FreePBX's device-and-user mode, another person may be logged in at a user's phone.
 #[derive(Debug)]
@@ -81,7 +87,36 @@ fn ring_group(status: &Block) -> Option<&str> {
     Some(group)
 }
 
+pub(super) fn ask_for_place(tracker: &CallTracker, channels: &Channels) -> Option<Output> {
+    let (caller, end) = tracker.unattended_caller(channels)?;
+    Some(ask(Action::new("Status").with("Channel", &end.name).with("Variables", VARIABLES), PLACE, &caller.id))
+}
+
+/// Reads the answer to [`ask_for_place`].
+fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, now: Moment) {
+    tracker.set_called_extension(status.variable(CALLED_EXTENSION));
+    let Some((_, end)) = tracker.unattended_caller(channels) else { return };
+    let argument = status.get("Data").split([',', '@', '&']).next().unwrap_or_default();
+    // A caller whose agent has just hung up is still in the application.
+    let has_settled = end.moved_at.is_none_or(|at| at.after_ms(SEARCH_EVERY_MS) <= now);
+    match status.get("Application").to_ascii_lowercase().as_str() {
+        "voicemail" => argument.clone_into(&mut tracker.sent_to),
+        "queue" if has_settled && status.get("BridgeID").is_empty() => {
+            tracker.set_queue(argument);
+            tracker.is_waiting = true;
+        }
+        _ => {}
+    }
+}
+
 impl WholeCalls {
+    pub(super) fn search_callers(&mut self, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+        if self.search_at.take_if(|at| *at <= now).is_some() && !self.trackers.is_empty() {
+            self.search_at = Some(now.after_ms(SEARCH_EVERY_MS));
+            outputs.extend(self.trackers.values().filter_map(|tracker| ask_for_place(tracker, channels)));
+        }
+    }
+
     /// A channel dials, or plays music. Only its application shows whether a queue does that.
     pub fn ask_for_queue(&mut self, channel: &Channel) -> Option<Output> {
         let tracker = self.trackers.get_mut(&self.members.get(&channel.id)?.call)?;
@@ -90,7 +125,7 @@ impl WholeCalls {
         }
         tracker.is_asked = true;
         tracker.is_waiting = tracker.is_caller(&channel.id);
-        let status = Action::new("Status").with("Channel", &channel.id).with("Variables", GROUP_VARIABLES);
+        let status = Action::new("Status").with("Channel", &channel.id).with("Variables", VARIABLES);
         Some(ask(status, QUEUE, &channel.id))
     }
 
@@ -107,9 +142,14 @@ impl WholeCalls {
         let now = site.now;
         match (kind, &mut member.lending) {
             (CALLER, _) if block.get("Response") != "Error" => member.presentation = Presentation::from_value(value),
+            (PLACE, _) => {
+                let Some(tracker) = self.trackers.get_mut(&member.call) else { return outputs };
+                read_place(tracker, block, site.channels, now);
+            }
             (QUEUE, _) => {
                 let Some(tracker) = self.trackers.get_mut(&member.call) else { return outputs };
                 tracker.is_asked = false;
+                tracker.set_called_extension(block.variable(CALLED_EXTENSION));
                 if block.get("Application").eq_ignore_ascii_case("Queue") {
                     tracker.set_queue(block.get("Data").split(',').next().unwrap_or_default());
                 } else if let Some(group) = ring_group(block) {
@@ -143,6 +183,6 @@ impl WholeCalls {
     }
 
     pub fn is_question(kind: &str) -> bool {
-        [LENT, CALLER, QUEUE, TRUST].contains(&kind)
+        [LENT, CALLER, QUEUE, PLACE, TRUST].contains(&kind)
     }
 }

@@ -1,8 +1,7 @@
 //! Passes a driver's whole calls on to the journals: it finds the users of each phone, and translates the numbers.
 //!
 //! A call has one entry for each phone's part in it, and one for the whole call. A phone also gets an entry if the call
-//! was meant for it and it has not rung. The entry of the whole call proposes a call-back if a listed phone has missed
-//! the call, or if a caller from a trunk was lost: unanswered, abandoned, or transferred to phones that did not answer.
+//! was meant for it and it has not rung. The entry of the whole call proposes the call-back.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -146,70 +145,92 @@ impl Entries<'_> {
         } else {
             self.call_back(change.parts.iter().chain(passed_by))
         };
-        let whole = Whole { users, joined, call_back: call_back.map(Box::new) };
+        let whole = Whole { users, joined, outside_party: self.outside_party(), call_back: call_back.map(Box::new) };
         if is_recorded || whole.call_back.is_some() {
             self.merge(None, PhoneCall { whole: Some(whole), ..self.of_whole() });
         }
+    }
+
+    /// A call for a colleague or a group is internal, also if it is forwarded to a mobile.
+    fn outside_party(&self) -> Option<Box<NamedParty>> {
+        let call = self.call;
+        let number = if self.is_from_customer() {
+            call.caller.shown(self.numbers)
+        } else if call.has_called_line && call.group.is_empty() && !is_colleague(&call.called, self.numbers) {
+            self.called.clone()
+        } else {
+            return None;
+        };
+        if self.device_at(&number).is_some() {
+            return None;
+        }
+        Some(Box::new(NamedParty { name: (self.node.name_of)(&number), number, ..NamedParty::default() }))
     }
 
     /// The call-back for an ended call. `None`: the call is still open, or no call-back is due.
     fn call_back<'p>(&self, parts: impl Iterator<Item = &'p Part>) -> Option<CallBack> {
         let call = self.call;
         let end = call.end.as_ref()?;
-        if !call.joined.is_empty() || !self.node.call_feed.has_page {
+        if !call.joined.is_empty() {
             return None;
         }
 
-        let missed: Vec<&Part> = parts.filter(|part| self.is_missed_at_phone(part)).collect();
-        let is_customer_lost = self.is_lost(end) && self.is_from_customer();
-        let caller = match missed.first() {
-            Some(part) => &part.other,
-            None if is_customer_lost => &call.caller,
-            None => return None,
-        };
-        let mut phones = BTreeSet::new();
-        for part in &missed {
-            if part.other.number == caller.number {
-                phones.insert(&part.device);
+        let mut missed = Vec::new();
+        for part in parts {
+            if part.end.as_ref().is_some_and(|end| end.result == CallResult::Missed) {
+                missed.push((part.device.clone(), part.other.clone()));
             }
         }
+        let is_customer_lost = self.is_from_customer() && self.is_lost(end);
+        let (caller, mut phones) = self.lost_caller(&missed, is_customer_lost)?;
         if is_customer_lost {
-            phones.extend(call.unanswered_at.iter().filter(|device| self.is_phone(device)));
+            phones.extend(call.unanswered_at.iter().map(String::as_str));
+            phones.extend(self.device_dialled_as(&call.sent_to));
         }
 
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
         self.propose(self.entry(caller, 0, Some(&end)), caller, &phones, call.is_abandoned)
     }
 
-    fn is_missed_at_phone(&self, part: &Part) -> bool {
-        let Some(end) = &part.end else { return false };
-        end.result == CallResult::Missed && self.is_phone(&part.device)
-    }
-
-    /// Whether the call was not answered, was abandoned, or was transferred to phones that did not answer.
+    /// Whether the caller has not reached the person or team that they were last sent to. A conference room or a menu is
+    /// neither.
     fn is_lost(&self, end: &End) -> bool {
         let call = self.call;
-        let is_unanswered = matches!(end.result, CallResult::Missed | CallResult::Failed);
-        // A transfer that calls no phone, such as one to a mailbox, is intended and has not failed.
-        let has_transfer_failed = !call.transferred_to.is_empty() && !call.unanswered_at.is_empty();
-        is_unanswered || call.is_abandoned || has_transfer_failed
+        if matches!(end.result, CallResult::Missed | CallResult::Failed) || call.is_abandoned {
+            return true;
+        }
+        !call.sent_to.is_empty() && (self.device_dialled_as(&call.sent_to).is_some() || !call.unanswered_at.is_empty())
+    }
+
+    /// The party who is owed the call-back, and the phones that have missed it. `missed`: devices with their callers.
+    fn lost_caller<'c>(
+        &'c self,
+        missed: &'c [(String, NamedParty)],
+        is_customer_lost: bool,
+    ) -> Option<(&'c NamedParty, BTreeSet<&'c str>)> {
+        // A consultation by key presses is part of the answered call.
+        let is_consultation = self.call.answer.is_some() || (self.call.is_consultation && !self.is_from_customer());
+        let mut caller = None;
+        let mut phones = BTreeSet::new();
+        for (device, party) in missed {
+            if !self.is_phone(device) || (is_consultation && is_colleague(&party.number, self.numbers)) {
+                continue;
+            }
+            if caller.get_or_insert(party).number == party.number {
+                phones.insert(device.as_str());
+            }
+        }
+        if is_customer_lost {
+            caller.get_or_insert(&self.call.caller);
+        }
+        Some((caller?, phones))
     }
 
     /// The call-back that is due if this open call ends while no node has a link. `None`: no caller waits.
     fn call_back_for_unseen_end(&self) -> Option<CallBack> {
         let call = self.call;
         let is_customer_waiting = call.answer.is_none() && !call.is_partial && self.is_from_customer();
-        let caller = match call.ringing.iter().find(|(device, _)| self.is_phone(device)) {
-            Some((_, caller)) => caller,
-            None if is_customer_waiting => &call.caller,
-            None => return None,
-        };
-        let mut phones = BTreeSet::new();
-        for (device, party) in &call.ringing {
-            if party.number == caller.number {
-                phones.insert(device);
-            }
-        }
+        let (caller, phones) = self.lost_caller(&call.ringing, is_customer_waiting)?;
 
         let mut entry = self.entry(caller, 0, None);
         entry.result = Some(CallResult::Unknown);
@@ -226,7 +247,7 @@ impl Entries<'_> {
         &self,
         entry: PhoneCall,
         caller: &NamedParty,
-        phones: &BTreeSet<&String>,
+        phones: &BTreeSet<&str>,
         is_waiting: bool,
     ) -> Option<CallBack> {
         let call = self.call;
@@ -261,7 +282,7 @@ impl Entries<'_> {
         if call.is_partial || !call.joined.is_empty() {
             return Vec::new();
         }
-        let does_answer_count = !call.is_abandoned && call.transferred_to.is_empty();
+        let does_answer_count = !call.is_abandoned && call.sent_to.is_empty();
         let (at, result, answered_by) = match (&call.answer, &call.end) {
             (Some(answer), _) if does_answer_count => (answer.at, CallResult::AnsweredElsewhere, answer.by.as_str()),
             (_, Some(end)) => (end.at, CallResult::Missed, ""),
@@ -269,8 +290,7 @@ impl Entries<'_> {
         };
 
         let mut parts = Vec::new();
-        for line in self.intended_lines(change) {
-            let Some(device) = self.numbers.directory.device_of_number(&line, self.numbers.system) else { continue };
+        for device in self.intended_phones(change) {
             if call.devices.contains(device) {
                 continue;
             }
@@ -289,25 +309,31 @@ impl Entries<'_> {
         parts
     }
 
-    /// The lines for which the call was meant, whether or not their phones have rung.
-    fn intended_lines(&self, change: &CallChange) -> Vec<String> {
+    /// The devices for which the call was meant, whether or not they have rung.
+    fn intended_phones(&self, change: &CallChange) -> BTreeSet<&str> {
         let call = self.call;
-        let desk = self.link.front_desk.load();
-        let mut lines = Vec::new();
-        for queue in &desk.queues {
+        let mut devices = BTreeSet::from_iter(self.device_dialled_as(&call.sent_to));
+        for queue in &self.link.front_desk.load().queues {
             if call.is_abandoned && queue.name == call.group {
-                for member in &queue.members {
-                    lines.push(self.numbers.shown_from(&member.phone, Origin::Dialled));
-                }
+                devices.extend(queue.members.iter().filter_map(|member| self.device_dialled_as(&member.phone)));
             }
         }
-        if !call.transferred_to.is_empty() {
-            lines.push(self.numbers.shown_from(&call.transferred_to, Origin::Dialled));
-        }
         if change.is_decided {
-            lines.push(self.called.clone());
+            devices.extend(self.device_at(&self.called));
+            devices.extend(self.device_dialled_as(&call.called_extension));
         }
-        lines
+        devices
+    }
+
+    fn device_dialled_as(&self, digits: &str) -> Option<&str> {
+        if digits.is_empty() {
+            return None;
+        }
+        self.device_at(&self.numbers.shown_from(digits, Origin::Dialled))
+    }
+
+    fn device_at(&self, line: &str) -> Option<&str> {
+        self.numbers.directory.device_of_number(line, self.numbers.system)
     }
 
     fn owners(&self, device: &str) -> Option<(Appearance, Vec<String>)> {

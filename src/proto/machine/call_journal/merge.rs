@@ -107,6 +107,9 @@ impl PhoneCall {
         if let (Some(own), Some(theirs)) = (&mut self.whole, &reported.whole) {
             own.users.extend(theirs.users.iter().cloned());
             own.joined.clone_from(&theirs.joined);
+            if self.is_estimated || !reported.is_estimated {
+                own.outside_party.clone_from(&theirs.outside_party);
+            }
             if !keeps_call_back {
                 own.call_back.clone_from(&theirs.call_back);
             }

@@ -20,6 +20,7 @@ use super::call::{CALLS_MAX, replaced_id};
 use super::call_back::CallBack;
 use super::monitored_call::MonitoredCall;
 use super::person_id::{Address, PersonId};
+use super::whole_call::NamedParty;
 use crate::id::{Moment, SessionId};
 
 /// Ended calls in the journal of a phone, which is written for each event.
@@ -121,6 +122,9 @@ pub struct Whole {
     pub users: BTreeSet<String>,
     /// The key of the call in which it continues.
     pub joined: String,
+    /// The party outside the site, with a translated number. `None`: the call is internal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outside_party: Option<Box<NamedParty>>,
     /// A team owes the caller this call-back. In an open call, that applies only if no link sees the end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub call_back: Option<Box<CallBack>>,

@@ -79,6 +79,10 @@ pub struct Leg {
     /// This link has dialled the party, so it has the best reading of the digits.
     pub(super) is_placed: bool,
     pub(super) is_conference: bool,
+    /// The phone had an answered call when this one began.
+    pub(super) is_second_call: bool,
+    /// The caller has found the phone busy.
+    pub(super) has_not_rung: bool,
     /// An unlisted device has answered. The phone may keep a bridged appearance, which is no answer.
     pub(super) is_covered: bool,
     /// The caller has hung up before any device has answered.

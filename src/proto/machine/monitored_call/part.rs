@@ -49,6 +49,8 @@ pub(super) struct Part {
     pub is_direct: bool,
     pub is_handed_on: bool,
     is_conference: bool,
+    /// The phone has dialled during another call.
+    pub is_consultation: bool,
     pub is_declined: bool,
     /// The phone has rung again, and a later part continues the entry.
     pub is_continued: bool,
@@ -74,6 +76,7 @@ impl Part {
             started_ms: leg.started_at.0,
             called: leg.called.clone(),
             is_estimated: leg.is_partial,
+            has_not_rung: leg.has_not_rung,
             ..PhoneCall::default()
         };
         let mut part = Self {
@@ -83,6 +86,7 @@ impl Part {
             first_party: leg.party.number.clone(),
             first_id: leg.id.clone(),
             is_direct: leg.is_direct,
+            is_consultation: leg.is_outgoing && leg.is_second_call,
             ..Self::default()
         };
         part.set_party(&leg.party, report.at);

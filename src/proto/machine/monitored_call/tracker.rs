@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use super::leg::{Context, Departure, Leg};
 use crate::csta::{CallInSnapshot, DeviceRef, EventBody, LocalState, Outcome, Service};
 use crate::id::Moment;
-use crate::machine::call::{CALLS_MAX, Call, Calls, PARTIES_MAX};
+use crate::machine::call::{CALLS_MAX, Call, Calls, PARTIES_MAX, is_turned_away};
 use crate::machine::device::{name_in, plain};
 use crate::machine::dial_plan::Origin;
 use crate::machine::link::Ticket;
@@ -128,11 +128,26 @@ impl PhoneTracker {
 
         if matches!(event, EventBody::Transferred { .. } | EventBody::Conferenced { .. }) {
             self.join(event, &ids, cx);
+        } else if is_turned_away(&line, &self.calls, &event) {
+            self.miss(&id, event, cx);
         } else {
             self.follow(&id, &event, cx);
         }
         if let Some(digits) = originated {
             self.note_dialled(&id, &digits, cx);
+        }
+    }
+
+    /// Records a call that has failed here before it has rung.
+    fn miss(&mut self, id: &str, event: EventBody, cx: Context<'_>) {
+        let EventBody::Failed { calling, called, .. } = event else { return };
+        let call = Call { calling, called, ..Call::new(LocalState::Alerting) };
+        self.begin(id, cx.now);
+        for leg in self.legs_of(id) {
+            leg.describe(&call, cx);
+            leg.has_not_rung = true;
+            leg.is_abandoned = true;
+            leg.departure = Some(Departure::Cleared);
         }
     }
 
@@ -239,6 +254,15 @@ impl PhoneTracker {
         if let (Some(own_id), Some(primary)) = (own_id, event.call())
             && let Some(call) = self.calls.0.remove(own_id)
         {
+            // A phone that was only off-hook has picked the call up without dialling.
+            let is_off_hook = call.local != LocalState::Alerting && call.parties.is_empty();
+            if is_off_hook && event.local() != Some(LocalState::Null) && self.legs_of(own_id).is_empty() {
+                self.begin(own_id, cx.now);
+                for leg in self.legs_of(own_id) {
+                    leg.is_bare = false;
+                    leg.answered_at = Some(cx.now);
+                }
+            }
             self.calls.0.insert(primary.to_owned(), call);
         }
         self.calls.apply(cx.line, &event);
@@ -404,7 +428,9 @@ impl PhoneTracker {
     fn begin(&mut self, id: &str, now: Moment) {
         if self.legs_of(id).is_empty() && self.legs.len() < CALLS_MAX {
             let ids = vec![id.to_owned()];
-            self.legs.push(Leg { id: id.to_owned(), ids, started_at: now, is_bare: true, ..Leg::default() });
+            let is_second_call = self.legs.iter().any(|leg| leg.answered_at.is_some() && leg.departure.is_none());
+            let id = id.to_owned();
+            self.legs.push(Leg { id, ids, started_at: now, is_bare: true, is_second_call, ..Leg::default() });
         }
     }
 

@@ -10,7 +10,8 @@
 //! | the call is over, and a monitor has shown that the caller gave up | `missed` |
 //! | the call has left the monitored phones in any other way | `unknown` |
 //!
-//! With the last three results, the caller may have spoken to no person, and is owed a call-back.
+//! With the last three results, the caller may have spoken to no person, and is owed a call-back. A consultation makes
+//! none.
 //!
 //! No monitor shows a call between two phones, so its end is only assumed. If it returns later, it keeps its key, and
 //! its [`Verdict`] is revised.
@@ -26,6 +27,7 @@ use crate::machine::call_journal::{PhoneCall, Whole};
 use crate::machine::device::is_same_number;
 use crate::machine::dial_plan::is_uncertain;
 use crate::machine::tel::Tel;
+use crate::machine::whole_call::NamedParty;
 
 /// A call that a group or a phone has sent on is expected at the next phone for this long.
 const GAP_MS: u64 = 5_000;
@@ -416,7 +418,9 @@ impl MonitoredCall {
             return None;
         }
         let is_colleague_declined = last.is_party_inside && unreached.iter().all(|part| part.is_declined);
-        if is_colleague_declined {
+        let is_consultation =
+            self.parts.iter().any(|part| part.is_consultation && part.is_call_from(&last.entry.number));
+        if is_colleague_declined || is_consultation {
             return None;
         }
 
@@ -509,7 +513,10 @@ impl MonitoredCall {
         });
 
         let users = self.parts.iter().flat_map(|part| &part.entry.users).cloned().collect();
-        call.whole = Some(Whole { users, joined: joined.to_owned(), call_back: None });
+        let PhoneCall { number, name, .. } = first.entry.clone();
+        let is_internal = first.is_party_inside || number.contains(['*', '#']);
+        let outside_party = (!is_internal).then(|| Box::new(NamedParty { number, name, ..NamedParty::default() }));
+        call.whole = Some(Whole { users, joined: joined.to_owned(), outside_party, call_back: None });
         Some(call)
     }
 

@@ -1,7 +1,8 @@
 //! Settles and reopens call-backs. Both nodes act on each conversation, so each step can be repeated.
 //!
 //! A conversation with the caller settles the call-backs of the person's teams, those of the group that the caller has now
-//! reached, and those of the front desk. The PBX cannot tell a mailbox from a person, so people correct that with Reopen.
+//! reached, and those that only the front desk has. The PBX cannot tell a mailbox from a person, so people correct that
+//! with Reopen.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -131,7 +132,7 @@ impl PhonePage {
         }
         let is_same_group = !call.is_outgoing && !call.group.is_empty() && call.group == call_back.call.group;
         is_same_group
-            || call_back.owed_by.contains(&Owner::FrontDesk)
+            || call_back.owed_by == [Owner::FrontDesk]
             || call.users.iter().any(|user| self.teams_of(user).owe(call_back))
     }
 
@@ -172,7 +173,15 @@ impl PhonePage {
         let mut meant = self.call_backs.lock().all();
         meant.retain(|one| one.is_pending() && teams.owe_as_front_desk(one) && one.call.started_ms <= until_ms);
         let settlement = self.settlement_by(user, self.node.clock.now().0);
-        self.change_call_backs(&meant, &|one| one.settle(&settlement)).await
+        let settle = |one: &mut CallBack| {
+            if one.owed_by == [Owner::FrontDesk] {
+                one.settle(&settlement);
+            } else {
+                // Clearing the front desk's list must not clear those of its colleagues.
+                one.owed_by.retain(|owner| *owner != Owner::FrontDesk);
+            }
+        };
+        self.change_call_backs(&meant, &settle).await
     }
 
     /// Reopens the last call from this number that began until this time, and the caller's other calls that

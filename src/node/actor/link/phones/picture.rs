@@ -4,7 +4,7 @@
 
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::csta::{EventBody, FORWARDING_TYPES, Failure, LocalState, Outcome, Service};
-use lyncpin_proto::machine::call::{CALLS_MAX, Call, Calls};
+use lyncpin_proto::machine::call::{CALLS_MAX, Call, Calls, is_turned_away};
 use lyncpin_proto::machine::device::is_same_device;
 
 /// A part of the picture that one request reads, and that events keep current afterwards.
@@ -91,7 +91,9 @@ impl Picture {
                 device.clone_into(&mut connection.device);
             }
         });
-        self.calls.apply(device, &event);
+        if !is_turned_away(device, &self.calls, &event) {
+            self.calls.apply(device, &event);
+        }
         if self.calls.is_empty() {
             // An emptied map keeps its memory.
             self.calls = Calls::default();

@@ -6,7 +6,7 @@ mod site;
 use serde_json::json;
 
 use self::site::*;
-use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, LocalState, Outcome, Service};
+use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, LocalState, Outcome, RedirectionRef, Service};
 use crate::machine::call_journal::Stage;
 use crate::machine::link::Ticket;
 
@@ -249,6 +249,49 @@ fn play(steps: Vec<(&str, EventBody)>) -> (Vec<String>, Vec<String>) {
     completed.retain(|call| call.whole.as_ref().unwrap().joined.is_empty());
     let callers = completed.iter().map(|call| call.number.clone()).collect();
     (callers, site.call_backs.values().map(|(number, _)| number.clone()).collect())
+}
+
+#[test]
+fn an_unanswered_consultation_makes_no_call_back() {
+    let steps = vec![
+        ("5101", answers("1", "5101", CUSTOMER, "5101")),
+        ("5101", dials("2", "5101", "5102")),
+        ("5102", rings("2", "5102", "5101", "5102")),
+        ("5101", leaves("2", "5101", "")),
+        ("5102", leaves("2", "5102", "callCancelled")),
+    ];
+    assert_eq!(play(steps), (vec![line("5101")], Vec::new()));
+}
+
+#[test]
+fn a_pickup_without_dialling_is_recorded() {
+    let mut site = Site::new();
+    let (connection, device) = (ConnectionId::new("2", "5101"), DeviceRef::device("5101"));
+    site.event(0, "5101", EventBody::ServiceInitiated { connection, device, local: None, cause: String::new() });
+    site.event(0, "5101", joins(&["2"], "1", "5102", "5101", &["5101", CUSTOMER]));
+    site.event(0, "5101", answers("1", CUSTOMER, CUSTOMER, "5102"));
+    hang_up(&mut site, 0);
+    assert!(!site.calls_at(Stage::Ended)[0].is_outgoing);
+    assert_result(site, "Answered", 0);
+}
+
+#[test]
+fn a_call_that_finds_the_phone_busy_is_missed_without_ringing() {
+    let mut site = Site::new();
+    let failed = EventBody::Failed {
+        connection: ConnectionId::new("1", "5101"),
+        failing: DeviceRef::device("5101"),
+        calling: DeviceRef::device(CUSTOMER),
+        called: DeviceRef::device("5101"),
+        last_redirection: RedirectionRef::NotRequired,
+        local: Some(LocalState::Fail),
+        cause: "busy".to_owned(),
+    };
+    for node in [0, 1] {
+        site.event(node, "5101", failed.clone());
+    }
+    assert!(site.calls_at(Stage::Ringing).is_empty());
+    assert_result(site, "Missed", 1);
 }
 
 #[test]

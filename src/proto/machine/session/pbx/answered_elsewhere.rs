@@ -2,12 +2,12 @@
 //!
 //! Some phone systems keep a bridged appearance at this phone after a pickup or coverage. Its monitor then receives the
 //! other phone's Established, and no event of its own until the call ends. The client gets ConnectionCleared instead,
-//! and nothing more of that call unless it returns to this phone.
+//! and nothing more of that call unless it returns to this phone. A call that finds the phone busy is hidden likewise.
 
 use std::collections::VecDeque;
 
 use crate::csta::{ConnectionId, DeviceRef, EventBody, LocalState};
-use crate::machine::call::{CALLS_MAX, Calls};
+use crate::machine::call::{CALLS_MAX, Calls, is_turned_away};
 use crate::machine::call_journal::result::is_answered_elsewhere;
 use crate::machine::device::is_address;
 
@@ -31,6 +31,10 @@ impl AnsweredElsewhere {
     pub fn filter(&mut self, line: &str, calls: &Calls, event: EventBody) -> Option<EventBody> {
         let Some(connection) = event.connection() else { return Some(event) };
         let id = connection.call.clone();
+        if is_turned_away(line, calls, &event) {
+            self.insert(&id);
+            return None;
+        }
         if stops_ringing(line, calls, &event) {
             self.insert(&id);
             // A mailbox may have answered, so only the phone system's own cause may claim a pickup.
