@@ -6,7 +6,6 @@
   become: true
   gather_facts: false
   serial: 1
-  any_errors_fatal: true
   tasks:
     - name: Install the package, which restarts nothing
       when: lyncpin_package is defined
@@ -38,6 +37,7 @@
       ansible.builtin.reboot:
 
     - name: Wait until the pair is ready again
+      when: not ansible_check_mode
       ansible.builtin.command: lyncpin ctl --json status
       register: status
       vars:
