@@ -304,7 +304,8 @@ impl MonitoredCall {
     /// The result if no monitor has shown an answer. Only the end of the last ringing counts, because some phone systems
     /// also clear the caller's connection at a phone from which the call moves on.
     fn unreached_result(&self) -> CallResult {
-        let unreached = Vec::from_iter(self.parts.iter().filter(|part| self.is_unreached(part)));
+        let unreached =
+            Vec::from_iter(self.parts.iter().filter(|part| self.is_unreached(part) && !self.has_left_unseen(part)));
         let Some(last) = unreached.iter().max_by_key(|part| part.left_at()) else { return CallResult::Unknown };
         if unreached.iter().any(|part| part.departure() == Some(&Departure::Unseen)) {
             return CallResult::Unknown;
@@ -319,6 +320,14 @@ impl MonitoredCall {
             }
         }
         CallResult::Unknown
+    }
+
+    /// Whether a call for this phone has moved on to another one without an event. After coverage at Avaya, the phone
+    /// keeps a bridged appearance, which a snapshot may lack.
+    fn has_left_unseen(&self, part: &Part) -> bool {
+        let has_later_phone =
+            self.parts.iter().any(|other| other.entry.started_ms > part.entry.started_ms && other.is_unanswered());
+        part.is_direct && part.departure() == Some(&Departure::Unseen) && has_later_phone
     }
 
     /// The party of a part, if another phone's monitor has shown more than its own.

@@ -80,6 +80,21 @@ fn the_link_that_has_seen_the_end_decides() {
 }
 
 #[test]
+fn the_covering_phone_decides_but_no_other_member_of_a_group() {
+    for (called, result) in [("5101", "Missed"), ("2000", "Unknown")] {
+        let mut site = Site::new();
+        for phone in ["5101", "5102"] {
+            site.event(0, phone, rings("1", phone, CUSTOMER, called));
+            site.wait(300);
+        }
+        snapshot(&mut site, 0, LocalState::Null);
+        site.event(0, "5102", leaves("1", "5102", "callCancelled"));
+        site.wait(20_000);
+        assert_eq!(site.records(), ["5101", "5102"].map(|phone| format!("{phone} tel:{CUSTOMER} {result}")));
+    }
+}
+
+#[test]
 fn a_very_slow_link_repeats_no_call() {
     let mut site = Site::new();
     for node in [0, 1] {
