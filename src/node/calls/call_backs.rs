@@ -256,9 +256,10 @@ impl Room {
 #[cfg(test)]
 mod tests {
     use lyncpin_proto::config::examine;
-    use lyncpin_proto::machine::call_journal::{PartyChange, Whole};
+    use lyncpin_proto::machine::call_journal::{OpenCall, PartyChange, Source, Whole};
 
     use super::*;
+    use crate::calls::writer::{Update, journal_key};
     use crate::clock::Clock;
     use crate::store::{MemoryStore, Records};
 
@@ -288,6 +289,26 @@ mod tests {
             let whole = Some(Whole { call_back: Some(Box::default()), ..Whole::default() });
             let mut completed = PhoneCall { number: number.to_owned(), change, whole, ..PhoneCall::default() };
             assert_eq!(take_call_back(&mut completed).map(|taken| taken.call.number).as_deref(), wanted);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_restarted_node_that_reports_the_end_first_loses_no_call_back() {
+        for is_restarted in [true, false] {
+            let feed = feed(FRONT_DESK, "full").await;
+            let now_ms = Some(feed.clock.now().0);
+            let owed = feed.call_back(lost("tel:5102")).unwrap();
+            let key = call_back_key(&owed.call);
+            for (is_partial, ended_ms, call_back) in
+                [(false, None, None), (is_restarted, now_ms, None), (false, now_ms, Some(Box::new(owed)))]
+            {
+                let whole = Some(Whole { call_back, ..Whole::default() });
+                let call = PhoneCall { answered_ms: now_ms, ended_ms, whole, ..PhoneCall::default() };
+                let report =
+                    OpenCall { call, source: Some(Source { system: None, is_partial }), ..OpenCall::default() };
+                feed.write(&[(journal_key(1), Update::Merge(report))]).await;
+            }
+            assert_eq!(feed.records.store().read(&key).is_some(), is_restarted);
         }
     }
 

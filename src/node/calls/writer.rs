@@ -236,10 +236,14 @@ impl CallFeed {
             None => (stored.cloned().unwrap_or_default(), Vec::new()),
         };
         let now = self.clock.now();
+        let mut call_back = draft.and_then(|draft| self.call_back_for(draft.verdicts.first()?));
         for update in updates {
             match update {
                 // The draft contains these already.
                 Update::Leg(_) | Update::Check(_) | Update::AnswerInLync { .. } => {}
+                Update::Merge(late) if journal.accept_late_end(late) => {
+                    call_back = take_call_back(&mut late.call.clone())
+                }
                 Update::Merge(call) => events.extend(journal.merge(call, now)),
                 Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
                 // Version 0.6 deletes a stored call without removing its key here.
@@ -258,7 +262,6 @@ impl CallFeed {
         }
         journal.tidy(&|call| self.privacy.keep(call, now));
 
-        let mut call_back = draft.and_then(|draft| self.call_back_for(draft.verdicts.first()?));
         for event in &mut events {
             call_back = take_call_back(&mut event.call).or(call_back);
         }

@@ -181,10 +181,29 @@ impl Journal {
         if let Some(ended_ms) = reported.call.ended_ms
             && !open.awaits_better_end_than(reported)
         {
-            let open = self.open.remove(at);
+            let mut open = self.open.remove(at);
+            if open.call.whole.is_some() {
+                // `accept_late_end` needs the link that has reported the end.
+                open.source.clone_from(&reported.source);
+            }
             return self.finish(open, Moment(ended_ms), now).call.events_since(before.as_ref());
         }
         open.call.events_since(before.as_ref())
+    }
+
+    /// Whether the call-back of this report still counts, although its whole call has ended. It does once, if that end
+    /// came from a link that has missed the beginning, because such a link may not know where the caller was sent.
+    pub fn accept_late_end(&mut self, reported: &OpenCall) -> bool {
+        if reported.call.whole.is_none() || reported.call.ended_ms.is_none() || !reported.has_seen_beginning() {
+            return false;
+        }
+        for finished in &mut self.finished {
+            if finished.call.id == reported.call.id && !finished.has_seen_beginning() {
+                finished.source.clone_from(&reported.source);
+                return true;
+            }
+        }
+        false
     }
 
     /// Finds the open entry of a report: by its id, or else by its leg, or else by the whole call for which it rings.
