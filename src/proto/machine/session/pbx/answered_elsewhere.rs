@@ -11,20 +11,31 @@ use crate::machine::call::{CALLS_MAX, Calls, is_turned_away};
 use crate::machine::call_journal::result::is_answered_elsewhere;
 use crate::machine::device::is_address;
 
-/// The calls that continue at another phone, newest first.
+/// The calls that are hidden from the client, newest first.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct AnsweredElsewhere(VecDeque<String>);
+pub(super) struct AnsweredElsewhere(VecDeque<(String, Reason)>);
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Reason {
+    Answered,
+    /// The call has no appearance here. So if a snapshot shows that it rings, it has returned.
+    Busy,
+}
 
 impl AnsweredElsewhere {
+    /// Whether another phone has answered this call.
     pub fn contains(&self, call: &str) -> bool {
-        self.0.iter().any(|id| id == call)
+        self.reason(call) == Some(Reason::Answered)
     }
 
-    fn insert(&mut self, call: &str) {
-        if !self.contains(call) {
-            self.0.truncate(CALLS_MAX - 1);
-            self.0.push_front(call.to_owned());
-        }
+    fn reason(&self, call: &str) -> Option<Reason> {
+        self.0.iter().find(|(id, _)| id == call).map(|(_, reason)| *reason)
+    }
+
+    fn insert(&mut self, call: &str, reason: Reason) {
+        self.0.retain(|(id, _)| id != call);
+        self.0.truncate(CALLS_MAX - 1);
+        self.0.push_front((call.to_owned(), reason));
     }
 
     /// Returns the event that the client gets for this translated one, if any.
@@ -32,11 +43,11 @@ impl AnsweredElsewhere {
         let Some(connection) = event.connection() else { return Some(event) };
         let id = connection.call.clone();
         if is_turned_away(line, calls, &event) {
-            self.insert(&id);
+            self.insert(&id, Reason::Busy);
             return None;
         }
         if stops_ringing(line, calls, &event) {
-            self.insert(&id);
+            self.insert(&id, Reason::Answered);
             // A mailbox may have answered, so only the phone system's own cause may claim a pickup.
             let cause = event.cause().filter(|cause| is_answered_elsewhere(cause)).unwrap_or("normalClearing");
             return Some(EventBody::ConnectionCleared {
@@ -47,7 +58,8 @@ impl AnsweredElsewhere {
             });
         }
 
-        if !self.contains(&id) || calls.contains(&id) {
+        let Some(reason) = self.reason(&id) else { return Some(event) };
+        if calls.contains(&id) {
             return Some(event);
         }
 
@@ -59,7 +71,7 @@ impl AnsweredElsewhere {
                     return Some(event);
                 }
                 for new in connections.iter().filter_map(|item| item.new.as_ref()) {
-                    self.insert(&new.call);
+                    self.insert(&new.call, reason);
                 }
                 None
             }
@@ -70,7 +82,7 @@ impl AnsweredElsewhere {
             | EventBody::Established { .. }
                 if connection.device == line =>
             {
-                self.0.retain(|other| *other != id);
+                self.0.retain(|(other, _)| *other != id);
                 Some(event)
             }
             _ => None,
