@@ -156,6 +156,18 @@ def agent_asks_in_vain_and_passes_the_customer_on(office: Office) -> None:
     office.owes("+49307220")
 
 
+def transfer_to_a_group_that_rings_no_phone(office: Office) -> None:
+    for caller, number in [("0307250", "660003"), ("0307260", "614")]:
+        office.ask(f"outside:{caller} dial {F}")
+        office.picks_up(F)
+        office.do(F, "transfer", call=office.page_shows(F, "calls")["id"], number=number)
+        office.page_shows(F, calls=[])
+        time.sleep(2 * GIVES_UP_AFTER_S)
+        office.hang_up(f"outside:{caller}")
+    office.owes("+49307260", F)
+    office.owes("+49307250")
+
+
 def busy_phones(office: Office) -> None:
     for phone in (B, C):
         office.ask(f"{phone} mode busy")
@@ -220,6 +232,7 @@ CASES: list[Callable[[Office], None]] = [
     queue_without_a_team,
     direct_number_without_channelvars,
     agent_asks_in_vain_and_passes_the_customer_on,
+    transfer_to_a_group_that_rings_no_phone,
     customer_is_not_reached,
     colleague_answers_the_next_call,
     busy_phones,

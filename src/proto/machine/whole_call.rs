@@ -123,6 +123,8 @@ pub struct WholeCall {
     /// It has ended, and no person has answered since the caller was sent to this number or to its mailbox. A parked
     /// caller waits for the device that has answered last.
     pub sent_to: String,
+    /// It has ended, and the caller has reached no person, menu or conference room since this device has transferred it.
+    pub sent_by: String,
     /// It has ended, and these devices were called since the last answer. A busy one may have had no part.
     pub unanswered_at: BTreeSet<String>,
     /// It has not ended, and these devices ring or have rung since the last answer, each for this caller.

@@ -54,6 +54,8 @@ pub(super) struct CallTracker {
     pub is_waiting: bool,
     /// See [`WholeCall::sent_to`], which is only reported with the end.
     pub sent_to: String,
+    /// See [`WholeCall::sent_by`].
+    pub sent_by: String,
     /// See [`WholeCall::unanswered_at`].
     unanswered_at: BTreeSet<String>,
     parts: Vec<OpenPart>,
@@ -169,6 +171,7 @@ impl CallTracker {
             has_queue: false,
             is_waiting: false,
             sent_to: String::new(),
+            sent_by: String::new(),
             unanswered_at: BTreeSet::new(),
             parts: Vec::new(),
             connected: BTreeSet::new(),
@@ -224,6 +227,13 @@ impl CallTracker {
     pub fn set_called_extension(&mut self, extension: &str) {
         if self.call.answer.is_none() && !extension.is_empty() {
             extension.clone_into(&mut self.call.called_extension);
+        }
+    }
+
+    pub fn transfer_caller(&mut self, number: &str) {
+        number.clone_into(&mut self.sent_to);
+        if let Some(answer) = &self.last_answer {
+            self.sent_by.clone_from(&answer.by);
         }
     }
 
@@ -354,6 +364,9 @@ impl CallTracker {
             if is_connected(channel, channels) {
                 self.connected.insert(channel.call.clone());
             }
+            if !self.sent_by.is_empty() && channels.reach(channel).has_room {
+                self.sent_by.clear();
+            }
         }
 
         self.follow_ended_legs(&legs, channels, now);
@@ -380,6 +393,7 @@ impl CallTracker {
     fn end(&mut self) {
         self.call.is_abandoned = self.has_queue && self.is_waiting;
         self.call.sent_to = std::mem::take(&mut self.sent_to);
+        self.call.sent_by = std::mem::take(&mut self.sent_by);
         self.call.unanswered_at = std::mem::take(&mut self.unanswered_at);
         self.call.end = Some(End { at: self.last_hang_up, result: self.result(), failure: self.failure });
     }
@@ -610,6 +624,7 @@ impl CallTracker {
         // The caller has reached a person, so the earlier attempts no longer count as unanswered.
         self.is_waiting = false;
         self.sent_to.clear();
+        self.sent_by.clear();
         self.unanswered_at.clear();
     }
 

@@ -141,7 +141,7 @@ impl WholeCalls {
                 let mailbox = link.mailbox_code.as_ref().and_then(|code| number.strip_prefix(code.as_str()));
                 // `ParkedCall` can overtake this event.
                 if transferee.parking_space.is_none() {
-                    mailbox.filter(|mailbox| is_extension(mailbox)).unwrap_or(number).clone_into(&mut tracker.sent_to);
+                    tracker.transfer_caller(mailbox.filter(|mailbox| is_extension(mailbox)).unwrap_or(number));
                 }
             }
             "ParkedCall" | "ParkedCallSwap" => {

@@ -101,6 +101,7 @@ fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, no
     let has_settled = end.moved_at.is_none_or(|at| at.after_ms(SEARCH_EVERY_MS) <= now);
     match status.get("Application").to_ascii_lowercase().as_str() {
         "voicemail" => argument.clone_into(&mut tracker.sent_to),
+        "background" | "waitexten" | "read" | "confbridge" | "meetme" => tracker.sent_by.clear(),
         "queue" if has_settled && status.get("BridgeID").is_empty() => {
             tracker.set_queue(argument);
             tracker.is_waiting = true;

@@ -186,6 +186,10 @@ impl Entries<'_> {
         if is_customer_lost {
             phones.extend(call.unanswered_at.iter().map(String::as_str));
             phones.extend(self.device_dialled_as(&call.sent_to));
+            // No event names the members of a group that rings no phone.
+            if phones.is_empty() && !call.is_abandoned && !call.sent_by.is_empty() {
+                phones.insert(&call.sent_by);
+            }
         }
 
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
@@ -196,7 +200,10 @@ impl Entries<'_> {
     /// neither.
     fn is_lost(&self, end: &End) -> bool {
         let call = self.call;
-        if matches!(end.result, CallResult::Missed | CallResult::Failed) || call.is_abandoned {
+        if matches!(end.result, CallResult::Missed | CallResult::Failed)
+            || call.is_abandoned
+            || !call.sent_by.is_empty()
+        {
             return true;
         }
         !call.sent_to.is_empty() && (self.device_dialled_as(&call.sent_to).is_some() || !call.unanswered_at.is_empty())
