@@ -169,8 +169,9 @@ def transfer_to_a_group_that_rings_no_phone(office: Office) -> None:
 
 
 def busy_phones(office: Office) -> None:
-    for phone in (B, C):
-        office.ask(f"{phone} mode busy")
+    office.ask(f"{B} mode busy")
+    # Asterisk can name the group, which the front desk needs, only while the call lasts.
+    office.ask(f"{C} mode busy late")
     for caller, number, team in [
         ("0307040", "0891230", (B, C, F)),
         ("0307050", "0891231", (B, C, F)),
