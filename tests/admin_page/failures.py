@@ -85,6 +85,8 @@ def failover_is_shown(site: Company, page: Page) -> None:
     cut_link("pbx2")
     page.shows("#verdict", "cm2 is down")
     page.has_contrast(texts_min=60)
+    # The history names a silent node only after some seconds, so it must stay away until then.
+    until("the history names node2", lambda: "node2 does not answer" in str(site.admin("GET", "history")))
     pbx("heal")
     site.start(2)
     page.has_verdict()
