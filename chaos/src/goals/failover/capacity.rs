@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use lyncpin::client::{Phase, RccUser};
+use lyncpin::client::{Phase, RccUser, Unanswered};
 use lyncpin::lab::accounts::phone_of;
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::process::Process;
@@ -20,7 +20,7 @@ use lyncpin_lab::pbx::{limit_requests, stop_server};
 use tokio::time::{interval, sleep, sleep_until, timeout};
 
 use super::requests::Requests;
-use super::site::{Site, dial};
+use super::site::{OUTSIDE, REPEAT_AFTER, Site, dial};
 use super::{Load, link_keys};
 use crate::goals::place::{Build, PATIENCE, Variant, ms_since, until};
 use crate::goals::table::{Goal, Table, percentile};
@@ -97,11 +97,12 @@ impl Fault {
 
 /// One user's attempts to dial.
 struct Command {
-    phone: String,
     /// The time until a MakeCall was done.
     done_ms: f64,
     /// The first attempt has failed.
     was_refused: bool,
+    /// It has failed with 504: the node has sent it to the phone system, and has received no answer.
+    was_unanswered: bool,
 }
 
 /// The result of one fault at one build.
@@ -109,8 +110,8 @@ struct Figures {
     /// For each call, the time in ms until its client showed it. `None`: the caller gave up first.
     calls: Vec<Option<f64>>,
     commands: Vec<Command>,
-    /// The phones whose command was sent to a silent server. It must not be sent again, so it fails.
-    unanswered: BTreeSet<String>,
+    /// The commands that were sent to a silent server. They must not be sent again, so they fail.
+    unanswered: usize,
     /// The duration of a planned move.
     took_s: f64,
     followed_s: f64,
@@ -128,8 +129,7 @@ impl Figures {
     }
 
     fn refused_commands(&self) -> f64 {
-        let refused = self.commands.iter().filter(|command| command.was_refused);
-        refused.filter(|command| !self.unanswered.contains(&command.phone)).count() as f64
+        (self.commands.iter().filter(|command| command.was_refused).count() - self.unanswered) as f64
     }
 
     fn command_ms(&self, per_cent: usize) -> f64 {
@@ -221,23 +221,17 @@ impl Capacity {
         let calling = repeat(CALL_INTERVAL, &is_over, &called, async |user, at| call(&site, user, at).await);
         let (took_s, commands, calls) = tokio::try_join!(causing, commanding, calling)?;
         requests.read_until_quiet(patience).await?;
-        let mut figures = Figures {
+        let unanswered =
+            commands.iter().filter(|command| command.was_unanswered && fault == Fault::ServerSilent).count();
+        Ok(Figures {
             calls,
             commands,
-            unanswered: BTreeSet::new(),
+            unanswered,
             took_s,
             followed_s: requests.followed_s(phones_hit),
             requests_per_phone: requests.count() as f64 / users as f64,
             requests_per_idle_phone: requests.count_for(&idle) as f64 / idle.len() as f64,
-        };
-        if fault == Fault::ServerSilent {
-            // The server now reads what its old connections have received.
-            limit_requests(site.pbx()?, 0);
-            site.control(Request::Heal { link: None }).await?;
-            requests.read_until_quiet(patience).await?;
-            figures.unanswered = requests.dialled_at(SERVERS[0]);
-        }
-        Ok(figures)
+        })
     }
 }
 
@@ -306,11 +300,16 @@ async fn call(site: &Site, user: &RccUser, planned_at: Instant) -> Result<Option
 }
 
 async fn command(site: &Site, user: &RccUser, planned_at: Instant) -> Result<Command> {
-    let refusals = Cell::new(0);
-    dial(user, &refusals).await?;
+    let first = user.make_call(&format!("tel:{OUTSIDE}")).await;
+    let was_unanswered = matches!(first, Err(Unanswered::Sip { status: 504, .. }));
+    let was_refused = !first.is_ok_and(|reply| reply.is_done());
+    if was_refused {
+        sleep(REPEAT_AFTER).await;
+        dial(user, &Cell::new(0)).await?;
+    }
     let done_ms = ms_since(planned_at);
     site.control(Request::Hangup { device: phone_of(user), call: None }).await?;
-    Ok(Command { phone: phone_of(user), done_ms, was_refused: refusals.get() > 0 })
+    Ok(Command { done_ms, was_refused, was_unanswered })
 }
 
 /// Starts an action of the next user at each interval, until `is_over`. Each action gets its planned start, so a busy
@@ -373,7 +372,7 @@ fn add_rows(
     });
     add("commands", Goal::None, |run| run.commands.len() as f64);
     if fault == Fault::ServerSilent {
-        add("commands sent to the silent server", Goal::None, |run| run.unanswered.len() as f64);
+        add("commands sent to the silent server", Goal::None, |run| run.unanswered as f64);
     }
     add("commands refused", goal_if(!is_kill, 0.0), Figures::refused_commands);
     add("command p50, ms", Goal::None, |run| run.command_ms(50));

@@ -28,7 +28,6 @@ pub struct Requests {
 /// One service.
 struct Served {
     after_ms: u64,
-    server: String,
     /// The node's end of the link.
     peer: SocketAddr,
     name: &'static str,
@@ -63,11 +62,11 @@ impl Requests {
         for entry in self.pbx.history(self.last_seq).await? {
             self.last_seq = entry.seq;
             let after_ms = entry.ms - *self.began_ms.get_or_insert(entry.ms);
-            if let Occurrence::Service { link, peer, service, .. } = entry.what
+            if let Occurrence::Service { peer, service, .. } = entry.what
                 && !matches!(service, Service::RequestSystemStatus { .. })
             {
                 let phone = Asked::of(0, 0, &service, true).user;
-                self.served.push(Served { after_ms, server: link, peer, name: service.name(), phone });
+                self.served.push(Served { after_ms, peer, name: service.name(), phone });
             }
         }
         Ok(())
@@ -80,12 +79,6 @@ impl Requests {
     /// The services that name one of these phones. A MonitorStop names none.
     pub fn count_for(&self, phones: &BTreeSet<String>) -> usize {
         self.served.iter().filter_map(|served| served.phone.as_ref()).filter(|phone| phones.contains(*phone)).count()
-    }
-
-    /// The phones for which this server has received a MakeCall.
-    pub fn dialled_at(&self, server: &str) -> BTreeSet<String> {
-        let commands = self.served.iter().filter(|served| served.server == server && served.name == "MakeCall");
-        commands.filter_map(|served| served.phone.clone()).collect()
     }
 
     /// The time until the serving node had a monitor, and then a snapshot, of this many phones. NaN if it never had.

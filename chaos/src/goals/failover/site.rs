@@ -23,9 +23,9 @@ const DRAWN: usize = 100;
 const DRAWN_AT_ASTERISK: usize = 25;
 /// They act one after the other within this time.
 const SPAN: Duration = Duration::from_secs(1);
-const OUTSIDE: &str = "+12065550111";
+pub const OUTSIDE: &str = "+12065550111";
 /// A user whose command is refused repeats it after this time.
-const REPEAT_AFTER: Duration = Duration::from_millis(200);
+pub const REPEAT_AFTER: Duration = Duration::from_millis(200);
 const PROBE_INTERVAL: Duration = Duration::from_millis(20);
 /// Includes the time until a standby has started its monitors.
 const SETTLE: Duration = Duration::from_secs(4);
