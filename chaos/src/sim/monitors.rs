@@ -47,9 +47,13 @@ impl World {
     /// The phones of this node's signed-in users for which the PBX sends it no events.
     fn unmonitored(&self, machine: u64, node: &Node, dialogs: &Dialogs) -> Vec<String> {
         let mut owned = BTreeSet::new();
+        let mut offered = BTreeSet::new();
         for (session, call_id) in dialogs {
             if node.records.owner_of(&record::key(session)) == Some(node.records.incarnation()) {
                 owned.insert(call_id.as_str());
+            }
+            if node.routes.is_served(session) && node.routes.session(session).is_none() {
+                offered.insert(call_id.as_str());
             }
         }
         let monitored = self.pbx.monitored_by(machine);
@@ -57,7 +61,10 @@ impl World {
         for person in &self.people {
             let phone = device(person.number);
             let is_served_here = person.client.is_signed_in() && owned.contains(&*person.client.call_id());
-            if is_served_here && !monitored.contains(phone.as_str()) {
+            // A session that has stopped for a switchover relies on the successor's monitor, which keeps its calls.
+            let is_prepared = offered.contains(&*person.client.call_id())
+                && DATA.into_iter().any(|any| self.pbx.monitored_by(any).contains(phone.as_str()));
+            if is_served_here && !is_prepared && !monitored.contains(phone.as_str()) {
                 phones.push(phone);
             }
         }
