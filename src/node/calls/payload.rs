@@ -89,7 +89,7 @@ mod tests {
             ..PhoneCall::default()
         };
         let guide =
-            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/features/recent-calls.md"))
+            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/call-events.md"))
                 .unwrap();
         let example = guide.split("```").find_map(|part| part.strip_prefix("json"));
         let example: Value = serde_json::from_str(example.unwrap()).unwrap();
