@@ -21,10 +21,9 @@ from pathlib import Path
 from typing import Any
 
 sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
-from rig import NODES, PASSWORD, PROGRAM, VOTERS, WITNESS, accepted, control, until
+from gateway import page_token
+from rig import NODES, PROGRAM, VOTERS, WITNESS, accepted, control, until
 from simulated_site import (
-    ADDRESSES,
-    ADMIN,
     FIRST,
     HOST,
     NO_SESSIONS,
@@ -98,7 +97,7 @@ def past_calls(phone: int, count: int) -> Iterator[str]:
 
 def fill(pair: Pair, wanted_bytes: int) -> int:
     """Fills the stores of the stopped pair. Returns the number of past calls."""
-    command = [CHAOS, "part-fill", pair.folder, *ADDRESSES.values()]
+    command = [CHAOS, "part-fill", pair.folder, *pair.addresses.values()]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as filler:
 
         def ask(request: object, *lines: str) -> int:
@@ -150,15 +149,13 @@ def follow_peak(process: subprocess.Popen[bytes], peaks: dict[int, int], voter: 
 
 
 def admin(pair: Pair, voter: int, path: str = "node") -> Any:
-    pair.expect_voters()
-    return accepted("GET", f"http://{HOST}:{ADMIN + voter}/api/v1/{path}")
+    pair.expect_running()
+    return pair.admin("GET", path, node=voter)
 
 
-def await_service(pair: Pair, node: int, watches: int) -> None:
+def await_service(pair: Pair, node: int, watches: int, spare_failures: int) -> None:
     def is_served() -> bool:
-        has_caught_up = (
-            admin(pair, node)["voter"] and admin(pair, node, "cluster")["spare_failures"] == len(pair.voters) - 2
-        )
+        has_caught_up = admin(pair, node)["voter"] and admin(pair, node, "cluster")["spare_failures"] == spare_failures
         return bool(has_caught_up and control(PBX_CONTROL, "stats")["monitors"] >= watches)
 
     until("all voters have caught up, and all phones are monitored", is_served, PATIENCE_S, every_s=1)
@@ -166,9 +163,8 @@ def await_service(pair: Pair, node: int, watches: int) -> None:
 
 def listed_calls() -> int:
     """The length of the first phone's list on the phone page."""
-    page = f"http://{HOST}:{PAGE + 1}/api/v1/phone"
-    token = accepted("POST", f"{page}/sign-in", {"name": "alice", "password": PASSWORD})["token"]
-    return len(accepted("GET", f"{page}/recent", token=token))
+    page = f"http://{HOST}:{PAGE + 1}"
+    return len(accepted("GET", f"{page}/api/v1/phone/recent", token=page_token(page, "alice")))
 
 
 def report(name: str, value: object) -> None:
@@ -181,17 +177,15 @@ def measure(stack: ExitStack, phones: int, per_cent: int, kind: str) -> None:
     limits = {voter: limited(stack, voter, witness_bytes if voter == WITNESS else node_bytes) for voter in VOTERS}
     pair = Pair(stack, phones, kind, cluster='pace = "wan"')
     for voter in VOTERS:
-        pair.kill(f"voter{voter}")
+        pair.stop(voter)
     report("past calls for each phone", fill(pair, budget_bytes * per_cent // 100) // phones)
 
     peaks: dict[int, int] = {}
+    pair.launchers = limits
     for voter in VOTERS:
-        role, file = "witness" if voter == WITNESS else "serve", pair.folder / f"voter{voter}.toml"
-        pair.voters[voter] = pair.spawn(
-            file.stem, *limits[voter], PROGRAM, role, "--config", file, "--until-input-ends"
-        )
-        threading.Thread(target=follow_peak, args=(pair.voters[voter], peaks, voter), daemon=True).start()
-    await_service(pair, 1, watches)
+        process = pair.start(voter, "--until-input-ends")
+        threading.Thread(target=follow_peak, args=(process, peaks, voter), daemon=True).start()
+    await_service(pair, 1, watches, spare_failures=1)
     report("peaks of the restart: node / node / witness, MiB", " / ".join(str(peaks[voter]) for voter in VOTERS))
     until("the phone page lists the past calls", listed_calls)
     listed = listed_calls()
@@ -204,15 +198,14 @@ def measure(stack: ExitStack, phones: int, per_cent: int, kind: str) -> None:
     report("the log after some calls, MiB", admin(pair, 1)["voter"]["log_bytes"] // MIB)
 
     spare, working = sorted(NODES, key=lambda node: admin(pair, node)["service"]["sessions"])
-    pair.kill(f"voter{working}")
-    del pair.voters[working]
+    pair.stop(working)
     until(
         "the other node has all sessions",
         lambda: admin(pair, spare)["service"]["sessions"] >= watches,
         PATIENCE_S,
         every_s=1,
     )
-    await_service(pair, spare, watches)
+    await_service(pair, spare, watches, spare_failures=0)
     report("peak of a node / its limit, MiB", f"{max(peaks[node] for node in NODES)} / {node_bytes // MIB}")
     report("peak of the witness / its limit, MiB", f"{peaks[WITNESS]} / {witness_bytes // MIB}")
     report("the witness's store on disk, MiB", admin(pair, WITNESS)["voter"]["disk_bytes"] // MIB)

@@ -14,14 +14,25 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
-from rig import PROGRAM, VOTERS, WITNESS, Processes, until, voter_tables
-from simulated_site import ADDRESSES, ADMIN, HOST, SIP
+from gateway import Gateway
+from rig import PROGRAM, VOTERS, until
+from simulated_site import ADMIN, HOST, PORTS
 
 FIRST = 100_000
 SAMPLE_S = 0.01
 # A machine that uses less processor time than this in a second has finished its work.
 IDLE_TICKS = 10
 DETAILS = ",name,department,title,mail"
+TABLES = f"""
+[[cti]]
+name = "none"
+address = "csta://{HOST}:1"
+
+[users]
+file = "users.csv"
+contacts_file = "contacts.csv"
+reload_s = 0
+"""
 
 
 def person(n: int) -> str:
@@ -42,18 +53,6 @@ def contacts(count: int, first_phone: int, has_details: bool) -> str:
         return f"+14255{first_phone + n},+12065{first_phone + n}{person(n) if has_details else f',Supplier {n}'}\n"
 
     return f"phone,mobile{DETAILS if has_details else ',name'}\n" + "".join(map(row, range(count)))
-
-
-def configuration(voter: int, voters: int) -> str:
-    text = (
-        voter_tables(voter, ADDRESSES if voters > 1 else {}) + f'[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
-    )
-    if voter == WITNESS:
-        return text
-    return text + (
-        f'[sip]\nlisten = ["tcp://{HOST}:{SIP + voter}"]\n[[cti]]\nname = "none"\naddress = "csta://{HOST}:1"\n'
-        '[users]\nfile = "users.csv"\ncontacts_file = "contacts.csv"\nreload_s = 0\n'
-    )
 
 
 class Site:
@@ -96,10 +95,10 @@ def site(voters: int) -> Iterator[Site]:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         (folder / "users.csv").write_text("sip,line,device\nsip:first@contoso.com,tel:+14250005101,5101\n")
         (folder / "contacts.csv").write_text(contacts(1, FIRST, has_details=False))
-        processes = stack.enter_context(closing(Processes(folder)))
-        started = Site(
-            folder, [processes.start_voter(voter, configuration(voter, voters)) for voter in VOTERS[:voters]]
-        )
+        gateway = stack.enter_context(closing(Gateway(folder, VOTERS[:voters], ports=PORTS)))
+        for voter in gateway.voters:
+            gateway.write(voter, TABLES)
+        started = Site(folder, [gateway.start(voter) for voter in gateway.voters])
         until("the node has started", lambda: started.command("ctl reload").wait() == 0)
         yield started
 

@@ -3,7 +3,6 @@
 import itertools
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import threading
@@ -15,16 +14,8 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
-from rig import (
-    PASSWORD,
-    PROGRAM,
-    VOTERS,
-    WITNESS,
-    Processes,
-    control,
-    until,
-    voter_tables,
-)
+from gateway import Gateway
+from rig import PROGRAM, VOTERS, control, until
 
 # The allocator is set as in the units, also for import_memory.py.
 os.environ["MALLOC_ARENA_MAX"] = "2"
@@ -32,7 +23,7 @@ FIRST = 100_001
 HOST = "127.0.0.1"
 # A voter's port is one of these plus its id.
 CLUSTER, ADMIN, SIP, LINK, PAGE = range(28900, 28950, 10)
-ADDRESSES = {voter: f"{HOST}:{CLUSTER + voter}" for voter in VOTERS}
+PORTS = CLUSTER, ADMIN, SIP
 PBX_CONTROL = 28950
 NO_SESSIONS, WATCHED = "no sessions", "watched"
 GIVES_UP_AFTER_S = 300
@@ -48,55 +39,41 @@ def ring(phone: int) -> None:
     at_phone("ring", phone, **{"from": "+12065550111"})
 
 
-def configuration(voter: int, phones: int, kind: str, cluster: str) -> str:
-    text = voter_tables(voter, ADDRESSES, cluster=cluster) + f'[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
-    if voter == WITNESS:
-        return text
-    return text + (
-        f'[sip]\nlisten = ["tcp://{HOST}:{SIP + voter}"]\nsessions_max = {2 * phones}\n[users]\nfile = "users.csv"\n'
-        f'[[cti]]\nname = "cm1"\naddress = "csta://{HOST}:{LINK + voter}"\n'
+def tables(voter: int, kind: str) -> str:
+    return (
+        f'[users]\nfile = "users.csv"\n[[cti]]\nname = "cm1"\naddress = "csta://{HOST}:{LINK + voter}"\n'
         f'[phone_page]\nlisten = ["tcp://{HOST}:{PAGE + voter}"]\n[calls]\nwatch = {json.dumps(kind == WATCHED)}\nlist = "full"\n'
     )
 
 
-class Pair(Processes):
+class Pair(Gateway):
     """Two nodes, a witness and a simulated phone system. They end with `stack`."""
 
     def __init__(self, stack: ExitStack, phones: int, kind: str, cluster: str = "") -> None:
         self.phones = phones
-        super().__init__(Path(stack.enter_context(tempfile.TemporaryDirectory())))
+        super().__init__(Path(stack.enter_context(tempfile.TemporaryDirectory())), ports=PORTS)
         stack.callback(self.close)
         rows = (f"sip:user{n}@contoso.com,tel:+1425555{n};ext={n},{n}\n" for n in range(FIRST, FIRST + phones))
         (self.folder / "users.csv").write_text("sip,line,device\n" + "".join(rows))
         links = f"--listen {HOST}:{LINK + 1} --listen {HOST}:{LINK + 2}"
-        self.start("pbx", f"lab pbx {links} --control {HOST}:{PBX_CONTROL} --first-extension {FIRST} --phones {phones}")
-        self.voters = {
-            voter: self.start_voter(voter, configuration(voter, phones, kind, cluster), "--until-input-ends")
-            for voter in VOTERS
-        }
-        until("the pair stores an account", self.add_account)
+        pbx = f"lab pbx {links} --control {HOST}:{PBX_CONTROL} --first-extension {FIRST} --phones {phones}"
+        self.spawn("pbx", PROGRAM, *pbx.split(), "--until-input-ends")
+        for voter in VOTERS:
+            self.write(voter, tables(voter, kind), cluster=cluster, sip=f"sessions_max = {2 * phones}")
+            self.start(voter, "--until-input-ends")
+        until("the pair stores an account", self.has_added_alice)
         if kind == WATCHED:
             self.until_monitored()
 
-    def start(self, name: str, arguments: str) -> None:
-        self.spawn(name, PROGRAM, *arguments.split(), "--until-input-ends")
-
-    def expect_voters(self) -> None:
-        for voter, process in self.voters.items():
+    def expect_running(self) -> None:
+        for name, process in self.running.items():
             if process.poll() is not None:
-                raise SystemExit(
-                    f"voter {voter} has exited:\n" + (self.folder / f"voter{voter}.log").read_text()[-2000:]
-                )
+                raise SystemExit(f"{name} has exited:\n" + (self.folder / f"{name}.log").read_text()[-2000:])
 
-    def add_account(self) -> bool:
-        self.expect_voters()
-        line = f"ctl --admin http://{HOST}:{ADMIN + 1} account add alice --role user --user sip:user{FIRST}@contoso.com"
-        return (
-            subprocess.run(
-                [PROGRAM, *line.split()], input=PASSWORD, text=True, capture_output=True, check=False
-            ).returncode
-            == 0
-        )
+    def has_added_alice(self) -> bool:
+        self.expect_running()
+        self.add_account("alice", f"sip:user{FIRST}@contoso.com")
+        return True
 
     def until_monitored(self) -> None:
         monitored: set[str] = set()

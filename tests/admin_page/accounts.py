@@ -5,7 +5,8 @@ from urllib.request import Request
 
 from browser import ENTER, TAB
 from company import Company, Page
-from lab_pair import ADMIN, TOKEN
+from gateway import ADMIN
+from lab_pair import TOKEN
 from rig import DIRECT, PATIENCE
 
 # Counts the requests that have no response yet.
@@ -73,7 +74,7 @@ def token_for_monitoring_is_added_and_revoked(site: Company, page: Page) -> None
 
 
 def accounts_are_added_changed_and_removed(site: Company, page: Page) -> None:
-    site.add_account("ada", "administrator")
+    site.ensure_account("ada", "administrator")
     sign_in(page, "ada")
     page.go("settings/accounts")
     page.shows("#accounts", "ada")
@@ -96,7 +97,7 @@ def accounts_are_added_changed_and_removed(site: Company, page: Page) -> None:
 
 
 def operator_is_not_asked_for_a_name_and_signs_out(site: Company, page: Page) -> None:
-    site.add_account("grace", "operator")
+    site.ensure_account("grace", "operator")
     sign_in(page, "grace")
     page.activate("#node-menu", "#drain")
     page.shows("#confirm")
@@ -111,7 +112,7 @@ def viewer_is_offered_nothing_that_is_refused(site: Company, page: Page) -> None
     def refusals() -> list[str]:
         return [complaint for complaint in page.complaints() if "status of 403" in complaint]
 
-    site.add_account("help.desk", "viewer")
+    site.ensure_account("help.desk", "viewer")
     page.preload(COUNT_REQUESTS)
     sign_in(page, "help.desk")
     page.lacks("#node-menu")

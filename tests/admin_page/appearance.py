@@ -1,7 +1,7 @@
 """The page with any content, on any screen, in light and dark mode."""
 
 from company import MARKUP, Company, Page, cut_link
-from lab_pair import pbx
+from gateway import pbx
 
 LONG = "-with-a-very-long-name-that-does-not-fit-on-one-narrow-screen"
 

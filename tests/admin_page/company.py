@@ -4,8 +4,9 @@ from typing import Any
 from urllib.parse import quote
 
 from checked_page import CheckedPage
+from gateway import ADMIN, pbx
 from interceptor import Interceptor
-from lab_pair import ADMIN, LabPair, end_calls, line_of, pbx, ring
+from lab_pair import LabPair, end_calls, line_of, ring
 from lync import Client
 from rig import NODES, PASSWORD, until
 
@@ -92,7 +93,7 @@ class Company(LabPair):
     def route_of(self, user: Any) -> str:
         return f"users/{quote(user['id'], safe='')}?version={user['version']}"
 
-    def add_account(self, name: str, role: str) -> None:
+    def ensure_account(self, name: str, role: str) -> None:
         if name not in self.accounts():
             self.admin("POST", "accounts", {"name": name, "role": role, "password": PASSWORD}, node=2)
 

@@ -1,7 +1,7 @@
 """The overview while links, files and nodes fail."""
 
 from company import USERS_FILE, Company, Page, cut_link
-from lab_pair import ADMIN, pbx
+from gateway import ADMIN, pbx
 from operations import has_asked_only_its_node
 from rig import until
 from views import has_no_users
@@ -45,7 +45,7 @@ def rejected_users_file_is_shown_first(site: Company, page: Page) -> None:
     # The page must also show a reason against an upgrade. This file alone would be none.
     not_ready = {"is_so": False, "reasons": ["node2: the users file is rejected"]}
     site.interceptor.edits["cluster"] = lambda pair: pair.update(ready_for_upgrade=not_ready)
-    site.write_users(2, USERS_FILE + "too,few\n")
+    site.replace_file("users2.csv", USERS_FILE + "too,few\n")
     site.open()
     page.has_verdict("node2: the users file is rejected")
     page.shows("#verdict-problems", "Give each line as many")
@@ -54,7 +54,7 @@ def rejected_users_file_is_shown_first(site: Company, page: Page) -> None:
 
     # The nodes would report different lists only after a delay.
     site.interceptor.edits["health"] = lambda health: health.update(headline="the nodes have different users")
-    site.write_users(2, USERS_FILE)
+    site.replace_file("users2.csv", USERS_FILE)
     page.has_verdict("The nodes have different users")
     page.has_clean_console()
 

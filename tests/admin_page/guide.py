@@ -1,44 +1,40 @@
 """The set-up guide, on a machine that `lyncpin init` has just set up. Each case has a new site."""
 
 import re
-import subprocess
 import tempfile
 from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 from checked_page import CheckedPage
-from lab_pair import pbx, received
-from rig import PROGRAM, Asterisk, Services, exchange, insist, until
+from gateway import Gateway
+from lab_pair import received
+from rig import Asterisk, exchange, insist, until
 from suite import chosen, run_cases
 
 LINK = "#guide-cti-0"
 EXAMPLES = "#guide-dial_plan-test-result"
 
 
-class NewSite(Services):
+class NewSite(Gateway):
     def __init__(self) -> None:
-        super().__init__(Path(tempfile.mkdtemp()))
-        self.welcome = self.set_up(1, "init")
+        super().__init__(Path(tempfile.mkdtemp()), send=insist, restarts=True)
+        self.welcome = self.install(1, "init")
 
-    def set_up(self, node: int, *arguments: str) -> str:
+    def install(self, node: int, *command: str) -> str:
         """Runs `init` or `join` with the test as service manager. Returns the command's output."""
-        folder = self.folder / f"node{node}"
-        command = [str(PROGRAM), *arguments, "--dir", str(folder), "--address", f"127.0.0.{node}"]
-        subprocess.check_output([*command, "--no-start"])
+        self.set_up(node, *command, "--no-start")
         # A busy machine needs the longer timers.
-        file = folder / "lyncpin.toml"
-        file.write_text(file.read_text().replace('pace = "default"', 'pace = "wan"'))
-        self.spawn(folder.name, PROGRAM, "serve", "--config", file)
-        until("the node listens", lambda: exchange("GET", f"http://127.0.0.{node}:8481/api/v1/node"))
-        return subprocess.check_output(command, text=True)
+        self.files[node].write_text(self.files[node].read_text().replace('pace = "default"', 'pace = "wan"'))
+        self.start(node)
+        until("the node listens", lambda: exchange("GET", f"{self.admin_urls[node]}/api/v1/node"))
+        return self.set_up(node, *command)
 
     def printed(self, label: str) -> str:
         return str(re.findall(rf"^ *{label} +(\S+)", self.welcome, re.MULTILINE)[0])
 
     def stored(self, section: str) -> Any:
-        token = (self.folder / "node1/admin-token").read_text().strip()
-        return insist("GET", "http://127.0.0.1:8481/api/v1/settings", None, token)["sections"].get(section)
+        return self.admin("GET", "settings")["sections"].get(section)
 
 
 def call(page: CheckedPage, number: str) -> None:
@@ -48,8 +44,7 @@ def call(page: CheckedPage, number: str) -> None:
 
 
 def guide_leads_to_a_first_call_and_a_pair(site: NewSite, page: CheckedPage) -> None:
-    site.spawn("pbx", PROGRAM, "lab", "pbx", "--listen", "127.0.0.1:8801")
-    until("the PBX runs", lambda: pbx("calls"))
+    site.start_pbx("--listen", "127.0.0.1:8801")
     connect_the_pbx(site, page)
 
     page.activate("#guide-by-hand")
@@ -71,7 +66,7 @@ def guide_leads_to_a_first_call_and_a_pair(site: NewSite, page: CheckedPage) -> 
 
     page.activate("#guide-next", "#join-node")
     page.shows("#join-node-command", "lyncpin join ")
-    site.set_up(2, "join", page.text("#join-node-command").split()[-1])
+    site.install(2, "join", page.text("#join-node-command").split()[-1])
     page.shows("#join-node-state", "Joined: node1 and node2")
     page.activate("#guide-next")
     page.enter("#balancer-sip-fqdn", "phones.contoso.test")

@@ -4,7 +4,8 @@ from typing import Any
 
 from browser import ENTER, ESCAPE, TAB
 from company import Company, Page
-from lab_pair import ADMIN, end_calls, line_of, pbx
+from gateway import ADMIN, pbx
+from lab_pair import end_calls, line_of
 from rig import until
 
 TABS_MAX = 20

@@ -4,15 +4,14 @@ import base64
 import hmac
 import json
 import socket
-import subprocess
 from pathlib import Path
 from typing import Any
 
 from balancer import Balancer
 from company import Company, Page
 from crm import PORT, Crm
-from lab_pair import ADMIN
-from rig import NODES, PROGRAM
+from gateway import ADMIN
+from rig import NODES
 
 IN_USE = "In use on node1 and node2"
 # tests/pair/admin/page_facts.rs compares this file with the program.
@@ -76,7 +75,7 @@ def draft_is_rebased_on_the_changes_of_others(site: Company, page: Page) -> None
 
 
 def forms_keep_their_input_until_it_is_in_use(site: Company, page: Page) -> None:
-    site.add_account("ada", "administrator")
+    site.ensure_account("ada", "administrator")
     page.open(f"{Balancer(ADMIN[1], ADMIN[2]).url}/#settings")
     # This button shows "Sign in" to a visitor.
     page.activate("#sign-out")
@@ -221,8 +220,7 @@ def last_link_is_only_removed_on_purpose(site: Company, page: Page) -> None:
     page.has_count("#set-cti-save", 0)
 
     for node in NODES:
-        command = [str(PROGRAM), "ctl", "--config", f"{site.folder}/voter{node}.toml", "config", "adopt"]
-        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        site.command("ctl", "config", "adopt", node=node).check_returncode()
     page.reload()
     page.has_count("#guide-step-system[data-done]", 1)
     page.activate("#cti-settings > summary")

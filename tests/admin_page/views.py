@@ -2,7 +2,7 @@
 
 from browser import ENTER, TAB
 from company import Company, Page
-from lab_pair import ADMIN
+from gateway import ADMIN
 from rig import WITNESS
 
 # Returns Markdown that stays visible, missing pictures, and links to headings that do not exist.

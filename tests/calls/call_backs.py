@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable
 
 from cases import FOR_SALES, GIVES_UP_AFTER_S, calls_back
-from office import RIGHTS, A, B, C, D, F, Office, request
+from office import RIGHTS, A, B, C, D, F, Office
 from rig import NODES, until
 
 
@@ -52,9 +52,9 @@ def site_chooses_the_numbers_of_the_front_desk(office: Office) -> None:
 
     office.rights = f'{RIGHTS}\nfront_desk_numbers = ["+4989660001"]'
     for node in NODES:
-        office.stop(node, signal.SIGTERM)
+        office.pair.stop(node, signal.SIGTERM)
         office.start(node)
-        office.until_whole()
+        office.pair.until_ready()
     office.begin_case()
     hangs_up_in("660002", "0307130")
     for caller in ("0307140", "0307150", "0307160"):
@@ -191,10 +191,8 @@ def busy_phones(office: Office) -> None:
 
 def another_number_of_the_contact(office: Office) -> None:
     for name, mobile in [("Eve Lang", "0171 7070"), ("Tom Kurz", "0171 7080")]:
-        request(
-            "http://127.0.0.1:8482/api/v1/contacts",
-            {"name": name, "numbers": [f"030 {mobile[5:]}", mobile, "030 7090"]},
-        )
+        contact = {"name": name, "numbers": [f"030 {mobile[5:]}", mobile, "030 7090"]}
+        office.pair.admin("POST", "contacts", contact, node=2)
     for caller in ("0307070", "0307090"):
         office.ask(f"outside:{caller} dial {D}")
         office.page_shows(D, "calls", state="incoming")

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from office import PHONES, SPARE, A, B, C, D, E, F, Office, request
-from rig import NODES, WITNESS, until
+from office import PAGE, PHONES, SPARE, A, B, C, D, E, F, Office
+from rig import NODES, WITNESS, accepted, until
 
 CUSTOMER, ITS_NUMBER = "outside:0301234", "+49301234"
 GIVES_UP_AFTER_S = 0.8
@@ -466,7 +466,7 @@ def both_links_cut(office: Office) -> None:
     office.hang_up(CUSTOMER, B, "outside:0304840")
     for node in NODES:
         office.connect_link(node)
-    office.until_whole()
+    office.pair.until_ready()
     office.crm.gets("ended", A, result="answered", is_estimated=True)
     for phone, number in {B: "+49304830", D: "+49304840"}.items():
         office.crm.gets("ended", phone, result="unknown", is_estimated=True)
@@ -490,7 +490,7 @@ def links_return_during_a_transfer(office: Office) -> None:
     office.phone_is(A)
     for node in NODES:
         office.connect_link(node)
-    office.until_whole()
+    office.pair.until_ready()
     office.crm.gets("ringing", B)
     office.picks_up(B)
     office.crm.gets("answered", B)
@@ -509,7 +509,7 @@ def one_link_cut(office: Office) -> None:
             time.sleep(GIVES_UP_AFTER_S)
             office.hang_up(f"outside:{callers[-1]}")
         office.connect_link(node)
-        office.until_whole()
+        office.pair.until_ready()
     for caller in callers:
         office.crm.gets("ended", A, number=f"+49{caller[1:]}", result="missed")
 
@@ -604,12 +604,12 @@ def until_ringing(office: Office, phones: int) -> None:
 
 
 def two_machines_lost(office: Office) -> None:
-    office.stop(1, signal.SIGTERM)
+    office.pair.stop(1, signal.SIGTERM)
     office.start(1, without_quorum="serve_alone")
-    office.until_whole()
+    office.pair.until_ready()
     office.page_shows(A, status="ready")
     for voter in (2, WITNESS):
-        office.stop(voter, signal.SIGKILL)
+        office.pair.stop(voter, signal.SIGKILL)
     office.ask(f"{CUSTOMER} dial {A}")
     # Some of them begin just as the lease expires.
     callers = {f"0307{n:03}": PHONES[1 + n % 5] for n in range(40)}
@@ -622,7 +622,7 @@ def two_machines_lost(office: Office) -> None:
     ended = [office.crm.gets("ended", phone, number=f"+49{caller[1:]}") for caller, phone in callers.items()]
     for voter in (2, WITNESS):
         office.start(voter)
-    office.until_whole()
+    office.pair.until_ready()
     office.hang_up(CUSTOMER)
     ended.append(office.crm.gets("ended", A, number=ITS_NUMBER))
     # Events of the previous case may have arrived only after the restart.
@@ -630,14 +630,14 @@ def two_machines_lost(office: Office) -> None:
     ringing = [event for event in office.crm.events("ringing") if event["started_at"] >= began_at]
     assert len(ringing) == len(ended), ringing
     assert not office.crm.events("ended", key=None), office.crm.by_id
-    office.stop(1, signal.SIGTERM)
+    office.pair.stop(1, signal.SIGTERM)
     office.start(1)
-    office.until_whole()
+    office.pair.until_ready()
 
 
-def both_nodes_monitor_each_phone(_: Office) -> None:
+def both_nodes_monitor_each_phone(office: Office) -> None:
     def has_all_monitors() -> bool:
-        links = [request(f"http://127.0.0.1:848{node}/api/v1/links")[0] for node in NODES]
+        links = [office.pair.admin("GET", "links", node=node)[0] for node in NODES]
         sessions = sum(link["sessions"] for link in links)
         return sessions > 0 and all(link["monitors"] == sessions for link in links)
 
@@ -647,7 +647,7 @@ def both_nodes_monitor_each_phone(_: Office) -> None:
 def states_of_colleagues(office: Office) -> None:
     office.ask(f"{B} unregister")
     office.page_shows(A, "colleagues", name=f"Person {B}", state="not_connected")
-    sessions = request("http://127.0.0.1:8481/api/v1/sessions")["sessions"]
+    sessions = office.pair.admin("GET", "sessions")["sessions"]
     assert {session["device"] for session in sessions if session["is_out_of_service"]} == {B}, sessions
     office.ask(f"{B} register")
     office.page_shows(B, status="ready")
@@ -665,10 +665,8 @@ def slash_in_a_number(office: Office) -> None:
 
 
 def dial_by_token(office: Office, number: str = "0305550") -> None:
-    token = request("http://127.0.0.1:8481/api/v1/tokens", {"name": f"crm{time.time_ns()}", "scope": "dial"})["token"]
-    answer = request(
-        "http://127.0.0.1:8081/api/v1/phone/dial", {"number": number, "user": office.page(A)["user"]}, token
-    )
+    token = office.pair.admin("POST", "tokens", {"name": f"crm{time.time_ns()}", "scope": "dial"})["token"]
+    answer = accepted("POST", f"{PAGE}/api/v1/phone/dial", {"number": number, "user": office.page(A)["user"]}, token)
     office.page_shows(A, "calls", state="talking")
     office.hang_up(A)
     assert answer.keys() == {"done", "pbx_id"}
@@ -746,9 +744,9 @@ def upgrade(office: Office) -> None:
     office.picks_up(A)
     office.program = Path(os.environ["LYNCPIN_NEXT"])
     for voter in (WITNESS, *NODES):
-        office.stop(voter, signal.SIGTERM)
+        office.pair.stop(voter, signal.SIGTERM)
         office.start(voter)
-        office.until_whole()
+        office.pair.until_ready()
         misses_a_call()
         until(f"the calls of {C} are still {marked}", lambda: marks() == marked)
     office.hang_up(CUSTOMER)

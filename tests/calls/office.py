@@ -4,27 +4,16 @@ import signal
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
-from functools import partial
 from pathlib import Path
 from typing import Any
 
 from crm import PORT, Crm
-from rig import (
-    NODES,
-    PASSWORD,
-    PROGRAM,
-    VOTERS,
-    WITNESS,
-    Asterisk,
-    NotYet,
-    Processes,
-    accepted,
-    until,
-    voter_tables,
-)
+from gateway import Gateway, page_token
+from rig import NODES, PASSWORD, PROGRAM, VOTERS, Asterisk, NotYet, accepted, until
 
 # F is the front desk.
 PHONES = A, B, C, D, E, F = "5101", "5102", "5103", "5104", "5105", "5106"
+PAGE = "http://127.0.0.1:8081"
 # Only one case gives it a user.
 SPARE = "5107"
 FILES = {
@@ -34,11 +23,7 @@ FILES = {
     "contacts.csv": "name,phone\nHafen GmbH,040 / 55 50 12\nSales,600\n",
 }
 
-ADDRESSES = {voter: f"127.0.0.1:740{voter}" for voter in VOTERS}
 NODE = """
-[sip]
-listen = ["tcp://127.0.0.1:507{voter}"]
-
 [users]
 contacts_file = "contacts.csv"
 
@@ -83,25 +68,20 @@ events = ["ringing", "answered", "changed", "ended", "completed"]
 """
 
 
-def request(url: str, body: object = None, token: str = "") -> Any:
-    return accepted("GET" if body is None else "POST", url, body, token)
-
-
 class Office(Asterisk):
     def __init__(self, work: Path) -> None:
         super().__init__(len(PHONES) + 1)
-        self.program, self.processes, self.crm = PROGRAM, Processes(work), Crm()
+        self.program, self.pair, self.crm = PROGRAM, Gateway(work, has_tls=True), Crm()
         self.tokens: dict[str, str] = {}
         self.rights = RIGHTS
         self.ask(f"phones {A} {len(PHONES) + 1}")
         for name, text in FILES.items():
             (work / name).write_text(text)
-        subprocess.run([PROGRAM, "certs", "--dir", work], check=True, capture_output=True)
         for node in NODES:
             self.connect_link(node)
         for voter in VOTERS:
             self.start(voter)
-        self.until_whole()
+        self.pair.until_ready()
         for phone in PHONES:
             self.add_person(phone, user="desk@contoso.com" if phone == F else "")
 
@@ -113,31 +93,23 @@ class Office(Asterisk):
 
     def start(self, voter: int, without_quorum: str = "stop") -> None:
         is_old = b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
-        cluster = f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"'
-        text = (
-            voter_tables(voter, ADDRESSES, cluster=cluster, has_tls=True)
-            + f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n'
-        )
-        if voter != WITNESS:
-            front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, self.rights, NEW_KEYS)
-            text += NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys
-        self.processes.start_voter(voter, text, program=self.program)
-
-    def stop(self, voter: int, how: signal.Signals) -> None:
-        self.processes.kill(f"voter{voter}", how)
+        front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, self.rights, NEW_KEYS)
+        tables = NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys
+        self.pair.write(voter, tables, cluster=f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"')
+        self.pair.start(voter, program=self.program)
 
     def connect_link(self, node: int) -> None:
-        file = self.processes.folder / f"link{node}.cfg"
+        file = self.pair.folder / f"link{node}.cfg"
         file.write_text(f"listen link\n bind 127.0.0.1:504{node}\n server asterisk {self.host}:5038\n")
-        self.processes.spawn(file.stem, "haproxy", "-q", "-db", "-f", file)
+        self.pair.spawn(file.stem, "haproxy", "-q", "-db", "-f", file)
 
     def cut_link(self, node: int) -> None:
-        self.processes.kill(f"link{node}")
+        self.pair.kill(f"link{node}")
 
     @contextmanager
     def delayed_links(self) -> Iterator[None]:
         """Both nodes receive the events of this block at once, when it ends."""
-        links = [self.processes.running[f"link{node}"] for node in NODES]
+        links = [self.pair.running[f"link{node}"] for node in NODES]
         for link in links:
             link.send_signal(signal.SIGSTOP)
         try:
@@ -146,22 +118,12 @@ class Office(Asterisk):
             for link in links:
                 link.send_signal(signal.SIGCONT)
 
-    def is_ready(self, node: int) -> bool:
-        service = request(f"http://127.0.0.1:848{node}/api/v1/node")["service"]
-        return bool(service and not service["not_ready"] and service["links_up"])
-
-    def until_whole(self) -> None:
-        for node in NODES:
-            until(f"node {node} is ready, with its link", partial(self.is_ready, node))
-
     def add_person(self, phone: str, **members: str) -> None:
         person = {"name": f"Person {phone}", "device": phone, "password": PASSWORD} | members
-        until(f"{phone} is added", lambda: request("http://127.0.0.1:8481/api/v1/people", person))
+        until(f"{phone} is added", lambda: self.pair.admin("POST", "people", person))
 
         def signs_in() -> bool:
-            self.tokens[phone] = request(
-                "http://127.0.0.1:8081/api/v1/phone/sign-in", {"name": phone, "password": PASSWORD}
-            )["token"]
+            self.tokens[phone] = page_token(PAGE, phone)
             return True
 
         until(f"{phone} signs in", signs_in)
@@ -169,7 +131,7 @@ class Office(Asterisk):
 
     def page(self, phone: str, path: str = "", body: object = None) -> Any:
         """What this person's phone page gets."""
-        return request(f"http://127.0.0.1:8081/api/v1/phone{path}", body, self.tokens[phone])
+        return accepted("GET" if body is None else "POST", f"{PAGE}/api/v1/phone{path}", body, self.tokens[phone])
 
     def page_shows(self, phone: str, place: str = "", **members: object) -> Any:
         """Waits for these values: in the page's own data, or in a row of `calls`, `recent`, `colleagues`, `parked` or `queues`."""

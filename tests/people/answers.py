@@ -4,12 +4,12 @@ import json
 import re
 import subprocess
 from collections.abc import Callable
-from typing import Any
+from functools import partial
 
 from browser import Browser
 from installation import Person, Site
 from questions import CALLER, open_users, users, with_account
-from rig import accepted, until
+from rig import until
 
 STAYING = ["Anna Berg", "Bert Ulm", "Carl Roth", "Dora Lang", "Emil Voss", "Finn Wolf"]
 
@@ -116,17 +116,14 @@ def answers_on_the_admin_page(site: Site) -> None:
 
 
 def held_rows_after_a_restore_and_a_failover(site: Site) -> None:
-    def at_node2(method: str, path: str, body: object = None) -> Any:
-        token = (site.folder / "node2/admin-token").read_text().strip()
-        return accepted(method, f"http://127.0.0.2:8481/api/v1/{path}", body, token)
-
+    at_node2 = partial(site.admin, node=2)
     company(site)
     assert "held back" in failure(site, "import", save_list(site, "fabrikam.com", "Zoe Winter"))
     asked, accounts = site.admin("GET", "questions")["questions"], site.admin("GET", "accounts")
     site.lose_machine()
     site.restore()
     site.grow()
-    site.kill("node1")
+    site.stop(1)
     until("the other node asks", lambda: at_node2("GET", "questions")["questions"] == asked)
     until("it accepts the answer", lambda: at_node2("POST", "questions", {"same": "mail_domain"}))
     listed = at_node2("GET", "users")["users"]

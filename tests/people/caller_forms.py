@@ -154,7 +154,7 @@ def forms_of_callers(site: Site) -> None:
         callers_with_the_outside_line(office)
         for number in ["", "5102", "+49", "Anna"]:
             status, body = exchange(
-                "POST", f"{ADMIN}/api/v1/links/pbx/caller-test", {"phone": PHONE, "number": number}, site.token
+                "POST", f"{ADMIN}/api/v1/links/pbx/caller-test", {"phone": PHONE, "number": number}, site.token()
             )
             assert status == 409 and "E.164 number" in str(body), (number, body)
         callers_without_a_plus(office)

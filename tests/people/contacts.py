@@ -2,7 +2,6 @@
 
 import io
 import json
-import subprocess
 import time
 import zipfile
 from collections.abc import Callable
@@ -10,7 +9,7 @@ from typing import Any
 
 from installation import PAGE, Person, Site
 from questions import open_users
-from rig import PROGRAM, exchange, until
+from rig import exchange, until
 
 CALLER = "+4930555012"
 ROWS = [
@@ -40,8 +39,7 @@ def workbook() -> bytes:
 
 
 def command(site: Site, *arguments: str, status: int = 0) -> str:
-    line = [str(PROGRAM), "contacts", "--config", str(site.folder / "node1/lyncpin.toml"), *arguments]
-    done = subprocess.run(line, check=False, capture_output=True, text=True)
+    done = site.command("contacts", *arguments)
     assert done.returncode == status, done
     return done.stdout + done.stderr
 

@@ -20,7 +20,7 @@ QUIET_S = 32
 
 
 def processor_s(site: Site) -> float:
-    fields = Path(f"/proc/{site.running['node1'].pid}/stat").read_text().split()
+    fields = Path(f"/proc/{site.running['voter1'].pid}/stat").read_text().split()
     return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
 
 
@@ -35,7 +35,7 @@ def until_quiet(site: Site) -> float:
 
 
 def post(site: Site, path: str) -> None:
-    headers = {"authorization": f"Bearer {site.token}", "lyncpin-operator": "bench"}
+    headers = {"authorization": f"Bearer {site.token()}", "lyncpin-operator": "bench"}
     with DIRECT.open(urllib.request.Request(f"{ADMIN}/api/v1/{path}", b"{}", headers), timeout=PATIENCE_S) as answer:
         answer.read()
 

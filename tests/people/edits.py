@@ -9,7 +9,7 @@ import lync
 from installation import Person, Site
 from names import Company
 from questions import users
-from rig import PASSWORD, until
+from rig import until
 
 NAMES = ["Anna Berg", "Bert Ulm", "Cora Roth", "Dora Lang", "Finn Wolf", "Gus Holm", "Hans Alt", "Ida Voss"]
 
@@ -97,9 +97,9 @@ class Office:
         cells = one.cells()
         if self.has_page(one) and not one.page:
             self.count += 1
-            account = {"name": f"u{self.count}", "role": "user", "password": PASSWORD}
-            self.site.admin("POST", "accounts", account | {"user": self.site.entry(cells["device"])["user"]})
-            one.page, one.callers = Person(account["name"]), [f"+1503555{self.count:04}"]
+            account = f"u{self.count}"
+            self.site.add_account(account, self.site.entry(cells["device"])["user"])
+            one.page, one.callers = Person(account), [f"+1503555{self.count:04}"]
             one.page.misses_call(self.site, cells["device"], one.callers[0])
         if one.page:
             one.page.is_at(cells["device"])

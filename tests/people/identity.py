@@ -21,11 +21,7 @@ def successor_at_an_address(site: Site) -> None:
     adam = Person("5102")
     adam.is_at("5102")
     assert adam.callers() == []
-
-
-def successor_at_a_desk(site: Site) -> None:
-    site.add("Anna", "5101")
-    site.remove("5101")
+    # Her phone, and with it the name of her account, are free for a successor at her desk.
     site.add("Bert", "5101")
     Person("5101").is_at("5101")
 
@@ -51,11 +47,7 @@ def rename(site: Site) -> None:
 def corrected_import(site: Site) -> None:
     site.import_users("Name,Extension\nAna Berg,5102\nCarl Roth,5103\nDora Lang,5105\n")
     for device in ("5102", "5103", "5105"):
-        site.admin(
-            "POST",
-            "accounts",
-            {"name": device, "role": "user", "password": PASSWORD, "user": site.entry(device)["user"]},
-        )
+        site.add_account(device, site.entry(device)["user"])
     corrected = "Name,Extension\nAnna Berg,5102\nCarl Roth,5104\nEmil Kurz,5105\n"
     [dora] = [
         one["id"]
@@ -148,7 +140,6 @@ def invitations(site: Site) -> None:
 
 CASES: list[Callable[[Site], None]] = [
     successor_at_an_address,
-    successor_at_a_desk,
     rename,
     corrected_import,
     stray_quotes,

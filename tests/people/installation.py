@@ -3,6 +3,7 @@
 import functools
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import urllib.parse
@@ -10,7 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from browser import Browser, start_driver
-from rig import PASSWORD, PROGRAM, Processes, accepted, control, exchange, until
+from gateway import Gateway, page_token
+from rig import PASSWORD, PROGRAM, accepted, control, exchange, until
 
 ADMIN, PAGE = "http://127.0.0.1:8481", "http://127.0.0.1:8080"
 SETTINGS = {
@@ -33,16 +35,16 @@ def new_browser() -> Browser:
     return BROWSERS[-1]
 
 
-class Site(Processes):
+class Site(Gateway):
     def __init__(self) -> None:
-        self.launcher: list[str] = []
+        self.at_later_date: list[str] = []
         super().__init__(Path(tempfile.mkdtemp()))
-        self.spawn("pbx", PROGRAM, "lab", "pbx")
+        self.start_pbx()
         self.init()
         self.configure(SETTINGS)
 
     def spawn(self, name: str, *command: str | Path) -> subprocess.Popen[bytes]:
-        return super().spawn(name, *self.launcher, *command)
+        return super().spawn(name, *self.at_later_date, *command)
 
     def close(self) -> None:
         super().close()
@@ -52,18 +54,12 @@ class Site(Processes):
     def skip_days(self, days: int) -> None:
         """Restarts the node. It has this later date, as has each program that is started afterwards."""
         [library] = Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")
-        self.launcher = ["env", f"LD_PRELOAD={library}", f"FAKETIME=+{days}d", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
+        self.at_later_date = ["env", f"LD_PRELOAD={library}", f"FAKETIME=+{days}d", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
         self.restart_with("")
 
-    def set_up(self, name: str, number: int, *command: str) -> None:
-        place = ["--dir", str(self.folder / name), "--address", f"127.0.0.{number}", "--no-start"]
-        printed = subprocess.run([PROGRAM, *command, *place], check=True, capture_output=True, text=True).stdout
-        [service] = re.findall(r"^  lyncpin (.*)", printed, re.MULTILINE)
-        self.spawn(name, PROGRAM, *service.split())
-
     def init(self) -> None:
-        self.set_up("node1", 1, "init")
-        self.token = (self.folder / "node1/admin-token").read_text().strip()
+        self.set_up(1, "init", "--no-start")
+        self.start(1)
         until("the node has its settings", lambda: self.admin("GET", "settings/versions"))
 
     def use_table(self, key: str, table: str) -> None:
@@ -72,29 +68,34 @@ class Site(Processes):
         self.restart_with(f'[users]\n{key} = "{self.folder / key}.csv"\n')
 
     def restart_with(self, section: str, program: Path = PROGRAM) -> None:
-        with (self.folder / "node1/lyncpin.toml").open("a") as config:
+        with self.files[1].open("a") as config:
             config.write(section)
-        self.kill("node1")
-        self.spawn("node1", program, "serve", "--config", self.folder / "node1/lyncpin.toml")
+        self.stop(1)
+        self.start(1, program=program)
         self.until_settled()
 
+    def restart_in_pair(self, node: int, program: Path) -> None:
+        self.stop(node, signal.SIGTERM)
+        self.start(node, program=program)
+        until("the pair is whole", self.may_lose_node)
+
     def save_users_file(self, table: str) -> None:
-        (self.folder / "file.new").write_text(table)
-        (self.folder / "file.new").replace(self.folder / "file.csv")
+        self.replace_file("file.csv", table)
         self.admin("POST", "reload?accept_loss=true")
 
     def grow(self) -> None:
         """Adds the second node and the witness."""
-        for name, number, role in [("node2", 2, "node"), ("witness", 3, "witness")]:
+        for voter, role in [(2, "node"), (3, "witness")]:
             [token] = re.findall(r"lyncpin join (\S+)", self.ctl("join-token", role).stdout)
-            self.set_up(name, number, "join", token)
-        until("the witness votes", lambda: "has joined and votes" in (self.folder / "witness.log").read_text())
-        until("the pair survives a loss", lambda: self.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
+            self.set_up(voter, "join", token, "--no-start")
+            self.start(voter)
+        until("the witness votes", lambda: "has joined and votes" in (self.folder / "voter3.log").read_text())
+        until("the pair survives a loss", self.may_lose_node)
 
     def lose_machine(self) -> None:
         """Afterwards there is only a backup, and a new machine on which `lyncpin init` has run."""
         assert self.ctl("backup", str(self.folder / "backup")).returncode == 0
-        self.kill("node1")
+        self.stop(1)
         shutil.move(self.folder / "node1/data/settings/keys", self.folder / "keys")
         shutil.rmtree(self.folder / "node1")
         self.init()
@@ -105,11 +106,7 @@ class Site(Processes):
         return restored
 
     def ctl(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        command = [str(PROGRAM), "ctl", "--config", str(self.folder / "node1/lyncpin.toml"), *arguments]
-        return subprocess.run(command, check=False, capture_output=True, text=True)
-
-    def admin(self, method: str, path: str, body: object = None) -> Any:
-        return accepted(method, f"{ADMIN}/api/v1/{path}", body, self.token)
+        return self.command("ctl", *arguments)
 
     def configure(self, sections: dict[str, Any]) -> None:
         self.admin(
@@ -153,10 +150,7 @@ class Person:
     def __init__(self, account: str, password: str = PASSWORD, sign_in: str = "") -> None:
         """`sign_in`: the token of a sign-in through the provider."""
         self.account, self.password = account, password
-        self.sign_in = (
-            sign_in
-            or accepted("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": account, "password": password})["token"]
-        )
+        self.sign_in = sign_in or page_token(PAGE, account, password)
         self.token = self.page("POST", "/tokens", {"name": self.sign_in[-8:], "scope": "dial"})["token"]
 
     def page(self, method: str = "GET", path: str = "", body: object = None) -> Any:

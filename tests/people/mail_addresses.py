@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from installation import PAGE, Person, Site
 from questions import with_account
-from rig import PASSWORD, accepted, exchange, until
+from rig import accepted, exchange, until
 
 HEADER = "Name,Extension,E-Mail\n"
 ANNA, BERT = "Anna Berg,5101,anna@contoso.com\n", "Bert Kern,5102,bert@contoso.com\n"
@@ -40,7 +40,7 @@ def front_desk_by_mail_address(site: Site) -> None:
 
 def api_with_mail_addresses(site: Site) -> None:
     site.import_users(HEADER + ANNA + BERT + "Carl Roth,5103,team@contoso.com\nDora Lenz,5104,team@contoso.com\n")
-    site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": "anna@contoso.com"})
+    site.add_account("anna", "anna@contoso.com")
     anna = Person("anna")
     crm = site.admin("POST", "tokens", {"name": "crm", "scope": "dial"})["token"]
     dial = f"{PAGE}/api/v1/phone/dial"

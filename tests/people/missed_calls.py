@@ -1,7 +1,6 @@
 """Call-backs through a restore, a removal, a stricter privacy setting, and an upgrade."""
 
 import os
-import signal
 from collections.abc import Callable
 from pathlib import Path
 
@@ -121,10 +120,8 @@ def upgrade_a_pair_with_call_backs(site: Site) -> None:
     anna = Person("5101")
     callers = [FIRST]
     anna.misses_call(site, "5101", FIRST)
-    for node, program, caller in [("node2", newer, SECOND), ("node1", PROGRAM, THIRD), ("node1", newer, FOURTH)]:
-        site.kill(node, signal.SIGTERM)
-        site.spawn(node, program, "serve", "--config", site.folder / node / "lyncpin.toml")
-        until("the pair is whole", lambda: site.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
+    for node, program, caller in [(2, newer, SECOND), (1, PROGRAM, THIRD), (1, newer, FOURTH)]:
+        site.restart_in_pair(node, program)
         anna.misses_call(site, "5101", caller)
         callers.append(caller)
         owes(anna, *callers)

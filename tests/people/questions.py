@@ -2,7 +2,6 @@
 
 import json
 import os
-import subprocess
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
@@ -20,21 +19,20 @@ CALLER = "+15035550101"
 
 
 def with_account(site: Site, account: str, device: str) -> Person:
-    site.admin(
-        "POST", "accounts", {"name": account, "role": "user", "password": PASSWORD, "user": site.entry(device)["user"]}
-    )
+    site.add_account(account, site.entry(device)["user"])
     return Person(account)
 
 
 def users(site: Site, *arguments: str) -> str:
-    command = [str(PROGRAM), "users", "--config", str(site.folder / "node1/lyncpin.toml"), *arguments]
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout
+    done = site.command("users", *arguments)
+    done.check_returncode()
+    return done.stdout
 
 
 def account_just_before_a_new_file(site: Site) -> None:
     row = "sip,line,device,name\na@contoso.com,tel:5101,5101,{}\n"
     site.use_table("file", row.format("Anna Berg"))
-    site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": "a@contoso.com"})
+    site.add_account("anna", "a@contoso.com")
     site.save_users_file(row.format("Dora Lenz"))
     assert "no_phone" in str(exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD}))
 

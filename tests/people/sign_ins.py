@@ -92,7 +92,7 @@ def former_domain_accounts(site: Site) -> None:
         company.hire(anna, carl)
         Person(anna.mail, domain.PASSWORD).is_at("5101")
         at_phone(company.provider, "anna", "5101")
-        site.admin("POST", "accounts", {"name": "spare", "role": "user", "password": PASSWORD, "user": anna.sip})
+        site.add_account("spare", anna.sip)
         assert [status_of_sign_in(anna.mail, one) for one in (PASSWORD, domain.PASSWORD, "wrong")] == [200, 200, 401]
 
         token = at_admin_page(company.provider, "carl")
@@ -169,7 +169,7 @@ def page_of_a_missing_and_renamed_person(site: Site) -> None:
     without_anna = "sip,line,device,name,mail\nb@contoso.com,tel:5102,5102,Bert,\n"
     table = without_anna + "a@contoso.com,tel:5101,5101,Anna {},anna@contoso.com\n"
     site.use_table("file", table.format("Berg"))
-    site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": "a@contoso.com"})
+    site.add_account("anna", "a@contoso.com")
     browser = open_page("anna@contoso.com")
     anna = person_at(browser, "Anna Berg")
     # A change of the entered users waits until the register has noted her.

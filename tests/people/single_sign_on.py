@@ -180,12 +180,8 @@ def through_a_takeover(site: Site) -> None:
     browser.open(BALANCER)
     browser.click("#phone-sign-on")
     browser.sees("body", "Sign-in")
-    site.kill("node1")
-    token = (site.folder / "node2/admin-token").read_text().strip()
-    until(
-        "the other node serves",
-        lambda: accepted("GET", "http://127.0.0.2:8481/api/v1/node", None, token)["service"]["last_takeover"],
-    )
+    site.stop(1)
+    until("the other node serves", lambda: site.admin("GET", "node", node=2)["service"]["last_takeover"])
     provider.sign_in(browser, "anna")
     browser.sees("#own-name", "Anna")
 

@@ -1,7 +1,6 @@
 """Release 0.6.0 or 0.7.0 has open questions. The keys decide them after the upgrade, unless they are held back."""
 
 import os
-import signal
 from pathlib import Path
 from urllib.request import Request, urlopen
 
@@ -9,7 +8,7 @@ from answers import company, failure, open_kinds, save_list
 from installation import PAGE, Person, Site
 from missed_calls import FIRST, SECOND, THIRD, owes
 from questions import users, with_account
-from rig import PASSWORD, PROGRAM, until
+from rig import PROGRAM, until
 
 IMPORT = "Name,Extension,E-Mail\n"
 ACCOUNTS = {"anna": "5101", "bert": "5102", "dora": "5103", "emil": "5104", "gus": "5107"}
@@ -115,7 +114,7 @@ def upgrade_with_kept_calls(site: Site) -> None:
     misses_call_unseen(site, "5101", SECOND)
     misses_call_unseen(site, "5104", THIRD)
     site.restart_with("", newer())
-    site.admin("POST", "accounts", {"name": "bert", "role": "user", "password": PASSWORD, "user": "bert@contoso.com"})
+    site.add_account("bert", "bert@contoso.com")
     for person, caller in [(anna, FIRST), (Person("bert"), SECOND), (carl, THIRD)]:
         has_callers(person, caller)
         owes(person, caller)
@@ -134,24 +133,18 @@ def upgrade_with_a_held_import(site: Site) -> None:
     has_callers(with_account(site, "vera", "5108"), FIRST)
 
 
-def restart_in_pair(site: Site, node: str, program: Path) -> None:
-    site.kill(node, signal.SIGTERM)
-    site.spawn(node, program, "serve", "--config", site.folder / node / "lyncpin.toml")
-    until("the pair is whole", lambda: site.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
-
-
 def questions_in_a_mixed_pair(site: Site) -> None:
     site.grow()
     people = enrol(site)
-    with (site.folder / "node2/lyncpin.toml").open("a") as config:
+    with site.files[2].open("a") as config:
         config.write(f'[users]\nfile = "{site.folder}/file.csv"\n')
-    restart_in_pair(site, "node2", PROGRAM)
+    site.restart_in_pair(2, PROGRAM)
     raise_questions(site)
-    restart_in_pair(site, "node1", newer())
+    site.restart_in_pair(1, newer())
     people["dora"].is_at("5103")
     people["bert"].has_no_access()
     people["emil"].has_no_access()
-    restart_in_pair(site, "node2", newer())
+    site.restart_in_pair(2, newer())
     is_settled(site, people)
 
 

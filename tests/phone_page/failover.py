@@ -11,7 +11,8 @@ from typing import Any
 from balancer import Balancer
 from browser import ENTER, TAB
 from checked_page import CheckedPage
-from lab_pair import LabPair, end_calls, line_of, pbx, received, ring
+from gateway import page_token, pbx
+from lab_pair import LabPair, end_calls, line_of, received, ring
 from lync import Client
 from rig import NODES, PASSWORD, PATIENCE, VOTERS, accepted, exchange, insist, until
 from suite import chosen, run_cases
@@ -36,7 +37,7 @@ poll_s = 1
 
 
 def token_of(name: str, password: str = PASSWORD) -> str:
-    return str(insist("POST", f"{PAGES[2]}/api/v1/phone/sign-in", {"name": name, "password": password})["token"])
+    return page_token(PAGES[2], name, password, insist)
 
 
 def sessions_of(pair: LabPair, phone: str, node: int = 1) -> Any:
@@ -227,8 +228,7 @@ def main() -> None:
     pair, page = LabPair("sip,line,device,name\n" + "".join(rows), sections=SECTIONS), CheckedPage()
     pair.until_well()
     for name in ("grace", "zoe", "linus"):
-        account = {"name": name, "role": "user", "password": PASSWORD, "user": f"sip:{name}@contoso.com"}
-        pair.admin("POST", "accounts", account)
+        pair.add_account(name, f"sip:{name}@contoso.com")
 
     def run(name: str) -> None:
         page.reset()

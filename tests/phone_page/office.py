@@ -2,7 +2,8 @@
 
 from pathlib import Path
 
-from rig import PASSWORD, Asterisk, Processes, accepted, until
+from gateway import Gateway
+from rig import PASSWORD, Asterisk, accepted, until
 
 ADMIN, PAGE = "http://127.0.0.1:8480", "http://127.0.0.1:8081"
 # Any page of another origin will do.
@@ -70,9 +71,11 @@ class Office(Asterisk):
         self.inbox.mkdir(parents=True)
         (work / "secret").write_text("lab")
         (work / "contacts.csv").write_text(CONTACTS)
-        self.users_file = work / "users.csv"
+        self.gateway = Gateway(work, voters=[1])
         self.list_users()
-        self.node = Processes(work).start_voter(1, CONFIGURATION.format(host=self.host, crm=CRM, menu=MENU))
+        # Unlike the other suites, this node has the default ports and folders.
+        self.gateway.files[1].write_text(CONFIGURATION.format(host=self.host, crm=CRM, menu=MENU))
+        self.node = self.gateway.start(1)
         for phone in NAMES:
             self.add_person(phone)
 
@@ -92,8 +95,7 @@ class Office(Asterisk):
             f"sip:user{phone}@contoso.com,tel:+4989123{phone};ext={phone},{phone},{name},Team {int(phone) // 20}\n"
             for phone, name in users
         )
-        self.users_file.with_suffix(".new").write_text(f"sip,line,device,name,department\n{rows}")
-        self.users_file.with_suffix(".new").replace(self.users_file)
+        self.gateway.replace_file("users.csv", f"sip,line,device,name,department\n{rows}")
 
     def customer_dials(self, name: str, number: str) -> str:
         """Returns the customer's phone. Only the provider names the caller."""

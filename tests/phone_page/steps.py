@@ -15,6 +15,7 @@ from typing import Any
 from urllib.parse import quote
 
 from browser import ALT, BACKSPACE, ENTER, ESCAPE, TAB, start_driver
+from gateway import page_token
 from office import (
     ADMIN,
     CRM,
@@ -54,8 +55,7 @@ class Steps:
     def as_olive(self, path: str) -> Any:
         """She is not at the front desk."""
         if not self.olives_token:
-            account = {"name": WITHOUT_REMOTE_CONTROL, "password": PASSWORD}
-            self.olives_token = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", account)[1]["token"]
+            self.olives_token = page_token(PAGE, WITHOUT_REMOTE_CONTROL)
         return exchange("GET", f"{PAGE}/api/v1/phone{path}", token=self.olives_token)[1]
 
     def sign_in(self, phone: str) -> None:

@@ -4,27 +4,13 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
+from gateway import Gateway, pbx
 from lync import FrontEnd
-from rig import (
-    NODES,
-    PROGRAM,
-    VOTERS,
-    WITNESS,
-    NotYet,
-    Services,
-    control,
-    insist,
-    until,
-    voter_tables,
-)
+from rig import NODES, VOTERS, NotYet, control, insist, until
 
-ADMIN = {voter: f"http://127.0.0.1:848{voter}" for voter in VOTERS}
 # Only node2 requires it.
 TOKEN = "a long enough token"
 NODE = """
-[sip]
-listen = ["tcp://127.0.0.1:507{voter}"]
-
 [users]
 file = "users{voter}.csv"
 reload_s = 1
@@ -43,12 +29,6 @@ def line_of(phone: str) -> str:
     return f"tel:+1425555{phone};ext={phone}"
 
 
-def pbx(op: str, **members: object) -> Any:
-    answer = control(8899, op, **members)
-    assert answer["ok"], f"{op} {members}: {answer}"
-    return answer
-
-
 def ring(phone: str, caller: str = "+14165550199") -> None:
     pbx("ring", device=phone, **{"from": caller})
 
@@ -64,44 +44,28 @@ def received(service: str) -> list[Any]:
     return [request[service] for request in requests if service in request]
 
 
-class LabPair(Services):
+class LabPair(Gateway):
     def __init__(self, users: str, cluster: str = "", sections: str = "") -> None:
         """Starts no voter yet. `users` is the users file, `cluster` has further keys, and `sections` may use `{voter}`."""
-        super().__init__(Path(tempfile.gettempdir()))
-        self.cluster, self.sections = cluster, sections
+        super().__init__(Path(tempfile.gettempdir()), send=insist, restarts=True)
         self.front_end = FrontEnd()
-        self.spawn("pbx", PROGRAM, "lab", "pbx", "--listen", "127.0.0.1:8801", "--listen", "127.0.0.1:8802")
-        (self.folder / "token").write_text(TOKEN)
+        self.token_files[2] = self.folder / "token"
+        self.token_files[2].write_text(TOKEN)
+        for voter in VOTERS:
+            tables = (NODE + sections).format(voter=voter) + LINK.format(link=1) + LINK.format(link=2)
+            admin = 'secret_file = "token"' if voter == 2 else ""
+            self.write(voter, tables, "stop_linger_s = 0", f'pace = "wan"\n{cluster}', admin)
         for node in NODES:
-            self.write_users(node, users)
-        until("the PBX runs", lambda: pbx("calls"))
-
-    def write_users(self, node: int, table: str) -> None:
-        (self.folder / "users.new").write_text(table)
-        (self.folder / "users.new").replace(self.folder / f"users{node}.csv")
-
-    def start(self, voter: int) -> None:
-        addresses = {other: f"127.0.0.1:740{other}" for other in VOTERS}
-        text = voter_tables(voter, addresses, "stop_linger_s = 0", f'pace = "wan"\n{self.cluster}')
-        text += f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n'
-        if voter == 2:
-            text += 'secret_file = "token"\n'
-        if voter != WITNESS:
-            text += (NODE + self.sections).format(voter=voter) + LINK.format(link=1) + LINK.format(link=2)
-        self.start_voter(voter, text)
+            self.replace_file(f"users{node}.csv", users)
+        self.start_pbx("--listen", "127.0.0.1:8801", "--listen", "127.0.0.1:8802")
 
     def until_well(self) -> None:
         """Also starts each voter that does not run."""
-        for voter in VOTERS:
-            if f"voter{voter}" not in self.running:
-                self.start(voter)
 
         def is_well() -> bool:
             if problems := self.admin("GET", "health")["problems"]:
                 raise NotYet(str(problems))
-            return bool(self.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
+            return self.may_lose_node()
 
+        self.start_missing()
         until("all is well", is_well)
-
-    def admin(self, method: str, path: str, body: object = None, node: int = 1) -> Any:
-        return insist(method, f"{ADMIN[node]}/api/v1/{path}", body, TOKEN if node == 2 else "")

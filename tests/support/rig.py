@@ -1,4 +1,4 @@
-"""The parts that the Python suites and benchmarks share: waiting, HTTP, voters and the labs."""
+"""The parts that the Python suites and benchmarks share: waiting, HTTP, processes and the labs."""
 
 import json
 import os
@@ -100,50 +100,29 @@ def voter_tables(
 class Processes:
     """Programs by name. The output of each goes to `NAME.log` in the folder."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, restarts: bool = False) -> None:
+        """`restarts`: a program that exits by itself is started again, as by systemd."""
         self.folder = folder
         self.running: dict[str, subprocess.Popen[bytes]] = {}
+        self.changing = threading.RLock()
+        if restarts:
+            threading.Thread(target=self.restart_always, daemon=True).start()
 
     def spawn(self, name: str, *command: str | Path) -> subprocess.Popen[bytes]:
-        with (self.folder / f"{name}.log").open("a") as log:
+        with self.changing, (self.folder / f"{name}.log").open("a") as log:
             self.running[name] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
-        return self.running[name]
-
-    def start_voter(
-        self, voter: int, configuration: str, *options: str, program: Path = PROGRAM
-    ) -> subprocess.Popen[bytes]:
-        """Its name is `voter1`, `voter2` or `voter3`."""
-        file = self.folder / f"voter{voter}.toml"
-        file.write_text(configuration)
-        return self.spawn(file.stem, program, "witness" if voter == WITNESS else "serve", "--config", file, *options)
+            return self.running[name]
 
     def kill(self, name: str, how: signal.Signals = signal.SIGKILL) -> None:
         """Returns when the program has exited."""
-        with self.running.pop(name) as process:
+        with self.changing:
+            process = self.running.pop(name)
+        with process:
             process.send_signal(how)
 
     def close(self) -> None:
         for name in list(self.running):
             self.kill(name)
-
-
-class Services(Processes):
-    """Restarts each program that exits by itself, as systemd does."""
-
-    def __init__(self, folder: Path) -> None:
-        super().__init__(folder)
-        self.changing = threading.RLock()
-        threading.Thread(target=self.restart_always, daemon=True).start()
-
-    def spawn(self, name: str, *command: str | Path) -> subprocess.Popen[bytes]:
-        with self.changing:
-            return super().spawn(name, *command)
-
-    def kill(self, name: str, how: signal.Signals = signal.SIGKILL) -> None:
-        with self.changing:
-            process = self.running.pop(name)
-        with process:
-            process.send_signal(how)
 
     def restart_always(self) -> None:
         while True:

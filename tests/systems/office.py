@@ -1,33 +1,17 @@
 """A pair at one phone system, with Lync users, a phone page and a CRM. tests/run ends the processes."""
 
 import itertools
-import subprocess
 from collections.abc import Collection, Mapping
-from functools import partial
 from pathlib import Path
 from typing import Any
 
 from crm import PORT, Crm
+from gateway import Gateway, page_token
 from lync import EVERY_S, Client, FrontEnd, Refused
 from phone_systems import PHONES, A, System
-from rig import (
-    NODES,
-    PASSWORD,
-    PROGRAM,
-    VOTERS,
-    WITNESS,
-    NotYet,
-    Services,
-    exchange,
-    until,
-    voter_tables,
-)
+from rig import NODES, PASSWORD, VOTERS, NotYet, exchange, until
 
-ADDRESSES = {voter: f"127.0.0.1:740{voter}" for voter in VOTERS}
 NODE = """
-[sip]
-listen = ["tcp://127.0.0.1:507{voter}"]
-
 [phone_page]
 listen = ["tcp://127.0.0.1:808{voter}"]
 
@@ -65,16 +49,14 @@ class Page:
 
     def __init__(self, front_end: FrontEnd, user: str, node: int = 0) -> None:
         """Without a node, it uses the same one as Lync."""
-        self.front_end, self.node, self.user, self.token = front_end, node, f"the page of {user}", ""
-        self.token = self.ask("/sign-in", {"name": user, "password": PASSWORD})["token"]
+        self.front_end, self.node, self.user = front_end, node, f"the page of {user}"
+        self.token = page_token(self.url(), user, send=served)
+
+    def url(self) -> str:
+        return f"http://127.0.0.1:808{self.node or self.front_end.node}"
 
     def ask(self, path: str = "", body: object = None) -> Any:
-        return served(
-            "POST" if body else "GET",
-            f"http://127.0.0.1:808{self.node or self.front_end.node}/api/v1/phone{path}",
-            body,
-            self.token,
-        )
+        return served("POST" if body else "GET", f"{self.url()}/api/v1/phone{path}", body, self.token)
 
     def do(self, command: str, **members: str | bool | None) -> None:
         self.ask("/command", {"do": command} | members)
@@ -115,17 +97,22 @@ class Office:
         is_imported: bool = False,
     ) -> None:
         """A single node applies settings at once, because it waits for no other. `link` adds keys to those of the guide."""
-        self.nodes = NODES if is_pair else NODES[:1]
-        self.addresses = ADDRESSES if is_pair else {}
+        self.services = Gateway(folder, VOTERS if is_pair else [1], served, restarts=True, has_tls=is_pair)
+        self.nodes, self.start = self.services.nodes, self.services.start
+        self.crm, self.front_end = Crm(), FrontEnd()
+        self.callers = (f"+4930123{n}0" for n in itertools.count(100))
+        (folder / "contacts.csv").write_text("name,phone\n")
         for name in ["run", *(f"run{voter}" for voter in VOTERS)]:
             (folder / name).mkdir()
-        self.services, self.crm, self.front_end = Services(folder), Crm(), FrontEnd()
-        self.callers = (f"+4930123{n}0" for n in itertools.count(100))
-        subprocess.run([PROGRAM, "certs", "--dir", folder], check=True, capture_output=True)
-        (folder / "contacts.csv").write_text("name,phone\n")
+        for voter in self.services.voters:
+            # Each machine has its own folder `run`, as it has its own /run.
+            mount = f'mount --bind {folder}/run{voter} {folder}/run && exec "$@"'
+            self.services.launchers[voter] = ["unshare", "--mount", "sh", "-c", mount, "-"]
+            self.services.write(
+                voter, NODE.format(voter=voter), "stored_settings = true", 'name = "office"\npace = "wan"'
+            )
         self.system = system(self.services)
-        for voter in self.addresses or self.nodes:
-            self.start(voter)
+        self.services.start_missing()
         self.link = {"name": "pbx", **self.system.link, **link}
         calls = {"watch": True, "list": "full", **self.system.calls}
         self.save(
@@ -158,26 +145,8 @@ class Office:
             body = {"token": invitation["link"].rpartition("=")[2], "password": PASSWORD}
             served("POST", "http://127.0.0.1:8081/api/v1/phone/invitation", body)
 
-    def start(self, voter: int) -> None:
-        """Each machine has its own folder `run`, as it has its own /run."""
-        folder = self.services.folder
-        text = voter_tables(
-            voter,
-            self.addresses,
-            "stored_settings = true",
-            'name = "office"\npace = "wan"',
-            has_tls=bool(self.addresses),
-        )
-        text += f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n' + (
-            "" if voter == WITNESS else NODE.format(voter=voter)
-        )
-        file = folder / f"voter{voter}.toml"
-        file.write_text(text)
-        machine = ["unshare", "--mount", "sh", "-c", f'mount --bind {folder}/run{voter} {folder}/run && exec "$@"', "-"]
-        self.services.spawn(file.stem, *machine, PROGRAM, "witness" if voter == WITNESS else "serve", "--config", file)
-
     def admin(self, method: str, path: str, body: object = None, node: int = 0) -> Any:
-        return served(method, f"http://127.0.0.1:848{node or self.front_end.node}/api/v1/{path}", body)
+        return self.services.admin(method, path, body, node or self.front_end.node)
 
     def change(self, sections: dict[str, Any]) -> dict[str, Any]:
         return {"base": self.admin("GET", "settings")["version"], "sections": sections}
@@ -197,22 +166,10 @@ class Office:
 
     def until_whole(self) -> None:
         """Also starts a node that was stopped."""
-
-        def is_ready(node: int) -> bool:
-            service = self.admin("GET", "node", node=node)["service"]
-            return bool(service and not service["not_ready"] and service["links_up"])
-
-        def may_lose_node() -> bool:
-            if reasons := self.admin("GET", "cluster")["ready_for_upgrade"]["reasons"]:
-                raise NotYet(str(reasons))
-            return True
-
-        for node in self.nodes:
-            if f"voter{node}" not in self.services.running:
-                self.start(node)
-            until(f"node {node} is ready, with its link", partial(is_ready, node))
-        if self.addresses:
-            until("nothing stands against the loss of a node", may_lose_node)
+        self.services.start_missing()
+        self.services.until_ready()
+        if len(self.nodes) > 1:
+            until("nothing stands against the loss of a node", lambda: self.services.may_lose_node(self.front_end.node))
 
     def gather(self) -> int:
         """Moves all sessions to the node that Lync uses. Returns the other node."""
