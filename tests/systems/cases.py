@@ -317,6 +317,27 @@ def transfer_from_an_unmonitored_phone(office: Office) -> None:
     office.until_idle()
 
 
+def conference_after_transfer(office: Office) -> None:
+    """PureConnect's conference lists the customer under another id than that of the transferred call. It is still one call."""
+    page, lync, system, number = office.page, office.lync, office.system, next(office.callers)
+    assert isinstance(system, Simulated)
+    hang_up = system.ring(B, number)
+    answers(lync[B])
+    consults(office, lync[B], A)
+    system.ask("transfer", device=B)
+    page_has(office, number=f"tel:{number}", state="talking")
+    calls = consults(office, page, C)
+    page.do("conference", **calls)
+    page_has(office, id=calls["held"], others=2)
+    hang_up()
+    page_has(office, others=1)
+    hangs_up(page)
+    office.until_idle()
+    key = office.crm.gets("ended", A, number=number)["key"]
+    office.crm.gets("ended", C, key=key)
+    office.crm.gets("completed", joined=key)
+
+
 def hands_on(office: Office, number: str) -> None:
     """B transfers its call to A, whose page and recent call then have this number."""
     office.lync[B].do("transfer", call=shows(office.lync[B], "talking")[0], number=office.lync[A].line)

@@ -22,6 +22,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "parties": cases.parties,
     "called_numbers": cases.called_numbers,
     "transferred_numbers": cases.transferred_numbers,
+    "conference_after_transfer": cases.conference_after_transfer,
     "kill": partial(cases.survives, SIGKILL),
     "freeze": partial(cases.survives, SIGSTOP),
     "stop": partial(cases.survives, SIGTERM),
@@ -85,7 +86,7 @@ OWN = {
         "unplugged_at_cisco",
         "tests_need_no_login_at_cisco",
     ],
-    "genesys": ["transferred_numbers", "uncertain_result"],
+    "genesys": ["transferred_numbers", "conference_after_transfer", "uncertain_result"],
 }
 OWN_LONG = {"asterisk": ["lost_end"], "csta": ["lost_end", "acceptance_outlasts_its_node"]}
 

@@ -171,9 +171,14 @@ impl Phone {
 
     /// Gives each call the name under which it was reported.
     fn named(&mut self, legs: Legs) -> Legs {
+        let present = BTreeSet::from_iter(legs.values().flat_map(Leg::interactions));
+        let mut ended = Vec::from_iter(&self.reported);
+        ended.retain(|(_, former)| former.interactions().all(|one| !present.contains(one)));
+
         let mut named = Legs::new();
         for (id, leg) in legs {
-            let existing = leg.interactions().filter_map(|one| self.names.get(one));
+            let taken = ended.iter().filter(|(_, former)| leg.has_taken_party_of(former, &self.reported));
+            let existing = leg.interactions().filter_map(|one| self.names.get(one)).chain(taken.map(|(name, _)| *name));
             let existing = existing.filter(|name| !named.contains_key(*name)).min_by_key(|name| (name.len(), *name));
             named.insert(existing.cloned().unwrap_or(id), leg);
         }

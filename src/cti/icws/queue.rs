@@ -80,6 +80,14 @@ impl Leg {
     pub fn interactions(&self) -> impl Iterator<Item = &String> {
         self.members.iter().chain(&self.children)
     }
+
+    /// Whether this conference has a party of `ended` under a new id. `ended` is one of the phone's calls `before`.
+    ///
+    /// After an attended transfer, the phone may keep the consultation's id, while its party still has the first one.
+    pub fn has_taken_party_of(&self, ended: &Leg, before: &Legs) -> bool {
+        let is_new = |child: &String| before.values().flat_map(Leg::interactions).all(|known| known != child);
+        self.children.iter().any(is_new) && ended.call.parties.keys().any(|party| self.call.parties.contains_key(party))
+    }
 }
 
 /// By call id: the lowest id of its members.

@@ -39,7 +39,8 @@ pub fn events(device: &str, before: &Legs, after: &mut Legs, endings: &mut Endin
     let mut report = Report { device, reported: calls(before), events: Vec::new() };
     let gone: Vec<(&String, &Leg)> = before.iter().filter(|(id, _)| !after.contains_key(*id)).collect();
     for (id, leg) in gone {
-        match (endings.remove(id), after.iter().find(|(_, now)| now.interactions().any(|one| one == id))) {
+        let continues = |now: &Leg| now.interactions().any(|one| one == id) || now.has_taken_party_of(leg, before);
+        match (endings.remove(id), after.iter().find(|(_, now)| continues(now))) {
             (Some(ending), _) => report.left(id, leg, before, &ending),
             (None, Some((into, now))) => report.conferenced(id, leg, into, now),
             (None, None) => {}
