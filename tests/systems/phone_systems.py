@@ -2,6 +2,7 @@
 
 import socket
 import subprocess
+import threading
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -316,9 +317,9 @@ class Genesys(Simulated):
         self.switch_over()
 
     def fail_server(self, server: int, hangs: bool) -> None:
-        """Always the primary, because the backup has no sessions."""
+        """Always the primary, because the backup has no sessions. That takes over a second later."""
         self.primary.fail(hangs)
-        self.switch_over()
+        threading.Timer(1, self.switch_over).start()
 
     def restart_server(self, server: int) -> None:
         self.backup.restart()

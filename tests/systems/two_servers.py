@@ -67,7 +67,7 @@ def lose_server(office: Office, system: TwoServers, hangs: bool) -> None:
     shown_s = time.monotonic() - began
     print(f"a server {'hangs' if hangs else 'closes'}: noticed after {noticed_s:.1f} s, call shown by {shown_s:.1f} s")
 
-    assert isinstance(system, Genesys) or not lync[C].was_refused_for_link, "the command has not waited for the move"
+    assert not lync[C].was_refused_for_link, "the command has not waited for the move"
     answers(lync[D])
     lync[A].catch_up()
     assert not lync[A].events, f"an unchanged call has got {lync[A].events}"

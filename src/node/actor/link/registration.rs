@@ -131,6 +131,7 @@ fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, config: 
         // Each Asterisk reports only its own calls.
         spreads_standby: config.standby_monitors && !config.has_whole_calls() && config.leave_after_s > 0,
         leave_after_ms: (config.leave_after_s > 0).then_some(u64::from(config.leave_after_s) * 1_000),
+        follows_switchover: config.address.system.facts().is_contact_centre,
     });
     entry.register(link_handle.clone());
     entry.register_checks(addr.recipient());
@@ -148,6 +149,9 @@ async fn publish_state(node: &Node, entry: &LinkEntry, mut state: watch::Receive
     loop {
         let is_up = *state.borrow_and_update() == LinkState::Up;
         if entry.is_up() != is_up {
+            if !is_up {
+                *entry.lost_at.lock() = Some(node.clock.now());
+            }
             entry.set_up(is_up);
             entry.observe(node.clock.now());
             node.refusals.attempts.clear(&Attempt::Call { link: entry.name.clone() });

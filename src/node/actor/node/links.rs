@@ -24,6 +24,9 @@ use crate::actor::messages::{
     Release, Synchronise, Unbind,
 };
 
+/// After a link to a contact centre is lost, its commands wait for the backup server during this time.
+const BACKUP_AWAITED_MS: u64 = 20_000;
+
 /// The addresses of a link actor. New after each restart of the actor.
 pub struct LinkMail {
     pub bind: Recipient<Bind>,
@@ -50,6 +53,8 @@ pub(crate) struct TableMail {
     pub spreads_standby: bool,
     /// `None`: the sessions stay at the link while it is lost.
     pub leave_after_ms: Option<u64>,
+    /// The link itself connects to the server that takes over. No sibling is up before that.
+    pub follows_switchover: bool,
 }
 
 /// One link's entry in the registry.
@@ -61,6 +66,8 @@ pub struct LinkEntry {
     checks: ArcSwapOption<Recipient<LinkCheck>>,
     table: ArcSwapOption<TableMail>,
     is_up: AtomicBool,
+    /// When it last went down.
+    pub(crate) lost_at: Mutex<Option<Moment>>,
     contact: Mutex<Option<Contact>>,
     /// `None`: the link has not been observed yet.
     track: Mutex<Option<Track>>,
@@ -116,6 +123,15 @@ impl LinkEntry {
 
     pub(crate) fn leave_after_ms(&self) -> Option<u64> {
         self.table.load().as_ref()?.leave_after_ms
+    }
+
+    /// Whether a session that has lost this link can expect it back at a backup server. A session may learn of the
+    /// loss before this entry does, so a link that is up counts too.
+    fn awaits_backup(&self, now: Moment) -> bool {
+        if !self.table.load().as_ref().is_some_and(|table| table.follows_switchover) {
+            return false;
+        }
+        self.is_up() || self.lost_at.lock().is_some_and(|at| now < at.after_ms(BACKUP_AWAITED_MS))
     }
 
     /// See [`AskPhones`]. A link without an actor has no phones.
@@ -251,6 +267,7 @@ impl Links {
                 checks: ArcSwapOption::empty(),
                 table: ArcSwapOption::empty(),
                 is_up: AtomicBool::new(false),
+                lost_at: Mutex::default(),
                 contact: Mutex::default(),
                 track: Mutex::default(),
                 is_held_down: AtomicBool::new(false),
@@ -309,9 +326,12 @@ impl Links {
         self.siblings(link).any(|sibling| sibling.is_up()) && link.leave_after_ms().is_some_and(|ms| ms < within_ms)
     }
 
-    /// The same, or the link is down and another node reaches its phone system.
+    /// The same, or the link awaits a backup server, or it is down and another node reaches its phone system.
     pub(crate) fn expects_move(&self, name: &str, within_ms: u64, now: Moment) -> bool {
         let Some(link) = self.by_name(name) else { return false };
+        if link.awaits_backup(now) {
+            return true;
+        }
         if self.of_system(&link.system).any(|any| any.is_up()) {
             return self.has_alternative(link, within_ms);
         }
