@@ -10,7 +10,7 @@ use lyncpin_node::actor::node::session_handle::{Inbound, MAILBOX_MAX, SessionMai
 use lyncpin_node::actor::session::Supervised;
 use lyncpin_node::actor::{record, router};
 use lyncpin_node::store::settle::Expected;
-use lyncpin_node::store::{Claims, CommitRefused};
+use lyncpin_node::store::{Claims, CommitRefused, try_catch_up};
 use lyncpin_node::supervision::child::Order;
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::input::FlowId;
@@ -153,7 +153,7 @@ impl CallActor {
     /// Other inputs wait as during a commit.
     fn step_after_catch_up(&mut self, input: Input, ctx: &mut Context<Self>) {
         self.is_committing = true;
-        ctx.wait(self.trunk.clone().catch_up().into_actor(self).map(|(), this, ctx| {
+        ctx.wait(try_catch_up(self.trunk.node.records.store().clone()).into_actor(self).map(|(), this, ctx| {
             this.is_committing = false;
             this.arm(ctx);
             this.step(input, ctx);

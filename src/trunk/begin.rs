@@ -7,7 +7,7 @@ use std::time::Duration;
 use lyncpin_node::actor::{record, router, tasks};
 use lyncpin_node::runtime;
 use lyncpin_node::store::settle::Expected;
-use lyncpin_node::store::{Claims, CommitRefused};
+use lyncpin_node::store::{Claims, CommitRefused, try_catch_up};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::sip::Message;
@@ -42,7 +42,7 @@ impl Trunk {
         }
         let trunk = self.clone();
         tasks::spawn("dialog to be replaced", async move {
-            trunk.clone().catch_up().await;
+            try_catch_up(trunk.node.records.store().clone()).await;
             // In the meantime, a copy of the INVITE may have begun the call, or the node may have stopped serving.
             if trunk.call_of(&invite).is_some() || !trunk.is_serving() {
                 trunk.receive(flow, invite);

@@ -1,7 +1,6 @@
 //! Finds the call of a message. The router then takes it there, on this node or another one.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin_node::actor::node::call_service::{CallReader, CallService};
@@ -10,7 +9,7 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::routing::{Input, NotRouted, Sequence};
 use lyncpin_proto::sip::Message;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use super::machine::{Call, Side, begins_call, id_of, key_of, key_replaced, refusal, stray};
 use super::records::CALL_READER;
@@ -20,7 +19,6 @@ use super::{PeerMessage, Trunk};
 pub(super) const RETRY_AFTER_S: u32 = 2;
 /// Hex digits of a call's id.
 const ID_DIGITS: usize = 16;
-const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Trunk {
     /// Handles a message from a connection of this node.
@@ -65,16 +63,10 @@ impl Trunk {
     }
 
     /// Whether a request replaces a dialog that this node's copy of the records does not show. The other node may have
-    /// committed it a moment ago, so the request is refused only after [`Self::catch_up`].
+    /// committed it a moment ago, so the request is refused only after the node has caught up.
     pub(super) fn lacks_replaced_dialog(&self, message: &Message) -> bool {
         key_replaced(message).is_some()
             && !self.replaced_by(message).is_some_and(|call| call.can_be_replaced_by(message))
-    }
-
-    /// Waits until this node has all committed records.
-    pub(super) async fn catch_up(self: Arc<Self>) {
-        // Err: there is no quorum, and the present copy decides.
-        let _ = timeout(CATCH_UP_TIMEOUT, self.node.records.store().catch_up()).await;
     }
 
     /// The side of the peer at the other end of a flow. `None`: it has closed.

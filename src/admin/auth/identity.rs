@@ -11,6 +11,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use blake2::{Blake2s256, Digest};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
+use lyncpin_node::store::try_catch_up;
 use tracing::info;
 
 use super::password::Verdict;
@@ -113,11 +114,12 @@ pub async fn identify(
     let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     let bearer = authorization.and_then(|value| value.split_once(' ')).map(|(_, token)| token.trim());
     if let Some(token) = bearer.filter(|token| token.starts_with(TOKEN_PREFIX)) {
-        return required(signed_in(backend, &hashed_token(token)), "this sign-in has ended; sign in again")
-            .map_err(refusal);
+        let find = || signed_in(backend.clone(), &hashed_token(token));
+        return required(&*backend, find, "this sign-in has ended; sign in again").await.map_err(refusal);
     }
     if let Some(token) = authorization.and_then(token_of).filter(|token| token.starts_with(READ_PREFIX)) {
-        return required(reader(&*backend, &hashed_token(&token)), "this token is revoked or wrong").map_err(refusal);
+        let find = || reader(&*backend, &hashed_token(&token));
+        return required(&*backend, find, "this token is revoked or wrong").await.map_err(refusal);
     }
     match authenticator.check(from, authorization, Instant::now()).await {
         Verdict::Granted => {
@@ -132,8 +134,23 @@ pub async fn identify(
     }
 }
 
-fn required(found: Result<Option<Identity>, NotDone>, if_missing: &str) -> Result<Identity, NotDone> {
-    found?.ok_or_else(|| NotDone::Refused(if_missing.to_owned()))
+async fn required(
+    backend: &dyn Backend,
+    find: impl Fn() -> Result<Option<Identity>, NotDone>,
+    if_missing: &str,
+) -> Result<Identity, NotDone> {
+    if let Some(identity) = find()? {
+        return Ok(identity);
+    }
+    catch_up(backend).await;
+    find()?.ok_or_else(|| NotDone::Refused(if_missing.to_owned()))
+}
+
+/// Waits for the accounts, sign-ins and tokens that the other node has just stored. See [`try_catch_up`].
+pub async fn catch_up(backend: &dyn Backend) {
+    // Each machine with a store has this feature, also a witness.
+    let Ok(tokens) = backend.feature::<ReadTokens>() else { return };
+    try_catch_up(tokens.0.clone()).await;
 }
 
 fn refusal(reason: NotDone) -> Response {

@@ -17,7 +17,7 @@ use crate::view::role::Role;
 pub const READ_PREFIX: &str = "lyncpin-read-";
 
 /// The only feature that a witness and a starting node have, too.
-pub struct ReadTokens(Arc<dyn FencedStore>);
+pub struct ReadTokens(pub(super) Arc<dyn FencedStore>);
 
 impl Feature for ReadTokens {}
 

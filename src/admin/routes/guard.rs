@@ -18,7 +18,7 @@ use tracing::info;
 
 use super::state::AdminState;
 use super::table::{Access, Policies, Policy};
-use crate::auth::identity::{Identity, Proof, hashed_token, identify, is_still_valid, signed_in};
+use crate::auth::identity::{Identity, Proof, catch_up, hashed_token, identify, is_still_valid, signed_in};
 use crate::http::masking::masked_answer;
 use crate::http::rate_limit::{Sender, too_fast};
 use crate::http::response::problem;
@@ -70,6 +70,10 @@ pub async fn guard(
         let reason =
             format!("a request that changes something carries the header {OPERATOR_HEADER} with the operator's name");
         return problem(StatusCode::FORBIDDEN, reason);
+    }
+    // In advance, because a second check of a password would count as another guess.
+    if access == Access::SignIn && is_changing {
+        catch_up(&*state.backend()).await;
     }
     // Signing in writes audit lines of its own.
     let Some(identity) = identity else { return next.run(request).await };

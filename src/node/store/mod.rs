@@ -23,6 +23,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 pub(crate) use lyncpin_cluster::Body;
 use lyncpin_cluster::compression::{COMPRESSED_SINCE, compress, expand};
@@ -36,6 +37,9 @@ use parking_lot::{Mutex, MutexGuard};
 pub use parts::Parts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+
+/// Longer than an election with the default pace.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A type that can be a record's body. `KIND` is the type byte of its envelope. `kinds.rs` lists them.
 pub trait RecordBody: Serialize + DeserializeOwned {
@@ -289,6 +293,14 @@ impl Records {
         // Each lock covers one operation on the map, so a panic leaves the map intact.
         self.0.unknown.lock()
     }
+}
+
+/// Waits until this node has all committed records. Call it before a request is refused for a missing record, because
+/// the other node may have committed that record a moment ago. It writes nothing, but asks a quorum: apply a rate limit
+/// first.
+pub async fn try_catch_up(store: Arc<dyn FencedStore>) {
+    // Err: there is no quorum, and the present copy decides.
+    let _ = tokio::time::timeout(CATCH_UP_TIMEOUT, store.catch_up()).await;
 }
 
 /// Reads only those members of `T` that `G` names.

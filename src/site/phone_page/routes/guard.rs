@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
+use lyncpin_admin::auth::identity::catch_up;
 use lyncpin_admin::backend::phone_order::OrderError;
 use lyncpin_admin::http::rate_limit::too_fast;
 use lyncpin_admin::http::response::{answer, phone_problem, problem};
@@ -41,15 +42,28 @@ pub(super) async fn guard(
         if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
             return refused;
         }
-        return if request.headers().contains_key(OPERATOR_HEADER) {
-            next.run(request).await
-        } else {
-            problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}"))
-        };
+        if !request.headers().contains_key(OPERATOR_HEADER) {
+            return problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}"));
+        }
+        // In advance, because a second check of a password would count as another guess.
+        if !request.method().is_safe() {
+            catch_up(&*state.backend()).await;
+        }
+        return next.run(request).await;
     }
-    let bearer = match identify(&state, request.headers(), access) {
+    let mut identified = identify(&state, request.headers(), access);
+    if let Some(status) = identified.as_ref().err().map(|refused| refused.status()) {
+        if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
+            return refused;
+        }
+        if status == StatusCode::UNAUTHORIZED && request.headers().contains_key(header::AUTHORIZATION) {
+            catch_up(&*state.backend()).await;
+            identified = identify(&state, request.headers(), access);
+        }
+    }
+    let bearer = match identified {
         Ok(bearer) => bearer,
-        Err(refused) => return too_fast(&state.rate_limit, from.ip()).unwrap_or(*refused),
+        Err(refused) => return *refused,
     };
     if let Some(refused) = too_fast(&state.sign_in_rate_limit, fingerprint(bearer.id().as_bytes())) {
         return refused;
