@@ -5,6 +5,7 @@ mod alone;
 mod clocks;
 mod first_start;
 mod health;
+mod lagging;
 mod layouts;
 mod phone_page;
 mod setup;

@@ -58,7 +58,7 @@ SAMPLE: Sample = {
         "admin": ["admin::accounts::", "admin::openapi::", "admin::page_facts::"],
         "health": ["health::check_follows"],
         "setup": ["setup::a_node_grows_into_a_pair"],
-        "others": ["alone::the_last_node_serves_alone", "up::the_printed_pages_work", "webhooks::"],
+        "others": ["alone::the_last_node_serves_alone", "lagging::", "up::the_printed_pages_work", "webhooks::"],
     },
     "people": {"": ["edits::edits_with_lync_and_one_page", "identity::", "single_sign_on::"]},
     "phone_page": {"": ["phone::"], "failover": ["survive_a_killed_node"]},

@@ -1,5 +1,6 @@
 //! A node in the test process, whose status the test sets.
 
+use std::any::{Any, TypeId};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
@@ -18,7 +19,9 @@ use lyncpin::history::{Point, Query, Span};
 use lyncpin::machine::order::Order;
 use lyncpin::machine::phone_book::{Contact, PhoneBook};
 use lyncpin::machine::user_list::{ListedUser, Person, Source};
-use lyncpin::store::{MemoryStore, Records};
+use lyncpin::store::{FencedStore, MemoryStore, Records};
+use lyncpin_admin::Refusal;
+use lyncpin_admin::auth::read_tokens::ReadTokens;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -28,7 +31,7 @@ use super::phone_backend::OnePhone;
 pub const PASSWORD: &str = "correct horse battery";
 
 /// Every text in its views can be set.
-pub struct FakeBackend(Mutex<Value>, pub SiteAccounts, OnePhone);
+pub struct FakeBackend(Mutex<Value>, pub SiteAccounts, OnePhone, Arc<ReadTokens>);
 
 impl FakeBackend {
     fn part<T: DeserializeOwned>(&self, name: &str) -> T {
@@ -175,6 +178,12 @@ impl Backend for FakeBackend {
     }
     fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
         Ok(&self.2)
+    }
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        if kind != TypeId::of::<ReadTokens>() {
+            return Err(Refusal::ServesNoUsers.into());
+        }
+        Ok(self.3.clone())
     }
     fn history(&self, _: Query) -> BoxFuture<'_, HistoryView> {
         Box::pin(async { self.part("history") })
@@ -362,6 +371,10 @@ pub struct AdminRig {
 
 impl AdminRig {
     pub async fn open(token: Option<&str>) -> Self {
+        Self::with_store(token, Arc::new(MemoryStore::new())).await
+    }
+
+    pub async fn with_store(token: Option<&str>, store: Arc<dyn FencedStore>) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
         if let Some(token) = token {
@@ -369,8 +382,10 @@ impl AdminRig {
             std::fs::write(&file, token).unwrap();
             config.secret_file = Some(file);
         }
-        let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
-        let backend = Arc::new(FakeBackend(Mutex::new(well()), SiteAccounts::new(records), OnePhone::default()));
+        let records = Records::join(store.clone(), "node1").await.unwrap();
+        let tokens = Arc::new(ReadTokens::new(store));
+        let backend =
+            Arc::new(FakeBackend(Mutex::new(well()), SiteAccounts::new(records), OnePhone::default(), tokens));
         let server = AdminServer::start(&config, backend.clone()).await.unwrap();
         config.listen = vec![format!("tcp://{}", server.addresses()[0]).parse().unwrap()];
         Self { backend, _server: server, config, _folder: folder }

@@ -1,0 +1,102 @@
+//! The guards of the admin page and of the phone page.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin::admin::{AccountStore, Role};
+use lyncpin_admin::auth::identity::hashed_token;
+use lyncpin_node::store::Records;
+use lyncpin_node::store::kinds::READ_TOKENS_KEY;
+use lyncpin_node::store::site::Edit;
+use lyncpin_proto::machine::api_token::{ApiToken, TokenScope, Tokens};
+use serde_json::{Value, json};
+
+use super::Lagging;
+use crate::admin::fake_node::{AdminRig, PASSWORD};
+use crate::support::http::ask;
+
+const PAGES: [&str; 2] = ["/api/v1", "/api/v1/phone"];
+
+async fn start() -> (AdminRig, Arc<Lagging>) {
+    let store = Lagging::new();
+    (AdminRig::with_store(Some("a long enough token"), store.clone()).await, store)
+}
+
+/// Adds an account for both pages.
+async fn add_account(node: &AdminRig) {
+    node.add_account("grace", Role::Operator).await;
+    let user = Some("sip:grace@contoso.com".to_owned());
+    node.backend.1.change(Box::new(move |book| book.change_user("grace", user.clone()))).await.unwrap();
+}
+
+/// Returns the token. Err: the status of the refusal.
+async fn sign_in(node: &AdminRig, page: &str) -> Result<String, u16> {
+    let credentials = json!({ "name": "grace", "password": PASSWORD });
+    let (status, body) = ask(node.address(), "", "POST", &format!("{page}/sign-in"), credentials).await;
+    body["token"].as_str().map(str::to_owned).ok_or(status)
+}
+
+async fn status_for(node: &AdminRig, page: &str, token: &str) -> u16 {
+    ask(node.address(), token, "GET", &format!("{page}/me"), Value::Null).await.0
+}
+
+#[tokio::test]
+async fn a_new_account_signs_in_to_both_pages() {
+    let mut refusals = Vec::new();
+    for page in PAGES {
+        let (node, store) = start().await;
+        store.miss(async || add_account(&node).await).await;
+        refusals.push(sign_in(&node, page).await.err());
+    }
+    assert_eq!(refusals, [None, None]);
+}
+
+#[tokio::test]
+async fn a_new_sign_in_is_accepted_by_both_pages() {
+    let mut statuses = Vec::new();
+    for page in PAGES {
+        let (node, store) = start().await;
+        let token = store.miss(async || {
+            add_account(&node).await;
+            sign_in(&node, page).await.unwrap()
+        });
+        statuses.push(status_for(&node, page, &token.await).await);
+    }
+    assert_eq!(statuses, [200, 200]);
+}
+
+#[tokio::test]
+async fn a_new_token_for_monitoring_is_accepted() {
+    const TOKEN: &str = "lyncpin-read-1";
+    let (node, store) = start().await;
+    let other_node = Records::join(store.clone(), "node2").await.unwrap();
+    let token = ApiToken {
+        id: hashed_token(TOKEN),
+        name: "nagios".into(),
+        scope: TokenScope::Read,
+        created_ms: 1,
+        holder: None,
+    };
+    let add = |_: Option<&Tokens>| Ok::<_, Infallible>(Edit::Put(Tokens { all: vec![token.clone()] }));
+    store.miss(async || other_node.edit(READ_TOKENS_KEY, add).await.unwrap()).await;
+    assert_eq!(status_for(&node, PAGES[0], TOKEN).await, 200);
+}
+
+#[tokio::test]
+async fn only_an_unknown_token_makes_the_node_catch_up() {
+    let (node, store) = start().await;
+    add_account(&node).await;
+    for page in PAGES {
+        let token = sign_in(&node, page).await.unwrap();
+        for (token, status, is_behind) in
+            [(token.as_str(), 200, true), ("", 401, true), (&format!("{token}x"), 401, false)]
+        {
+            store.miss(async || ()).await;
+            assert_eq!(
+                (status_for(&node, page, token).await, store.is_behind()),
+                (status, is_behind),
+                "{page} {token}"
+            );
+        }
+    }
+}
