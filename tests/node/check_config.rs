@@ -5,6 +5,8 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
+use crate::support::node::write_certificates;
+
 fn folder() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scripts/check-config"))
 }
@@ -89,12 +91,7 @@ fn the_reference_is_a_file_check_config_understands() {
 /// A folder with the configuration of one voter of a pair, and all files that it names.
 fn pair() -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("folder");
-    let made = Command::new(env!("CARGO_BIN_EXE_lyncpin"))
-        .args(["certs", "--fqdn", "rccgw.contoso.com", "--dir"])
-        .arg(folder.path())
-        .output()
-        .expect("the program runs");
-    assert!(made.status.success(), "{}", text(&made.stderr));
+    write_certificates(folder.path(), &["--fqdn", "rccgw.contoso.com"]);
     let tls = |section: &str, name: &str, ca: &str| {
         format!("[{section}]\ncert = \"{name}.pem\"\nkey = \"{name}.key\"\nca = \"{ca}.pem\"\n")
     };

@@ -5,10 +5,12 @@ use std::fs;
 use std::net::SocketAddr;
 use std::process::{Command, Output};
 
-use lyncpin::lab::pbx::{DeviceRange, Occurrence, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::pbx::{DeviceRange, Occurrence, PbxLab, PbxOptions};
 use serde_json::Value;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
+
+use crate::support::pbx::{calls, history};
 
 struct Site {
     runtime: Runtime,
@@ -61,13 +63,11 @@ impl Site {
 
     /// Names of the services that the office's phone system received.
     fn asked(&self) -> Vec<String> {
-        let page = self.runtime.block_on(self.office.control(Request::History { after: 0, max: 10_000 }));
-        let Reply::History(page) = page else { panic!("{page:?}") };
         let name = |what: Occurrence| match what {
             Occurrence::Service { service, .. } => Some(service.name().to_owned()),
             _ => None,
         };
-        page.entries.into_iter().filter_map(|entry| name(entry.what)).collect()
+        self.runtime.block_on(history(&self.office)).into_iter().filter_map(|entry| name(entry.what)).collect()
     }
 }
 
@@ -112,8 +112,7 @@ fn a_test_call_confirms_the_offered_functions() {
     for function in ["make calls", "answer calls", "hold calls", "resume calls", "end calls"] {
         assert_eq!(works(&proven, 0, function), "yes", "{proven:#}");
     }
-    let calls = site.runtime.block_on(site.office.control(Request::Calls { after: 0, max: 10 }));
-    assert_eq!(calls, Reply::Calls { calls: Vec::new() }, "nothing is left of the call");
+    assert_eq!(site.runtime.block_on(calls(&site.office)), [], "nothing is left of the call");
 }
 
 #[test]
@@ -122,8 +121,7 @@ fn a_function_that_fails_in_the_call_is_named_and_the_call_ends() {
     let (is_good, report) = site.json("--phone 5101 --ring-from 5103");
     assert!(!is_good, "{report:#}");
     assert_eq!((works(&report, 0, "make calls"), works(&report, 0, "answer calls")), (&"yes".into(), &"no".into()));
-    let calls = site.runtime.block_on(site.office.control(Request::Calls { after: 0, max: 10 }));
-    assert_eq!(calls, Reply::Calls { calls: Vec::new() });
+    assert_eq!(site.runtime.block_on(calls(&site.office)), []);
 }
 
 #[test]

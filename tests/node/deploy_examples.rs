@@ -9,6 +9,7 @@ use std::process::{Command, Output};
 use lyncpin::machine::refusal::Refusal;
 use lyncpin::transport::Refused;
 
+use crate::support::node::write_certificates;
 use crate::support::programs::{Program, require};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_lyncpin");
@@ -39,9 +40,7 @@ fn printed(output: &Output) -> String {
 /// A folder with the example users and the certificates, under the names that the examples use.
 fn etc() -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
-    let made =
-        Command::new(PROGRAM).args(["certs", "--fqdn", "rccgw.contoso.com", "--dir"]).arg(folder.path()).output();
-    assert!(made.as_ref().unwrap().status.success(), "{}", printed(&made.unwrap()));
+    write_certificates(folder.path(), &["--fqdn", "rccgw.contoso.com"]);
     for (from, to) in [("sip.pem", "rccgw.pem"), ("sip.key", "rccgw.key"), ("sip-ca.pem", "contoso-ca.pem")] {
         fs::copy(folder.path().join(from), folder.path().join(to)).unwrap();
     }

@@ -15,6 +15,7 @@ use lyncpin::lab::pbx::Request;
 
 use crate::support::gateway::{Lab, Plan, line};
 use crate::support::http;
+use crate::support::node::write_certificates;
 use crate::support::programs::{Program, require};
 use crate::support::wait::{WAIT, accept_if, until};
 
@@ -22,10 +23,7 @@ const WITHIN: Duration = Duration::from_secs(20);
 
 /// Further lines of the configuration, so that every metric appears: a voter of its own, and all certificates.
 fn everything(folder: &Path) -> &'static str {
-    let mut certs = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-    certs.arg("certs").arg("--dir").arg(folder).args(["--fqdn", "rccgw.contoso.com", "--voters", "1"]);
-    let made = certs.output().unwrap();
-    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+    write_certificates(folder, &["--fqdn", "rccgw.contoso.com", "--voters", "1"]);
     let file = |name: &str| format!("\"{}\"", folder.join(name).display());
     let (voter, pool) = (lyncpin::lab::ports::free_address().unwrap(), lyncpin::lab::ports::free_address().unwrap());
     let text = format!(

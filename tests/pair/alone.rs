@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, Unanswered};
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::ports::free_address;
-use lyncpin::lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
+use lyncpin::lab::trunk::Phase;
 use lyncpin::lab::workload;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
@@ -15,6 +15,7 @@ use crate::support::pair::{self, Beside, PATIENCE, Pair, answers, until};
 use crate::support::programs::{Program, require, wrong_clock};
 use crate::support::retry;
 use crate::support::wait::{WAIT, until_async};
+use crate::takeover::trunk;
 
 const SERVE_ALONE: &str = "without_quorum = \"serve_alone\"";
 
@@ -227,23 +228,7 @@ fn one_of_two_machines_starts_alone_with_its_users_accounts_and_phone_page() {
 #[test]
 fn trunk_calls_pass_a_node_that_is_alone_and_outlast_both_changes() {
     pair::run(async {
-        let gateways = vec![free_address().unwrap(), free_address().unwrap()];
-        let peer = async |host: [u8; 4], is_lync| {
-            let (listen, gateways, answering) = ((host, 0).into(), gateways.clone(), Answering::Rings);
-            TrunkPeer::start(PeerOptions { listen, gateways, is_lync, answering }).await.unwrap()
-        };
-        let (lync, phones) = (peer([127, 0, 0, 2], true).await, peer([127, 0, 0, 3], false).await);
-        let trunk = |gateway| {
-            format!(
-                "[trunk]\nlisten = [\"tcp://{gateway}\"]\noptions_s = 1\n\
-                 [[trunk.peers]]\nname = \"med01\"\nside = \"lync\"\naddress = \"tcp://{}\"\n\
-                 [[trunk.peers]]\nname = \"pbx1\"\naddress = \"tcp://{}\"\n",
-                lync.address(),
-                phones.address()
-            )
-        };
-        let links = (1..).zip(gateways.iter().map(trunk)).collect();
-        let pair = Pair::start_beside("wan", 1, false, None, Beside { links, ..serving_alone() }).await;
+        let trunk::Site { pair, lync, phones } = trunk::Site::start(serving_alone()).await;
         let phases = |(ours, theirs)| [lync.seen(ours).unwrap().phase, phones.seen(theirs).unwrap().phase];
         let call = async |number: &str| {
             let known = phones.calls().len();

@@ -14,9 +14,7 @@ use crate::support::wait::until_async;
 #[test]
 fn a_node_is_killed_and_no_user_signs_in_again() {
     pair::run(async {
-        let mut pair = Pair::start(24).await;
-        let users = pair.users(24, 4).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(24, 4).await;
         let were = identities(&users);
         let mut calls = Vec::new();
         for two in users.chunks(2).take(8) {
@@ -101,9 +99,7 @@ fn the_owner_receives_messages_sent_to_the_other_node() {
 #[test]
 fn a_call_being_placed_while_its_node_is_killed_is_placed_once_or_not_at_all() {
     pair::run(async {
-        let mut pair = Pair::start(12).await;
-        let users = pair.users(12, 4).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(12, 4).await;
         let were = identities(&users);
         for (round, victim) in [1_u32, 2].into_iter().enumerate() {
             // Slow enough that the node is killed between the service and its response.
@@ -180,9 +176,7 @@ fn a_request_relayed_to_a_killed_node_is_answered_on_the_remaining_connection() 
 #[test]
 fn a_frozen_node_is_fenced_and_does_nothing_when_it_thaws() {
     pair::run(async {
-        let mut pair = Pair::start(12).await;
-        let users = pair.users(12, 4).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(12, 4).await;
         let were = identities(&users);
         let (call, theirs) = talk(&users[0], &users[1]).await;
         pair.freeze(1);

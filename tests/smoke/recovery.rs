@@ -8,7 +8,7 @@ use lyncpin_cluster::{Machine, backup};
 use serde_json::Value;
 
 use crate::support::pair::{Pair, run, until};
-use crate::support::users::{all_go_on, all_sign_in, identities, talk};
+use crate::support::users::{all_go_on, identities, talk};
 
 /// The status of one node, once the pair is redundant again.
 async fn when_one_may_be_lost(pair: &Pair, id: u32) -> Value {
@@ -32,9 +32,7 @@ fn first_of(file: &[u8], count: usize) -> Vec<u8> {
 #[test]
 fn a_backup_put_into_an_empty_cluster_brings_every_dialog_back() {
     run(async {
-        let mut pair = Pair::start(8).await;
-        let users = pair.users(8, 2).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(8, 2).await;
         let were = identities(&users);
         let path = |name: &str| pair.folder().join(name).to_str().unwrap().to_owned();
         let (old, file, half, broken) = (path("old"), path("backup"), path("half"), path("broken"));
@@ -68,9 +66,7 @@ fn a_backup_put_into_an_empty_cluster_brings_every_dialog_back() {
 #[test]
 fn the_survivor_of_two_lost_voters_continues_on_command() {
     run(async {
-        let mut pair = Pair::start(8).await;
-        let users = pair.users(8, 2).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(8, 2).await;
         let were = identities(&users);
         talk(&users[0], &users[1]).await;
         pair.kill(2);
@@ -118,9 +114,7 @@ fn the_survivor_of_two_lost_voters_continues_on_command() {
 #[test]
 fn a_dead_node_is_replaced_by_an_empty_one_and_users_never_notice() {
     run(async {
-        let mut pair = Pair::start(8).await;
-        let users = pair.users(8, 2).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(8, 2).await;
         let were = identities(&users);
         let (call, _) = talk(&users[0], &users[1]).await;
         pair.kill(1);

@@ -1,4 +1,4 @@
-//! A gateway, a simulated PBX and signed-in users, for tests that need all three.
+//! A gateway in the test's process: alone, or as a [`Lab`] with a simulated PBX and signed-in users.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -6,18 +6,34 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::client::{Call, FrontEnd, FrontEndOptions, RccUser};
-use lyncpin::config::{Lines, check};
+use lyncpin::client::{Call, FrontEnd, RccUser};
+use lyncpin::config::{Config, Lines, check};
 use lyncpin::csta::LocalState;
 use lyncpin::directory::DirectoryWatch;
 use lyncpin::gateway::{Gateway, Options};
 use lyncpin::lab::accounts::{account, line_of, users_csv};
-use lyncpin::lab::pbx::{CallSeen, DeviceRange, Entry, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::pbx::{CallSeen, Entry, PbxLab, Reply, Request};
 
-use super::wait::WAIT;
+use super::pbx;
+pub use super::pbx::FIRST;
+use super::users::{front_end, number_in};
+use super::wait::{PATIENCE, WAIT};
 
-/// Extension of the first phone.
-pub const FIRST: usize = 10_001;
+/// Does not wait for the links.
+pub async fn start(config: Config, options: Options) -> Gateway {
+    let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).expect("good users");
+    Gateway::start(config, Arc::new(directory), options).await.expect("the gateway starts")
+}
+
+pub fn links_are_up(gateway: &Gateway) -> bool {
+    gateway.node().links.iter().all(|link| link.is_up())
+}
+
+/// Stops both in order.
+pub async fn stop(gateway: Gateway, pbx: PbxLab) {
+    tokio::time::timeout(PATIENCE, gateway.stop()).await.expect("the gateway stops");
+    pbx.stop().await;
+}
 
 pub struct Lab {
     pub pbx: PbxLab,
@@ -40,16 +56,7 @@ pub struct Plan {
 impl Lab {
     /// Starts everything on free ports, and signs all users in.
     pub async fn start(plan: Plan) -> Self {
-        let mut options = PbxOptions::with_links(plan.links);
-        options.devices = vec![DeviceRange { first: FIRST.to_string(), count: plan.users }];
-        options.history_entries_max = 1_000_000;
-        options.model.ring_timeout_ms = None;
-        // +1206… answers at once, +1207… keeps ringing.
-        options.model.outside = vec![
-            OutsideRule { prefix: "+1206".into(), does: OutsideDoes::AnswerAfterMs(20) },
-            OutsideRule { prefix: "+1207".into(), does: OutsideDoes::RingOn },
-        ];
-        let pbx = PbxLab::start(options).await.expect("the PBX starts");
+        let pbx = pbx::start(plan.links, plan.users, "+1207").await;
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("users.csv");
         std::fs::write(&file, users_csv(FIRST..FIRST + plan.users)).expect("written");
@@ -60,16 +67,11 @@ impl Lab {
         }
         let mut config = check(&text).expect("a good configuration");
         config.users.file = Some(file);
-        let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).expect("good users");
-        let options = Options { arbiters: plan.arbiters, ..Options::default() };
-        let gateway = Gateway::start(config, Arc::new(directory), options).await.expect("the gateway starts");
-        let node = gateway.node().clone();
-        WAIT.every_ms(10).until("the links are up", || node.links.iter().all(|link| link.is_up())).await;
+        let gateway = start(config, Options { arbiters: plan.arbiters, ..Options::default() }).await;
+        WAIT.every_ms(10).until("the links are up", || links_are_up(&gateway)).await;
         let mut front_ends = Vec::new();
         for _ in 0..4 {
-            let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
-            front_end.connect(gateway.addresses()[0]).await.expect("the gateway listens");
-            front_ends.push(front_end);
+            front_ends.push(front_end(gateway.addresses()[0]).await);
         }
         let users: Vec<RccUser> =
             (FIRST..FIRST + plan.users).map(|n| front_ends[n % front_ends.len()].user(account(n))).collect();
@@ -87,33 +89,15 @@ impl Lab {
 
     /// As `ask_pbx`, for requests that the PBX must carry out.
     pub async fn order(&self, request: Request) -> Reply {
-        let reply = self.ask_pbx(request.clone()).await;
-        assert!(reply.is_ok(), "{request:?}: {reply:?}");
-        reply
+        pbx::order(&self.pbx, request).await
     }
 
-    /// All calls of the PBX.
     pub async fn calls(&self) -> Vec<CallSeen> {
-        match self.ask_pbx(Request::Calls { after: 0, max: 100_000 }).await {
-            Reply::Calls { calls } => calls,
-            other => panic!("{other:?}"),
-        }
+        pbx::calls(&self.pbx).await
     }
 
-    /// The whole history of the PBX.
     pub async fn history(&self) -> Vec<Entry> {
-        let mut all: Vec<Entry> = Vec::new();
-        loop {
-            let after = all.last().map_or(0, |entry| entry.seq);
-            let Reply::History(page) = self.ask_pbx(Request::History { after, max: 10_000 }).await else {
-                panic!("pages")
-            };
-            assert_eq!(page.dropped, 0, "a history with holes proves nothing");
-            if page.entries.is_empty() {
-                return all;
-            }
-            all.extend(page.entries);
-        }
+        pbx::history(&self.pbx).await
     }
 
     /// Differences between the views of these clients and the PBX, party by party, one line for each user.
@@ -173,12 +157,8 @@ pub fn actual(calls: &[CallSeen]) -> BTreeMap<String, Seen> {
 
 /// A client's view of its calls. Lines are named by their extension.
 pub fn shown(user: &RccUser) -> Seen {
-    let number = |device: &str| match device.split_once(";ext=") {
-        Some((_, extension)) => extension.to_owned(),
-        None => device.trim_start_matches("tel:").split(';').next().unwrap_or_default().to_owned(),
-    };
     user.with_view(|view| {
-        let parties = |call: &Call| call.parties.iter().map(|party| (number(&party.device), party.state)).collect();
+        let parties = |call: &Call| call.parties.iter().map(|party| (number_in(&party.device), party.state)).collect();
         view.calls().iter().map(|call| (call.id.clone(), (call.local, parties(call)))).collect()
     })
 }

@@ -1,4 +1,4 @@
-//! Shared by the test programs: a gateway in the test's process, a pair as processes, a real Asterisk.
+//! Shared by the test programs: a gateway in the test's process, a node or a pair as processes, and phone systems.
 
 #![allow(dead_code, unused_imports, reason = "each program uses its own part")]
 
@@ -9,7 +9,9 @@ pub mod http;
 pub mod lines;
 pub mod load;
 pub mod memory;
+pub mod node;
 pub mod pair;
+pub mod pbx;
 pub mod programs;
 pub mod retry;
 mod size;

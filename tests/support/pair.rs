@@ -16,10 +16,12 @@ use lyncpin::lab::pair::{Addresses, Settings, WITNESS, config_of};
 use lyncpin::lab::pbx::{Entry, Reply, Request};
 use lyncpin::trace::{Line, What};
 use tempfile::TempDir;
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
 
 use super::http;
 use super::lines::Cables;
+use super::node::write_certificates;
+use super::users::all_sign_in;
 use super::voters::{FIRST, PROGRAM, Phones, Voters};
 pub use super::voters::{PATIENCE, device, run};
 pub use super::wait::until;
@@ -44,6 +46,10 @@ pub struct Beside {
     pub has_no_witness: bool,
     /// By default there are no keep-alives.
     pub keepalive_s: u32,
+    /// More keys of `[sip]`.
+    pub sip: String,
+    /// `tcp` or `mtls`, if only a proxy can reach the nodes. The start then does not wait until they serve.
+    pub proxy_scheme: Option<&'static str>,
 }
 
 pub struct Pair {
@@ -73,6 +79,14 @@ pub fn account(n: usize) -> UserOptions {
 impl Pair {
     pub async fn start(users: usize) -> Self {
         Self::start_at("wan", users, false).await
+    }
+
+    /// A pair whose users have signed in. See [`Self::users`].
+    pub async fn with_users(count: usize, front_ends: usize) -> (Self, Vec<RccUser>) {
+        let mut pair = Self::start(count).await;
+        let users = pair.users(count, front_ends).await;
+        all_sign_in(&users).await;
+        (pair, users)
     }
 
     /// `pace`: the timers of the voters. On a busy machine a node with the default loses its lease now and then.
@@ -115,10 +129,13 @@ impl Pair {
             None => String::new(),
         };
         let settings = Settings {
-            node: "stop_linger_s = 1".into(),
+            // A proxy checks the nodes at least once a second. Kamailio keeps its connections, so a node that is stopped
+            // waits for all of this time.
+            node: format!("stop_linger_s = {}", if beside.proxy_scheme.is_some() { 2 } else { 1 }),
             cluster: format!("pace = \"{pace}\"\n{}", beside.cluster),
             has_witness: !beside.has_no_witness,
-            sip: format!("keepalive_s = {}", beside.keepalive_s),
+            scheme: beside.proxy_scheme.unwrap_or("tcp"),
+            sip: format!("keepalive_s = {}\n{}", beside.keepalive_s, beside.sip),
             sections: Box::new(|id| match id {
                 WITNESS => tls(id),
                 id => tls(id) + &links(id) + beside.links.get(&id).map_or("", String::as_str),
@@ -137,8 +154,10 @@ impl Pair {
             front_ends: Vec::new(),
             phones,
         };
-        for id in 1..=2 {
-            pair.until_it_serves(id).await;
+        if beside.proxy_scheme.is_none() {
+            for id in 1..=2 {
+                pair.until_it_serves(id).await;
+            }
         }
         pair
     }
@@ -172,6 +191,16 @@ impl Pair {
             tokio::task::spawn_local(stay_connected(front_end.clone(), self.sip[&id], id, self.open.clone()));
         }
         until("it is connected", || front_end.flows().len() == 2).await;
+        front_end
+    }
+
+    /// A front end with a single connection, to which the other node can connect after a takeover.
+    pub async fn listening_front_end(&self) -> FrontEnd {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let front_end = FrontEnd::new(FrontEndOptions::listening(listener.local_addr().unwrap()));
+        front_end.listen(listener);
+        front_end.keep_connected(self.sip.values().map(ToString::to_string).collect(), 1);
+        until("it is connected", || front_end.flows().len() == 1).await;
         front_end
     }
 
@@ -267,24 +296,29 @@ impl Pair {
         self.signal(id, "STOP");
     }
 
+    /// The connections between the voters of a pair that `can_be_cut`.
+    pub fn cables(&self) -> &Cables {
+        self.cables.as_ref().expect("laid at the start")
+    }
+
     /// Cuts a node off from the other voters, in both directions. Clients and PBX still reach it.
     pub fn cut_off(&self, id: u32) {
         self.hold_down(id);
-        self.cables.as_ref().expect("laid at the start").cut(id);
+        self.cables().cut(id);
     }
 
     /// Limits the bandwidth between a voter and the others.
     pub fn narrow(&self, id: u32, bits_per_s: u64) {
-        self.cables.as_ref().expect("laid at the start").narrow(id, bits_per_s);
+        self.cables().narrow(id, bits_per_s);
     }
 
     /// Cuts two voters off from each other. Both still reach the third.
     pub fn cut_between(&self, one: u32, other: u32) {
-        self.cables.as_ref().expect("laid at the start").cut_between(one, other);
+        self.cables().cut_between(one, other);
     }
 
     pub fn heal(&self) {
-        self.cables.as_ref().expect("laid at the start").heal();
+        self.cables().heal();
     }
 
     pub fn thaw(&self, id: u32) {
@@ -348,8 +382,7 @@ impl Pair {
 
 fn voter_certificates() -> TempDir {
     let folder = tempfile::tempdir().unwrap();
-    let made = Command::new(PROGRAM).arg("certs").arg("--dir").arg(folder.path()).output().unwrap();
-    assert!(made.status.success(), "{made:?}");
+    write_certificates(folder.path(), &[]);
     folder
 }
 

@@ -1,11 +1,44 @@
-//! The Lync users of a pair: they sign in, call each other, and must keep their dialogs through every fault.
+//! Lync users: they sign in, call each other, and must keep their dialogs through every fault of a pair.
+
+use std::net::SocketAddr;
 
 use futures_util::future::join_all;
-use lyncpin::client::{CallView, Phase, RccUser};
+use lyncpin::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
 use lyncpin::lab::workload;
 
 use super::pair::{PATIENCE, Pair};
 use super::retry::sign_in;
+
+/// Alice, Bob and six more, on the phones from 5101.
+pub fn named_user(n: usize) -> UserOptions {
+    const NAMES: [&str; 8] = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"];
+    let line = format!("tel:+1425555{:04};ext={}", 101 + n, 5101 + n);
+    UserOptions::new(format!("sip:{}@contoso.com", NAMES[n]), line, "sip:rccgw@localhost")
+}
+
+/// The `[[user]]` tables of the first users of [`named_user`].
+pub fn named_users(count: usize) -> String {
+    let table = |n| {
+        let UserOptions { user, line, .. } = named_user(n);
+        format!("[[user]]\nsip = \"{user}\"\nline = \"{line}\"\ndevice = \"{}\"\n", 5101 + n)
+    };
+    (0..count).map(table).collect()
+}
+
+/// A front end with one TCP connection.
+pub async fn front_end(gateway: SocketAddr) -> FrontEnd {
+    let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
+    front_end.connect(gateway).await.expect("the gateway listens");
+    front_end
+}
+
+/// The extension of a line, or else its number.
+pub fn number_in(device: &str) -> String {
+    match device.split_once(";ext=") {
+        Some((_, extension)) => extension.to_owned(),
+        None => device.trim_start_matches("tel:").split(';').next().unwrap_or_default().to_owned(),
+    }
+}
 
 /// One user calls, the other answers. Returns the call's id on either side.
 pub async fn talk(caller: &RccUser, callee: &RccUser) -> (String, String) {

@@ -7,9 +7,7 @@ use lyncpin::client::RccUser;
 use lyncpin::csta::Service;
 use lyncpin::lab::accounts::users_csv;
 use lyncpin::lab::pair::{Addresses, Pair, Settings, configure, csta_links, log_of, name_of};
-use lyncpin::lab::pbx::{
-    DeviceRange, Did, Entry, Occurrence, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request,
-};
+use lyncpin::lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request};
 use lyncpin::lab::pbx_control::PbxControl;
 use lyncpin::lab::process::Process;
 use lyncpin::lab::views::{by_phone, difference};
@@ -17,11 +15,11 @@ use tempfile::TempDir;
 
 use super::http::{self, Response};
 use super::load::Load;
+use super::pbx;
+pub use super::pbx::FIRST;
 pub use super::wait::PATIENCE;
 use super::wait::{WAIT, accept_if, until};
 
-/// Extension of the first user.
-pub const FIRST: usize = 10_001;
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_lyncpin");
 /// Lines that do not help with a failed test.
 const CHATTER: [&str; 3] = ["RaftCore", "session opened", "cannot reach the front end"];
@@ -59,14 +57,7 @@ pub struct Phones {
 
 impl Phones {
     pub async fn start(count: usize) -> Self {
-        let mut options = PbxOptions::with_links(2);
-        options.control = Some(([127, 0, 0, 1], 0).into());
-        options.devices = vec![DeviceRange { first: FIRST.to_string(), count }];
-        options.history_entries_max = 1_000_000;
-        options.model.ring_timeout_ms = None;
-        let outside = [("+1206", OutsideDoes::AnswerAfterMs(20)), ("+1503", OutsideDoes::RingOn)];
-        options.model.outside = outside.map(|(prefix, does)| OutsideRule { prefix: prefix.into(), does }).into();
-        let pbx = PbxLab::start(options).await.unwrap();
+        let pbx = pbx::start(2, count, "+1503").await;
         let control = PbxControl::at(pbx.control_address().unwrap());
         Self { pbx, control }
     }

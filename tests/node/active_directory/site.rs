@@ -9,7 +9,7 @@ use tokio::runtime::Runtime;
 use super::administrator::Administrator;
 use super::lab::Lab;
 use super::program::{check, text};
-use crate::process::node::Node;
+use crate::support::node::Node;
 
 pub const PEOPLE: &str = "OU=People,DC=contoso,DC=test";
 /// Those of `forest` in that container who can control a phone.
@@ -78,10 +78,8 @@ impl Site {
 
     /// Starts a node. `settings` as for [`Lab::settings`].
     pub fn node(&self, settings: &str) -> Reading {
-        let (folder, admin) = Node::files(&self.lab.settings(&format!("poll_s = 1\n{settings}")));
-        let log = std::fs::File::create(folder.path().join("node.log")).unwrap();
-        let node = Node::spawn(folder, admin, log.into());
-        node.until("it listens", || node.lines().iter().any(|line| line.contains("listening for operators")));
+        let node = Node::without_phones(&self.lab.settings(&format!("poll_s = 1\n{settings}"))).start();
+        node.until_logged("listening for operators");
         Reading { node }
     }
 }

@@ -2,17 +2,15 @@
 
 use serde_json::json;
 
-use super::gateway::Gateway;
-use super::rig::{Wanted, block_on, refused, with_all};
+use super::rig::{Wanted, block_on, refused, start_gateway, with_all};
 use crate::support::asterisk::shared;
-use crate::support::http::ask;
 use crate::support::wait::{WAIT, until};
 
 #[test]
 #[ignore = "needs Asterisk and root"]
 fn a_missing_context_is_critical_and_so_are_the_failed_calls_of_several_people() {
     with_all(Wanted { cti: "dial_context = \"from-internl\"", ..Wanted::default() }, async |site, [ann, bob]| {
-        let verdict = || site.gateway.ask("/api/v1/health");
+        let verdict = || site.gateway.json("/api/v1/health");
         WAIT.every_ms(100).until("the verdict is critical", || verdict()["level"] == "bad").await;
         let expected =
             "node1: CTI link pbx: no number can be dialled: the context \"from-internl\" does not exist in Asterisk";
@@ -34,19 +32,19 @@ fn a_missing_context_is_not_saved() {
     let (lab, folder) = (shared(), tempfile::tempdir().unwrap());
     let secret = json!({ "text": "lab" });
     block_on(async {
-        let gateway = Gateway::start(
+        let gateway = start_gateway(
             &format!("[node]\nstored_settings = true\ndata_dir = {:?}\n", folder.path().join("data")),
             "lab",
         );
-        until("it serves", || gateway.ask("/api/v1/settings")["version"] == 0).await;
+        until("it serves", || gateway.json("/api/v1/settings")["version"] == 0).await;
         for (base, context, expected) in [(0, "from-internl", 422), (0, "from-internal", 200), (1, "from-internl", 422)]
         {
-            let is_in_use = || gateway.ask("/api/v1/settings")["nodes"][0]["version"] == base;
+            let is_in_use = || gateway.json("/api/v1/settings")["nodes"][0]["version"] == base;
             WAIT.every_ms(100).until("the version is in use", is_in_use).await;
             let address = format!("ami://lyncpin@{}", lab.hosts[0]);
             let link = json!({ "name": "pbx", "address": address, "password_file": secret, "dial_context": context });
             let change = json!({ "base": base, "sections": { "cti": [link] } });
-            let (status, reply) = ask(gateway.admin, "", "POST", "/api/v1/settings", change).await;
+            let (status, reply) = gateway.ask("POST", "/api/v1/settings", change).await;
             assert_eq!(status, expected, "{context}: {reply}");
             assert_eq!(reply.to_string().contains("does not exist in Asterisk"), expected == 422, "{reply}");
         }

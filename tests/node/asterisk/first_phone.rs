@@ -7,8 +7,7 @@ use std::time::Instant;
 
 use lyncpin::lab::accounts::line_of;
 
-use super::gateway::Gateway;
-use super::rig::{Person, Wanted, block_on, done, link, talk};
+use super::rig::{Person, Wanted, block_on, done, link, start_gateway, talk};
 use crate::active_directory::administrator::Administrator;
 use crate::active_directory::lab;
 use crate::support::asterisk::{lab_command, numbers, shared};
@@ -52,7 +51,7 @@ fn with_an_active_directory_and_an_asterisk_people_control_their_phones_without_
         let report = check_directory(&settings);
         assert!(phones.clone().all(|phone| report.contains(&line_of(phone))), "{report}");
         step("check-directory shows the users");
-        let gateway = Gateway::start(&settings, "lab");
+        let gateway = start_gateway(&settings, "lab");
         let front_end = gateway.front_end().await;
         until("the link is up", || gateway.is_up()).await;
         step("the node is connected to Asterisk");

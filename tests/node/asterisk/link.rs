@@ -10,7 +10,7 @@ use crate::support::asterisk_lab::Lab;
 use crate::support::wait::{Lazy, until};
 
 async fn until_trouble(site: &Site<'_>, words: &[&str]) {
-    let trouble = || site.gateway.trouble();
+    let trouble = || site.gateway.links().into_iter().next().and_then(|link| link.last_error).unwrap_or_default();
     let what = || format!("the link's trouble has {words:?}: {:?}", trouble());
     until(Lazy(what), || words.iter().all(|word| trouble().contains(word))).await;
 }

@@ -14,7 +14,6 @@ mod dial_plans;
 mod dialling;
 mod features;
 mod first_phone;
-mod gateway;
 mod generated;
 mod groups;
 mod holding;

@@ -4,8 +4,7 @@ use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 
-use super::gateway::Gateway;
-use super::rig::{Wanted, block_on, link, user};
+use super::rig::{Wanted, block_on, link, start_gateway, user};
 use crate::support::asterisk::lab;
 use crate::support::wait::{Lazy, until};
 
@@ -37,10 +36,10 @@ fn phones_without_a_user_are_found_by_their_caller_id_and_no_password_is_read() 
     block_on(async {
         // Only the first phone has a user.
         let tables = link("pbx", &lab, Wanted { cti: "heartbeat_s = 1", ..Wanted::default() }) + &user(5000, "");
-        let gateway = Gateway::start(&tables.replace(&lab.hosts[0], &address), "lab");
+        let gateway = start_gateway(&tables.replace(&lab.hosts[0], &address), "lab");
         for phone in [5000, 5001] {
             let name = format!("Phone {phone}");
-            let found = || gateway.ask(&format!("/api/v1/directory?search=phone+{phone}"))["entries"].clone();
+            let found = || gateway.json(&format!("/api/v1/directory?search=phone+{phone}"))["entries"].clone();
             let is_found = || found().as_array().is_some_and(|all| all.len() == 1 && all[0]["name"] == *name);
             until(Lazy(|| format!("{name} is in the directory: {}", found())), is_found).await;
         }

@@ -7,11 +7,12 @@ use lyncpin::client::{Call, CallView, FrontEnd, Phase, RccUser, Reply};
 use lyncpin::lab::accounts::{account, line_of};
 use lyncpin::lab::workload;
 
-use super::gateway::Gateway;
 use super::requests::assert_only_listed_requests;
 use super::site::Phone;
 use crate::support::asterisk::{PATIENCE, lab_command, numbers, shared};
 use crate::support::asterisk_lab::{Lab, PhoneCall};
+use crate::support::node::Node;
+use crate::support::users::number_in;
 use crate::support::wait::{Lazy, until};
 
 /// The set-up of a test.
@@ -53,7 +54,7 @@ impl Default for Wanted<'_> {
 
 pub struct Site<'a> {
     pub lab: &'a Lab,
-    pub gateway: Gateway,
+    pub gateway: Node,
     pub people: Vec<Person<'a>>,
     /// The gateway's configuration.
     tables: String,
@@ -107,12 +108,17 @@ pub fn with_wanted(lab: &Lab, wanted: Wanted<'_>, test: impl AsyncFnOnce(&Site<'
             lab_command(lab, &format!("phone {device} {}", wanted.mode));
             tables += &user(*extension, "").replace(&format!("\"{extension}\""), &format!("\"{device}\""));
         }
-        let gateway = Gateway::start(&tables, wanted.secret);
+        let gateway = start_gateway(&tables, wanted.secret);
         let front_end = gateway.front_end().await;
         let person = |(phone, extension)| Person { phone, ..Person::new(lab, extension, &front_end) };
         let people = phones.into_iter().map(person).collect();
         test(&Site { lab, gateway, people, tables }).await;
     });
+}
+
+/// Starts a single node with these `[[cti]]` and `[[user]]` tables. The links' password is in the file `secret`.
+pub fn start_gateway(tables: &str, secret: &str) -> Node {
+    Node::new(tables).with_file("secret", format!("{secret}\n")).start()
 }
 
 pub fn block_on(test: impl Future<Output = ()>) {
@@ -128,8 +134,8 @@ impl Site<'_> {
     }
 
     /// Another gateway with the same users, which has seen none of the calls so far, and its client for this person.
-    pub async fn second_gateway<'a>(&self, person: &Person<'a>) -> (Gateway, Person<'a>) {
-        let gateway = Gateway::start(&self.tables, "lab");
+    pub async fn second_gateway<'a>(&self, person: &Person<'a>) -> (Node, Person<'a>) {
+        let gateway = start_gateway(&self.tables, "lab");
         let again = Person::new(person.lab, person.phone.parse().unwrap(), &gateway.front_end().await);
         until("the link is up", || gateway.is_up()).await;
         again.sign_in().await.unwrap();
@@ -289,13 +295,6 @@ impl<'a> Person<'a> {
 
 fn numbers_in(call: &Call) -> BTreeSet<String> {
     call.parties.iter().map(|party| number_in(&party.device)).collect()
-}
-
-pub fn number_in(device: &str) -> String {
-    match device.split_once(";ext=") {
-        Some((_, extension)) => extension.to_owned(),
-        None => device.trim_start_matches("tel:").split(';').next().unwrap_or_default().to_owned(),
-    }
 }
 
 /// Asserts that the service was refused. Returns the reason.

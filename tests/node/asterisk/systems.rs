@@ -8,12 +8,12 @@ use lyncpin::client::{FrontEnd, FrontEndOptions};
 use lyncpin::csta::LocalState;
 use lyncpin::lab::accounts::row;
 use lyncpin::lab::pair::{Addresses, Settings, WITNESS};
-use lyncpin::lab::pbx::{DeviceRange, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::pbx::{DeviceRange, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Request};
 
-use super::gateway::Gateway;
-use super::rig::{Person, Wanted, block_on, done, link, user};
+use super::rig::{Person, Wanted, block_on, done, link, start_gateway, user};
 use crate::support::asterisk::{PATIENCE, lab, lab_command, numbers};
 use crate::support::asterisk_lab::Lab;
+use crate::support::pbx;
 use crate::support::voters::{self, Voters};
 use crate::support::wait::{WAIT, Wait, until};
 
@@ -34,10 +34,7 @@ struct Trunk<'a> {
 impl Trunk<'_> {
     /// The state of the far phone and of the outside party in the CSTA system's call, if there is one.
     async fn far_call(&self) -> Option<(String, Option<LocalState>, Option<LocalState>)> {
-        let Reply::Calls { calls } = self.csta.control(Request::Calls { after: 0, max: 10 }).await else {
-            panic!("calls")
-        };
-        let call = calls.into_iter().next()?;
+        let call = pbx::calls(self.csta).await.into_iter().next()?;
         let state = |is_device| call.parties.iter().find(|party| party.is_device == is_device).map(|party| party.state);
         Some((call.call.clone(), state(true), state(false)))
     }
@@ -173,7 +170,7 @@ fn each_asterisk_has_its_own_phones_and_the_other_one_may_fail() {
             user(other, "system = \"second\"")
                 .replace(&format!("device = \"{other}\""), &format!("device = \"{phone}\"")),
         ];
-        let gateway = Gateway::start(&tables.concat(), "lab");
+        let gateway = start_gateway(&tables.concat(), "lab");
         until("both links are up", || gateway.is_up()).await;
         let front_end = gateway.front_end().await;
         let (ann, mut bob) = (Person::new(&lab, phone, &front_end), Person::new(&lab, other, &front_end));

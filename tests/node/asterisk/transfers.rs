@@ -3,9 +3,10 @@
 use lyncpin::client::Phase::{Alerting, Held, Ringing, Talking};
 
 use super::generated::Plan;
-use super::rig::{Person, Wanted, done, number_in, refused, talk, with, with_all, with_on};
+use super::rig::{Person, Wanted, done, refused, talk, with, with_all, with_on};
 use super::site::{Phone, call_records, queue_log, until_queue_log, until_stored};
 use crate::support::asterisk::{PATIENCE, lab_command};
+use crate::support::users::number_in;
 use crate::support::wait::until;
 
 /// Ann holds a call with Bob and consults Carol.

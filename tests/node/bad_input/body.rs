@@ -1,9 +1,8 @@
 //! CSTA bodies that are truncated, deeply nested or endless, or refer to entities.
 
-use lyncpin::lab::pbx::{HistoryPage, Reply, Request};
-
 use super::raw::{HandMade, service};
 use super::rig::{account, run};
+use crate::support::pbx::history;
 
 fn make_call(to: &str) -> String {
     let line = account(2).line;
@@ -23,11 +22,7 @@ fn a_body_cut_at_any_byte_is_refused_and_dials_nothing() {
                 let status = made.ask(&body[..length]).await.status();
                 assert_eq!(status, Some(400), "cut at {length}: {}", &body[..length]);
             }
-            let Reply::History(HistoryPage { entries, .. }) =
-                rig.pbx().control(Request::History { after: 0, max: 10_000 }).await
-            else {
-                panic!("a history");
-            };
+            let entries = history(rig.pbx()).await;
             let dialled = entries.iter().filter(|entry| format!("{entry:?}").contains("5550199")).count();
             assert_eq!(dialled, 0);
             made.bye().await;

@@ -10,10 +10,11 @@ use lyncpin::csta::{Outcome, Service};
 use lyncpin::cti::{BoxedStream, Connecting, Connector, CtiAddress};
 use lyncpin::gateway::Options;
 use lyncpin::id::SessionId;
-use lyncpin::lab::pbx::{CallSeen, Entry, Occurrence, Reply, Request};
+use lyncpin::lab::pbx::{Entry, Occurrence, Request};
 
 use super::raw::{CSTA, HandMade, service, status_request};
 use super::rig::{Rig, config_text, one_call, run, run_with};
+use crate::support::pbx::{calls, history};
 use crate::support::wait::{until, until_async};
 
 async fn kill(rig: &Rig, user: &RccUser) {
@@ -25,13 +26,6 @@ async fn kill_tag(rig: &Rig, tag: &str) {
     let exits = rig.counted("session", "died");
     assert!(sessions.kill(&SessionId::new(tag)));
     until("it is noticed", || rig.counted("session", "died") > exits).await;
-}
-
-async fn calls(rig: &Rig) -> Vec<CallSeen> {
-    match rig.pbx().control(Request::Calls { after: 0, max: 100 }).await {
-        Reply::Calls { calls } => calls,
-        other => panic!("{other:?}"),
-    }
 }
 
 #[test]
@@ -83,24 +77,21 @@ fn a_session_that_crashes_during_make_call_answers_it_and_dials_once() {
         kill(rig, &carol).await;
         rig.pbx().control(Request::Heal { link: None }).await;
         let reply = asked.await.unwrap().expect("an answer, although its actor crashed");
-        let made = calls(rig).await;
+        let made = calls(rig.pbx()).await;
         assert_eq!((made.len(), reply.is_done()), (1, true), "{made:?}");
         let call = reply.call().unwrap().call.clone();
         assert!(carol.hang_up(&call).await.unwrap().is_done());
         carol.until(super::rig::PATIENCE, |view| view.calls().is_empty().then_some(())).await.unwrap();
-        assert_eq!(calls(rig).await, []);
+        assert_eq!(calls(rig.pbx()).await, []);
         carol.sign_out().await.unwrap();
     });
 }
 
 /// Number of questions about "do not disturb" that the PBX has received.
 async fn questions(rig: &Rig) -> usize {
-    let Reply::History(page) = rig.pbx().control(Request::History { after: 0, max: 1_000 }).await else {
-        panic!("it has a history")
-    };
     let is_question =
         |entry: &&Entry| matches!(&entry.what, Occurrence::Service { service: Service::GetDoNotDisturb { .. }, .. });
-    page.entries.iter().filter(is_question).count()
+    history(rig.pbx()).await.iter().filter(is_question).count()
 }
 
 #[test]

@@ -13,21 +13,20 @@ use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin::lab::embedded;
 use lyncpin::lab::pbx::PbxLab;
-use lyncpin::lab::workload::talk;
 use lyncpin::machine::session::Session;
 use tempfile::TempDir;
 use tokio::task::{JoinHandle, spawn_local};
 
+use crate::support::gateway::{links_are_up, stop};
+pub use crate::support::users::named_user as account;
+use crate::support::users::{named_users, talk};
+pub use crate::support::wait::PATIENCE;
 use crate::support::wait::until;
 
 /// Maximum growth of memory during an attack. It is coarse, because the allocator may return memory late.
 const GROWTH_BYTES_MAX: u64 = 64 * 1024 * 1024;
-/// Limits the duration of a test if the gateway is broken.
-pub const PATIENCE: Duration = Duration::from_secs(30);
 /// Set in the environment of a process that runs a single test.
 const ALONE: &str = "LYNCPIN_TEST_ALONE";
-
-pub const NAMES: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
 
 /// A running gateway with six users on the phones 5101 to 5106.
 pub struct Rig {
@@ -51,19 +50,10 @@ pub fn line(extension: u16) -> String {
     format!("tel:+1425555{:04};ext={extension}", extension - 5000)
 }
 
-pub fn account(at: usize) -> UserOptions {
-    let user = format!("sip:{}@contoso.com", NAMES[at]);
-    UserOptions::new(user, line(5101 + at as u16), "sip:rccgw@localhost")
-}
-
 /// A configuration file; `sip` and `limits` are lines of these tables.
 pub fn config_text(sip: &str, limits: &str) -> String {
     let listen = if sip.contains("listen") { "" } else { "listen = [\"tcp://127.0.0.1:0\"]\n" };
-    let users = (0..NAMES.len()).map(|at| {
-        let UserOptions { user, line, .. } = account(at);
-        format!("[[user]]\nsip = \"{user}\"\nline = \"{line}\"\ndevice = \"{}\"\n", 5101 + at)
-    });
-    let users: String = users.collect();
+    let users = named_users(6);
     format!(
         "[sip]\n{listen}{sip}\n[sip.limits]\n{limits}\n[[cti]]\nname = \"lab\"\naddress = \"csta://127.0.0.1:8800\"\n\
          [lab]\nembedded_pbx = true\n{users}"
@@ -93,7 +83,7 @@ pub fn run_in(config: &str, options: Options, prepare: impl FnOnce(&Path), test:
         prepare(folder.path());
         let rig = Rig::start(config, options, folder).await;
         test(&rig).await;
-        rig.stop().await;
+        stop(rig.gateway, rig.pbx).await;
     });
 }
 
@@ -123,15 +113,10 @@ impl Rig {
         config.cti.iter_mut().for_each(|link| link.address.port = 0);
         let pbx = embedded::start(&mut config).await.unwrap().expect("the configuration asks for it");
         let gateway = Gateway::start(config, prepared.directory, options).await.unwrap();
-        until("the links are up", || gateway.node().links.iter().all(|link| link.is_up())).await;
+        until("the links are up", || links_are_up(&gateway)).await;
         let front_end = FrontEnd::new(FrontEndOptions::direct());
         let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
         Self { gateway, pbx, folder, alice, bob, _front_end: front_end }
-    }
-
-    async fn stop(self) {
-        tokio::time::timeout(PATIENCE, self.gateway.stop()).await.expect("the gateway stops");
-        self.pbx.stop().await;
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -256,7 +241,7 @@ impl Calls {
 
 /// One user places the call, the other answers, then the first hangs up.
 pub async fn one_call(caller: &RccUser, callee: &RccUser) {
-    let (call, _) = talk(caller, callee, PATIENCE).await.unwrap();
+    let (call, _) = talk(caller, callee).await;
     assert!(caller.hang_up(&call).await.unwrap().is_done());
     for user in [caller, callee] {
         user.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.expect("the call ends");

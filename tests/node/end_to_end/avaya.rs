@@ -1,21 +1,18 @@
 //! Where an Avaya AES differs from the standard: refusals, parties without a number, device ids, the switch's state.
 
 use lyncpin::admin::Backend;
-use lyncpin::client::{FrontEndOptions, Phase, RccUser};
+use lyncpin::client::{Phase, RccUser};
 use lyncpin::csta::{DeviceRef, Failure};
 use lyncpin::lab::pbx::Request;
 
 use super::links::{credentials, dmcc, with_password};
-use super::rig::{PATIENCE, Rig, account, one_call, run};
+use super::rig::{PATIENCE, Rig, one_call, run};
 use crate::support::wait::{until, until_async};
 
 /// Runs the test with Alice and Bob signed in.
 fn at_an_aes(test: impl AsyncFnOnce(&Rig, &RccUser, &RccUser)) {
     run(dmcc(), credentials, with_password(), async |rig| {
-        let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
-        let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
-        alice.sign_in().await.unwrap();
-        bob.sign_in().await.unwrap();
+        let [alice, bob] = rig.sign_in().await;
         test(rig, &alice, &bob).await;
     });
 }

@@ -109,9 +109,7 @@ fn a_service_open_when_the_node_stops_is_never_reported_as_not_done() {
         |_| {},
         Files::new(),
         async |rig| {
-            let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
-            let alice = front_end.user(account(0));
-            alice.sign_in().await.unwrap();
+            let [alice] = rig.sign_in().await;
             rig.ask_pbx(Request::Delay { link: rig.pbx_link(0), ms: 500 }).await;
             let asking = alice.clone();
             let asked = tokio::task::spawn_local(async move { asking.make_call("tel:+14255550102").await });

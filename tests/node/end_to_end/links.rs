@@ -78,10 +78,7 @@ async fn turns(rig: &super::rig::Rig, wanted: SessionTurn) -> usize {
 #[test]
 fn a_lost_dmcc_connection_renews_each_monitor_once() {
     run(dmcc(), credentials, with_password(), async |rig| {
-        let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
-        let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
-        alice.sign_in().await.unwrap();
-        bob.sign_in().await.unwrap();
+        let [alice, bob] = rig.sign_in().await;
         one_call(&alice, &bob).await;
         let (call, theirs) = talk(&alice, &bob).await;
         let monitors = rig.asked("MonitorStart").await;
@@ -102,10 +99,7 @@ fn a_lost_dmcc_connection_renews_each_monitor_once() {
 #[test]
 fn changes_during_a_dmcc_disconnection_are_reported_afterwards() {
     run(dmcc(), credentials, with_password(), async |rig| {
-        let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
-        let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
-        alice.sign_in().await.unwrap();
-        bob.sign_in().await.unwrap();
+        let [alice, bob] = rig.sign_in().await;
         let (call, theirs) = talk(&alice, &bob).await;
         let link = rig.gateway.node().links.iter().next().unwrap().clone();
         for round in 1..=3 {
@@ -144,10 +138,7 @@ fn changes_during_a_dmcc_disconnection_are_reported_afterwards() {
 #[test]
 fn clients_keep_their_sessions_through_a_restart_of_the_aes() {
     run(dmcc(), credentials, with_password(), async |rig| {
-        let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
-        let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
-        alice.sign_in().await.unwrap();
-        bob.sign_in().await.unwrap();
+        let [alice, bob] = rig.sign_in().await;
         let (who, ups) = ((alice.remote_tag(), alice.xref()), rig.gateway.node().counters.value("link", "up"));
         rig.ask_pbx(Request::Restart { link: None, forget_calls: false }).await;
         until("the link went and came", || rig.gateway.node().counters.value("link", "up") > ups).await;

@@ -1,10 +1,9 @@
 //! A phone system that exists only in this file: the gateway needs no other change to accept, check and use it.
 
-use lyncpin::client::FrontEndOptions;
 use lyncpin::config::{Facts, check};
 use lyncpin::cti::csta::CstaDriver;
 
-use super::rig::{Files, Wanted, account, is_clean, one_call, run};
+use super::rig::{Files, Wanted, is_clean, one_call, run};
 
 lyncpin::register_phone_system! {
     facts: Facts {
@@ -36,10 +35,7 @@ fn its_users_call_each_other() {
         |_| {},
         Files::new(),
         async |rig| {
-            let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
-            let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
-            alice.sign_in().await.unwrap();
-            bob.sign_in().await.unwrap();
+            let [alice, bob] = rig.sign_in().await;
             one_call(&alice, &bob).await;
             is_clean(&[&alice, &bob]);
         },

@@ -1,14 +1,11 @@
 //! A link whose password is refused rests, so that its account is not locked.
 
-use std::sync::Arc;
-
 use lyncpin::admin::{AdminCommand, Backend};
-use lyncpin::config::{Lines, check};
-use lyncpin::directory::DirectoryWatch;
 use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin::lab::pbx::{PbxLab, PbxOptions};
 
 use super::rig::Files;
+use crate::support::gateway::links_are_up;
 use crate::support::wait::{accept_if, until, until_async};
 
 /// Waits until each link has made this many attempts. Returns the time until the next one, and the trouble.
@@ -42,9 +39,7 @@ fn rests_until_the_administrator_acts(scheme: &str, keys: &str) {
                 address.port()
             );
         }
-        let config = check(&text.replace("FOLDER", files.folder.path().to_str().unwrap())).unwrap();
-        let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).unwrap();
-        let gateway = Gateway::start(config, Arc::new(directory), Options::default()).await.unwrap();
+        let gateway = files.start_gateway(&text, Options::default()).await;
 
         for (next_try_in_ms, trouble) in after_attempts(&gateway, 1).await {
             assert!(next_try_in_ms > 30 * 60_000, "{next_try_in_ms} ms");
@@ -54,7 +49,7 @@ fn rests_until_the_administrator_acts(scheme: &str, keys: &str) {
         gateway.backend().execute(AdminCommand::Reload).await.unwrap();
         after_attempts(&gateway, 2).await;
         std::fs::write(files.path("password"), "secret\n").unwrap();
-        until("the new password is used", || gateway.node().links.iter().all(|link| link.is_up())).await;
+        until("the new password is used", || links_are_up(&gateway)).await;
         gateway.stop().await;
         pbx.stop().await;
     });

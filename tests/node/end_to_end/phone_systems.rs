@@ -3,26 +3,22 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use lyncpin::client::{FrontEnd, FrontEndOptions};
-use lyncpin::config::{Lines, check};
-use lyncpin::directory::DirectoryWatch;
-use lyncpin::gateway::{Gateway, Options, block_on};
+use lyncpin::gateway::{Options, block_on};
 use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions, Sessions, Snapshots};
 use lyncpin::transport::{Accepted, ClientCertificates, ListenOptions, Listener, RustlsEngine, TlsFiles, TlsOptions};
 use rcgen::ExtendedKeyUsagePurpose as Purpose;
 use tokio::net::TcpStream;
 
 use super::rig::{Files, Wanted, account, is_clean, one_call, run};
+use crate::support::gateway::links_are_up;
+use crate::support::users::{front_end, named_users};
 use crate::support::wait::until;
 
 /// Makes calls in both directions over a link to a simulated PBX with these options.
 fn serves(cti: &str, habits: impl FnOnce(&mut PbxOptions)) {
     let cti = format!("address = \"csta://ADDRESS\"\nrequest_timeout_ms = 500\n{cti}");
     run(Wanted { cti: &cti, ..Wanted::default() }, habits, Files::new(), async |rig| {
-        let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
-        let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
-        alice.sign_in().await.unwrap();
-        bob.sign_in().await.unwrap();
+        let [alice, bob] = rig.sign_in().await;
         for _ in 0..2 {
             one_call(&alice, &bob).await;
             one_call(&bob, &alice).await;
@@ -95,22 +91,14 @@ fn a_dmcc_link_over_tls_logs_in_and_carries_calls() {
         });
         let pbx = pbx.await.unwrap();
         let aes = tls_in_front_of(pbx.addresses()[0], &files).await;
-        let mut text = format!(
+        let text = format!(
             "[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n[[cti]]\nname = \"aes\"\naddress = \"dmccs://lyncpin@{aes}\"\n\
              password_file = \"FOLDER/password\"\nswitch_name = \"CM1\"\ntls_ca = \"FOLDER/ca.pem\"\n\
              tls_name = \"aes.contoso.com\"\n"
         );
-        for n in 0..2 {
-            let user = account(n);
-            let (sip, line) = (user.user, user.line);
-            text += &format!("[[user]]\nsip = \"{sip}\"\nline = \"{line}\"\ndevice = \"{}\"\n", 5101 + n);
-        }
-        let config = check(&text.replace("FOLDER", files.folder.path().to_str().unwrap())).unwrap();
-        let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).unwrap();
-        let gateway = Gateway::start(config, Arc::new(directory), Options::default()).await.unwrap();
-        until("the link is up", || gateway.node().links.iter().all(|link| link.is_up())).await;
-        let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
-        front_end.connect(gateway.addresses()[0]).await.unwrap();
+        let gateway = files.start_gateway(&(text + &named_users(2)), Options::default()).await;
+        until("the link is up", || links_are_up(&gateway)).await;
+        let front_end = front_end(gateway.addresses()[0]).await;
         let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
         alice.sign_in().await.unwrap();
         bob.sign_in().await.unwrap();

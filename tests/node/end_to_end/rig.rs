@@ -4,14 +4,11 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
-use lyncpin::config::{Lines, check};
-use lyncpin::directory::DirectoryWatch;
+use lyncpin::config::check;
 use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin::lab::pbx::{DeviceRange, Entry, PbxLab, PbxOptions, Reply, Request};
-use lyncpin::lab::workload;
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -20,9 +17,13 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
+use crate::support::gateway::{self, links_are_up};
+use crate::support::pbx;
+pub use crate::support::users::talk;
+use crate::support::users::{front_end, named_user, named_users};
+pub use crate::support::wait::PATIENCE;
 use crate::support::wait::until;
 
-pub const PATIENCE: Duration = Duration::from_secs(30);
 const USERS: usize = 8;
 
 pub struct Rig {
@@ -53,8 +54,7 @@ impl Default for Wanted<'_> {
 pub fn run(wanted: Wanted<'_>, pbx: impl FnOnce(&mut PbxOptions), files: Files, test: impl AsyncFnOnce(&Rig)) {
     run_to_the_end(wanted, pbx, files, async |rig| {
         test(&rig).await;
-        tokio::time::timeout(PATIENCE, rig.gateway.stop()).await.expect("the gateway stops");
-        rig.pbx.stop().await;
+        gateway::stop(rig.gateway, rig.pbx).await;
     });
 }
 
@@ -74,28 +74,15 @@ pub fn run_to_the_end(
         for (n, address) in pbx.addresses().iter().enumerate() {
             text += &format!("[[cti]]\nname = \"cm{n}\"\n{}\n", wanted.cti.replace("ADDRESS", &address.to_string()));
         }
-        for n in 0..USERS {
-            let UserOptions { user, line, .. } = account(n);
-            text += &format!("[[user]]\nsip = \"{user}\"\nline = \"{line}\"\ndevice = \"{}\"\n", 5101 + n);
-        }
-        let config = check(&text.replace("FOLDER", files.folder.path().to_str().unwrap())).unwrap();
-        let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).unwrap();
-        let gateway = Gateway::start(config, Arc::new(directory), wanted.options).await.unwrap();
-        let rig = Rig { gateway, pbx, files };
-        until("the links are up", || rig.gateway.node().links.iter().all(|link| link.is_up())).await;
-        test(rig).await;
+        text += &named_users(USERS);
+        let gateway = files.start_gateway(&text, wanted.options).await;
+        until("the links are up", || links_are_up(&gateway)).await;
+        test(Rig { gateway, pbx, files }).await;
     });
 }
 
 pub fn account(n: usize) -> UserOptions {
-    const NAMES: [&str; USERS] = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"];
-    let mut options = UserOptions::new(
-        format!("sip:{}@contoso.com", NAMES[n]),
-        format!("tel:+1425555{:04};ext={}", 101 + n, 5101 + n),
-        "sip:rccgw@localhost",
-    );
-    options.epid = format!("{n:010x}");
-    options
+    UserOptions { epid: format!("{n:010x}"), ..named_user(n) }
 }
 
 impl Rig {
@@ -110,10 +97,18 @@ impl Rig {
         front_end
     }
 
+    /// Signs the first users in, over one connection.
+    pub async fn sign_in<const N: usize>(&self) -> [RccUser; N] {
+        let front_end = front_end(self.address(0)).await;
+        let users = std::array::from_fn(|n| front_end.user(account(n)));
+        for user in &users {
+            RccUser::sign_in(user).await.unwrap();
+        }
+        users
+    }
+
     pub async fn ask_pbx(&self, request: Request) -> Reply {
-        let reply = self.pbx.control(request.clone()).await;
-        assert!(reply.is_ok(), "{request:?}: {reply:?}");
-        reply
+        pbx::order(&self.pbx, request).await
     }
 
     /// The PBX's name for the address of a link.
@@ -122,10 +117,7 @@ impl Rig {
     }
 
     pub async fn history(&self) -> Vec<Entry> {
-        match self.ask_pbx(Request::History { after: 0, max: 10_000 }).await {
-            Reply::History(page) => page.entries,
-            other => panic!("{other:?}"),
-        }
+        pbx::history(&self.pbx).await
     }
 
     /// How many services with this name the PBX has received.
@@ -146,11 +138,6 @@ pub async fn one_call(caller: &RccUser, callee: &RccUser) {
     for (user, id) in [(caller, &call), (callee, &theirs)] {
         user.until(PATIENCE, |view| view.phase(id).is_none().then_some(())).await.expect("the call ends");
     }
-}
-
-/// Connects both users in a call. Returns its id on either side.
-pub async fn talk(caller: &RccUser, callee: &RccUser) -> (String, String) {
-    workload::talk(caller, callee, PATIENCE).await.unwrap_or_else(|why| panic!("{}: {why}", caller.name()))
 }
 
 pub fn is_clean(users: &[&RccUser]) {
@@ -177,6 +164,12 @@ impl Files {
         fs::write(files.path("ca.pem"), &files.pem).unwrap();
         files.renew();
         files
+    }
+
+    /// Starts a gateway with this configuration, in which FOLDER stands for this folder.
+    pub async fn start_gateway(&self, text: &str, options: Options) -> Gateway {
+        let config = check(&text.replace("FOLDER", self.folder.path().to_str().unwrap())).unwrap();
+        gateway::start(config, options).await
     }
 
     /// Creates a new certificate for the gateway.

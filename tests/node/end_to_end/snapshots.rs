@@ -1,10 +1,9 @@
 //! A client's snapshot has the calls that began before its session, also if the phone system is slow.
 
-use lyncpin::client::FrontEndOptions;
 use lyncpin::csta::Outcome;
 use lyncpin::lab::pbx::Request;
 
-use super::rig::{Files, Wanted, account, is_clean, run};
+use super::rig::{Files, Wanted, is_clean, run};
 
 #[test]
 fn a_snapshot_right_after_the_sign_in_has_the_present_call() {
@@ -16,9 +15,7 @@ fn a_snapshot_right_after_the_sign_in_has_the_present_call() {
             rig.ask_pbx(Request::Dial { device: "5101".into(), to: "5102".into() }).await;
             rig.ask_pbx(Request::Answer { device: Some("5102".into()), call: None }).await;
             rig.ask_pbx(Request::Delay { link: rig.pbx_link(0), ms: 200 }).await;
-            let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
-            let alice = front_end.user(account(0));
-            alice.sign_in().await.unwrap();
+            let [alice] = rig.sign_in().await;
             let outcome = alice.snapshot_device().await.unwrap().outcome;
             let Outcome::SnapshotDevice { calls, .. } = outcome else { panic!("{outcome:?}") };
             assert_eq!(calls.len(), 1, "{calls:?}");

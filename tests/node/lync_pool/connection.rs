@@ -1,7 +1,6 @@
 //! The product's connection, with everything that can happen to it.
 
 use std::path::Path;
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +9,7 @@ use lyncpin::presence::pool::{PoolEvent, PoolRequest};
 use lyncpin::transport::{ConnectOptions, Connector, RustlsEngine, TlsEngine, TlsFiles, TlsOptions};
 
 use super::client::{ALICE, Client, WAIT_FOR_POOL, pool, presence, settings};
+use crate::support::node::write_certificates;
 
 #[tokio::test]
 async fn a_status_is_shown_in_lync_and_a_choice_in_lync_is_reported() {
@@ -154,9 +154,7 @@ async fn people_of_two_pools_are_watched() {
 /// Certificates of the gateway (`sip`) and of a pool (`client-localhost`).
 pub fn certificates() -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("a folder");
-    let mut certs = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-    certs.args(["certs", "--fqdn", "rccgw.contoso.com", "--client", "localhost", "--dir"]).arg(folder.path());
-    assert!(certs.output().expect("it runs").status.success());
+    write_certificates(folder.path(), &["--fqdn", "rccgw.contoso.com", "--client", "localhost"]);
     folder
 }
 

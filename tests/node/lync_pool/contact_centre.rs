@@ -15,7 +15,7 @@ fn a_refused_subscription_is_repeated_and_an_unknown_name_costs_one_person() {
             site.until_shown(n, "Available (In Queue)").await;
         }
         site.until_status_has("does not report the status of retired").await;
-        assert!(site.has_logged("cannot be watched"));
+        assert!(site.node.has_logged("cannot be watched"));
         site.write_accounts(&accounts("5101,5101,,"));
         site.until_all_are_available().await;
         site.until_nothing_to_fix().await;
@@ -41,7 +41,7 @@ fn a_faulty_accounts_file_is_named_and_the_last_good_one_stays() {
         site.write_accounts(&accounts("5101,5101,secret,yes"));
         site.client(1).await.sign_in().await.unwrap();
         site.until_status_has("the accounts file has a wrong row in line 2").await;
-        assert!(site.has_logged("wrong row in line 2"));
+        assert!(site.node.has_logged("wrong row in line 2"));
         site.write_accounts(&accounts("5101,5101,secret,no"));
         site.until_nothing_to_fix().await;
         site.until("the person is signed out", || site.pool.endpoints(&person(0)) == 0).await;

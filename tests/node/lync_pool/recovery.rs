@@ -14,7 +14,7 @@ fn endless_conflicts_are_reported_and_end_with_their_cause() {
         site.until("the log names the person", || {
             // With pauses, this number takes minutes.
             assert!(site.pool.answers("SERVICE", 409) < 100);
-            site.has_logged("is delayed")
+            site.node.has_logged("is delayed")
         })
         .await;
         site.until_status_has("the presence of 1 person is delayed").await;
@@ -44,7 +44,7 @@ fn a_silent_connection_is_replaced_and_a_slow_pool_is_served() {
         site.until_all_are_available().await;
         site.pool.silence_connections();
         site.change(0, "At Lunch").await;
-        assert!(site.has_logged("stopped answering"));
+        assert!(site.node.has_logged("stopped answering"));
         site.pool.set_delay(Duration::from_millis(3_500));
         site.change(0, "In a Meeting").await;
     });
@@ -79,6 +79,6 @@ fn a_sip_domain_without_a_pool_is_named() {
         let named = "no pool has their SIP domain: fabrikam.com";
         let (is_good, report) = site.node.run(&["check-config", "node.toml"]);
         assert!(is_good && report.contains(named), "{report}");
-        site.until("the log names it", || site.has_logged(named)).await;
+        site.until("the log names it", || site.node.has_logged(named)).await;
     });
 }

@@ -3,13 +3,14 @@
 use std::fs;
 use std::net::SocketAddr;
 
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
+use lyncpin::client::{RccUser, UserOptions};
 use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions, Reply, Request};
 use lyncpin::lab::pool::{PoolLab, PoolOptions};
-use lyncpin::lab::ports::free_address;
 
 use super::client::WAIT_FOR_POOL;
-use crate::process::node::Node;
+use crate::support::node::Node;
+use crate::support::pbx::order;
+use crate::support::users::front_end;
 use crate::support::wait::Lazy;
 
 pub const PEOPLE: usize = 3;
@@ -18,7 +19,6 @@ pub struct Site {
     pub node: Node,
     pub centre: PbxLab,
     pub pool: PoolLab,
-    sip: SocketAddr,
 }
 
 /// The parts of a site before its node starts.
@@ -71,23 +71,18 @@ impl Plan {
     }
 
     pub async fn start(self) -> Site {
-        let (folder, admin, sip) = (tempfile::tempdir().unwrap(), free_address().unwrap(), free_address().unwrap());
         let user = |n| format!("[[user]]\nsip = {:?}\nline = {:?}\ndevice = {:?}\n", person(n), line(n), device(n));
         let text = format!(
-            "[admin]\nlisten = [\"tcp://{admin}\"]\n[sip]\nlisten = [\"tcp://{sip}\"]\n\
-             [[cti]]\nname = \"ic\"\naddress = \"icws://lyncpin@{}\"\npassword_file = \"password\"\n\
+            "[[cti]]\nname = \"ic\"\naddress = \"icws://lyncpin@{}\"\npassword_file = \"password\"\n\
              accounts_file = \"accounts.csv\"\nrequest_timeout_ms = 20000\n{}\
              [[presence.pools]]\nname = \"pool01\"\ndomain = \"contoso.com\"\n{}",
             self.centre.icws_addresses()[0],
             (0..PEOPLE).map(user).collect::<String>(),
             self.pool_keys
         );
-        for (name, text) in [("node.toml", text.as_str()), ("password", "secret\n"), ("accounts.csv", &self.accounts)] {
-            fs::write(folder.path().join(name), text).unwrap();
-        }
-        let log = fs::File::create(folder.path().join("node.log")).unwrap();
-        let site = Site { node: Node::spawn(folder, admin, log.into()), centre: self.centre, pool: self.pool, sip };
-        site.until("the node listens", || site.has_logged("listening for operators")).await;
+        let node = Node::new(&text).with_file("password", "secret\n").with_file("accounts.csv", self.accounts).start();
+        let site = Site { node, centre: self.centre, pool: self.pool };
+        site.until("the node listens", || site.node.has_logged("listening for operators")).await;
         site
     }
 }
@@ -99,10 +94,6 @@ impl Site {
 
     pub fn status(&self) -> String {
         self.node.ctl(&["status"]).1
-    }
-
-    pub fn has_logged(&self, text: &str) -> bool {
-        self.node.lines().iter().any(|line| line.contains(text))
     }
 
     pub async fn until_status_has(&self, text: &str) {
@@ -125,7 +116,7 @@ impl Site {
     }
 
     pub async fn set_status(&self, n: usize, status: &str) {
-        assert!(self.centre.control(Request::SetStatus { user: device(n), status: status.to_owned() }).await.is_ok());
+        order(&self.centre, Request::SetStatus { user: device(n), status: status.to_owned() }).await;
     }
 
     /// The person chooses a status in the contact centre, and Lync shows it.
@@ -150,9 +141,7 @@ impl Site {
     /// The person's Lync client, not signed in.
     pub async fn client(&self, n: usize) -> RccUser {
         self.until("the link is up", || self.node.ctl(&["links"]).1.split_whitespace().any(|word| word == "up")).await;
-        let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
-        front_end.connect(self.sip).await.unwrap();
-        front_end.user(UserOptions::new(person(n), line(n), "sip:rccgw@localhost"))
+        front_end(self.node.sip).await.user(UserOptions::new(person(n), line(n), "sip:rccgw@localhost"))
     }
 }
 

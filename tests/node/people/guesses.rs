@@ -12,7 +12,7 @@ async fn guess(site: &Site, names: &[impl AsRef<str>]) -> Vec<u16> {
     let one = async |(name, at): (&str, _)| {
         ask(at, "", "POST", "phone/sign-in", json!({ "name": name, "password": "wrong" })).await.0
     };
-    let ports = [site.page, site.admin].into_iter().cycle();
+    let ports = [site.page, site.node.admin].into_iter().cycle();
     let mut statuses = join_all(names.iter().map(AsRef::as_ref).zip(ports).map(one)).await;
     statuses.sort_unstable();
     statuses

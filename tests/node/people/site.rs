@@ -2,17 +2,16 @@
 
 use std::fs;
 use std::net::SocketAddr;
-use std::process::{Child, Command, Stdio};
 
 use lyncpin::client::{FrontEnd, FrontEndOptions, UserOptions};
 use lyncpin::csta::Service;
 use lyncpin::lab::pbx::Occurrence;
 use lyncpin::lab::ports::free_address;
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 use crate::support::http::{Request, Response};
-use crate::support::voters::{PROGRAM, Phones, print_tail};
+use crate::support::node::Node;
+use crate::support::voters::Phones;
 use crate::support::wait::{WAIT, Wait};
 
 pub const PASSWORD: &str = "Person-Passw0rd";
@@ -32,49 +31,24 @@ pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Va
 pub const WAIT_FOR_API: Wait = WAIT.every_ms(100);
 
 pub struct Site {
-    pub admin: SocketAddr,
+    pub node: Node,
     pub page: SocketAddr,
     pub phones: Phones,
-    sip: SocketAddr,
-    child: Child,
-    folder: TempDir,
-}
-
-impl Drop for Site {
-    fn drop(&mut self) {
-        // Err: it has already ended.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-        if std::thread::panicking() {
-            print_tail(&self.folder.path().join("node.log"));
-        }
-    }
 }
 
 impl Site {
     /// `sections`: the rest of its configuration. The phones are 10001 to 10010.
     pub async fn open(sections: &str) -> Self {
-        let (folder, phones) = (tempfile::tempdir().unwrap(), Phones::start(10).await);
-        let [admin, page, sip] = [(); 3].map(|()| free_address().unwrap());
+        let (phones, page) = (Phones::start(10).await, free_address().unwrap());
         let text = format!(
-            "[node]\ndata_dir = {:?}\n[admin]\nlisten = [\"tcp://{admin}\"]\n[phone_page]\nlisten = [\"tcp://{page}\"]\n\
-             [sip]\nlisten = [\"tcp://{sip}\"]\n{}\n\
+            "[node]\ndata_dir = \"data\"\n[phone_page]\nlisten = [\"tcp://{page}\"]\n{}\n\
              [[user]]\nsip = \"sip:reception@contoso.test\"\nline = {:?}\ndevice = \"10010\"\n{sections}",
-            folder.path().join("data"),
             phones.links(),
             line("10010"),
         );
-        fs::write(folder.path().join("node.toml"), text).unwrap();
-        let site = Self { admin, page, phones, sip, child: Self::spawn(&folder), folder };
+        let site = Self { node: Node::new(&text).start(), page, phones };
         site.until_it_serves().await;
         site
-    }
-
-    fn spawn(folder: &TempDir) -> Child {
-        let log = fs::File::options().create(true).append(true).open(folder.path().join("node.log")).unwrap();
-        let mut command = Command::new(PROGRAM);
-        command.arg("serve").arg("--config").arg(folder.path().join("node.toml"));
-        command.stdout(Stdio::null()).stderr(log).spawn().unwrap()
     }
 
     async fn until_it_serves(&self) {
@@ -86,34 +60,30 @@ impl Site {
     }
 
     pub async fn restart(&mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
-        self.child = Self::spawn(&self.folder);
+        self.node.kill();
+        self.node.spawn();
         self.until_it_serves().await;
     }
 
     /// Writes a backup, loses the disk, and restores the backup.
     pub async fn restore(&mut self) {
-        let (admin, file) = (format!("http://{}", self.admin), self.folder.path().join("backup"));
-        let ctl = |verb: &str| {
-            let run = Command::new(PROGRAM).args(["ctl", "--admin", &admin, verb]).arg(&file).output().unwrap();
-            assert!(run.status.success(), "{run:?}");
+        let ctl = |node: &Node, verb: &str| {
+            let (is_done, output) = node.ctl(&[verb, node.path("backup").to_str().unwrap()]);
+            assert!(is_done, "{output}");
         };
-        ctl("backup");
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
-        fs::remove_dir_all(self.folder.path().join("data")).unwrap();
+        ctl(&self.node, "backup");
+        self.node.kill();
+        fs::remove_dir_all(self.node.path("data")).unwrap();
         self.restart().await;
-        ctl("restore");
+        ctl(&self.node, "restore");
     }
 
     pub async fn get(&self, path: &str) -> Value {
-        ask(self.admin, "", "GET", path, Value::Null).await.1
+        ask(self.node.admin, "", "GET", path, Value::Null).await.1
     }
 
     pub async fn administer(&self, method: &str, path: &str, body: Value) {
-        let (status, reply) = ask(self.admin, "", method, path, body).await;
-        assert_eq!(status, 200, "{method} {path}: {reply}");
+        self.node.order(method, &format!("/api/v1/{path}"), body).await;
     }
 
     /// Enters a user, or changes the entry.
@@ -153,7 +123,7 @@ impl Site {
     }
 
     pub async fn sign_in_as_operator(&self, name: &str, password: &str) -> (u16, Value) {
-        ask(self.admin, "", "POST", "sign-in", json!({ "name": name, "password": password })).await
+        ask(self.node.admin, "", "POST", "sign-in", json!({ "name": name, "password": password })).await
     }
 
     pub async fn token(&self, name: &str) -> String {
@@ -177,7 +147,7 @@ impl Site {
 
     /// The role of a sign-in to the admin page. Null: it has ended.
     pub async fn role(&self, token: &str) -> Value {
-        ask(self.admin, token, "GET", "me", Value::Null).await.1["role"].clone()
+        ask(self.node.admin, token, "GET", "me", Value::Null).await.1["role"].clone()
     }
 
     pub async fn phone(&self, token: &str) -> (u16, Value) {
@@ -227,7 +197,7 @@ impl Site {
     /// Waits until a Lync client of this user gets this phone.
     pub async fn until_lync_signs_in(&self, name: &str, device: &str) {
         let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.test"));
-        front_end.connect(self.sip).await.unwrap();
+        front_end.connect(self.node.sip).await.unwrap();
         let options = || UserOptions::new(format!("sip:{name}@contoso.test"), line(device), "sip:rccgw@localhost");
         WAIT_FOR_API
             .until_async("Lync gets the phone", async || front_end.user(options()).sign_in().await.is_ok())

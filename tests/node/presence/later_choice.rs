@@ -11,10 +11,10 @@ use crate::support::voters::run;
 /// An agent at a contact centre whose messages are polled.
 async fn polled_agent() -> Site {
     let mut site = Site::start(System::Centre("Rcc"), None).await;
-    site.kill();
+    site.node.kill();
     site.centre().require_polling();
     site.lync(Unlock);
-    site.start_again();
+    site.node.spawn();
     site.shows("Available", IN_QUEUE).await;
     sleep(QUIET).await;
     site
@@ -52,9 +52,9 @@ fn a_single_node_that_is_killed_recognises_its_last_publication() {
         sleep(QUIET).await;
         site.set_status("At Lunch").await;
         site.shows("At Lunch", "15500 At Lunch").await;
-        site.kill();
+        site.node.kill();
         site.set_status("Available").await;
-        site.start_again();
+        site.node.spawn();
         site.stays("Available", IN_QUEUE).await;
     });
 }
@@ -65,9 +65,9 @@ fn a_single_node_that_is_killed_does_not_repeat_its_last_status() {
         let mut site = polled_agent().await;
         site.choose(9_500);
         site.has_status("Do Not disturb").await;
-        site.kill();
+        site.node.kill();
         site.set_status("Available").await;
-        site.start_again();
+        site.node.spawn();
         site.stays("Available", IN_QUEUE).await;
     });
 }
@@ -79,9 +79,9 @@ fn a_single_node_that_is_killed_does_not_take_its_last_status_for_a_choice() {
         sleep(QUIET).await;
         site.choose(9_500);
         site.has_status("Do Not disturb").await;
-        site.kill();
+        site.node.kill();
         site.choose(6_500);
-        site.start_again();
+        site.node.spawn();
         site.stays("In a Meeting", "6500").await;
     });
 }

@@ -238,7 +238,7 @@ fn a_choice_in_lync_while_a_single_node_is_stopped_counts() {
         sleep(QUIET).await;
         site.stop().await;
         site.choose(9_500);
-        site.start_again();
+        site.node.spawn();
         site.stays("Do Not disturb", "9500").await;
     });
 }
@@ -272,8 +272,8 @@ fn accounts_and_statuses_that_are_left_out_are_named() {
         let rule = r#"<presenceMapping icStatus="At Lnch" lyncPresenceFromIc="15500" direction="OneWayToLync"/>"#;
         let site = agent("Rcc", Some(rules_with(rule))).await;
         for name in ["\"10002\"", "\"At Lnch\""] {
-            until(name, || site.ctl_status().contains(name)).await;
+            until(name, || site.node.ctl(&["status"]).1.contains(name)).await;
         }
-        assert!(!site.ctl_status().contains("At Lunch"));
+        assert!(!site.node.ctl(&["status"]).1.contains("At Lunch"));
     });
 }

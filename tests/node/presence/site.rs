@@ -1,22 +1,18 @@
 //! One person, their phone system, a Lync pool, and the node between them.
 
-use std::fs;
-use std::net::SocketAddr;
-use std::process::{Child, Command, Stdio};
-
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
+use lyncpin::client::{FrontEnd, RccUser};
 use lyncpin::lab::accounts::{account, users_csv};
 use lyncpin::lab::icws::Centre;
 use lyncpin::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
 use lyncpin::lab::pool::{ClientAction, PoolLab, PoolOptions};
 use lyncpin::lab::ports::free_address;
 use lyncpin::machine::presence::LyncPresence;
-use tempfile::TempDir;
 use tokio::time::sleep;
 
 use super::QUIET;
-use crate::support::signal;
-use crate::support::voters::{FIRST, PROGRAM, device, print_tail};
+use crate::support::node::Node;
+use crate::support::pbx::order;
+use crate::support::voters::{FIRST, device};
 use crate::support::wait::{WAIT, accept_if, until, until_async};
 
 const PERSON: &str = "sip:user10001@contoso.com";
@@ -28,37 +24,24 @@ pub enum System<'a> {
 }
 
 pub struct Site {
-    node: Child,
-    folder: TempDir,
+    pub node: Node,
     phones: PbxLab,
     pool: PoolLab,
-    sip: SocketAddr,
-    admin: SocketAddr,
-}
-
-impl Drop for Site {
-    fn drop(&mut self) {
-        // Err: it has already ended.
-        let _ = (self.node.kill(), self.node.wait());
-        if std::thread::panicking() {
-            print_tail(&self.folder.path().join("node.log"));
-        }
-    }
 }
 
 impl Site {
     /// `rules`: the text of the rules file, if there is one.
     pub async fn start(system: System<'_>, rules: Option<String>) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
-        let [sip, admin, centre] = [(); 3].map(|()| free_address().unwrap());
+        let mut files = vec![("users.csv", users_csv(FIRST..FIRST + 1))];
+        let centre = free_address().unwrap();
         let mut options = PbxOptions::with_links(1);
         options.devices = vec![DeviceRange { first: device(0), count: 2 }];
         if let System::Centre(kind) = system {
             (options.links, options.icws) = (Vec::new(), vec![LinkOptions { name: "ic".into(), address: centre }]);
             options.credentials = Some(("lyncpin".into(), "secret".into()));
-            write("password", "secret");
-            write("accounts.csv", &format!("device,user,password,presence\n10001,10001,,{kind}\n10002,10002,,\n"));
+            files.push(("password", "secret".into()));
+            let accounts = format!("device,user,password,presence\n10001,10001,,{kind}\n10002,10002,,\n");
+            files.push(("accounts.csv", accounts));
         }
         let (phones, pool) =
             (PbxLab::start(options).await.unwrap(), PoolLab::start(PoolOptions::default()).await.unwrap());
@@ -71,61 +54,35 @@ impl Site {
             System::Pbx => format!("address = \"csta://{}\"", phones.addresses()[0]),
         };
         let rules = rules.map_or("", |rules| {
-            write("rules.xml", &rules);
+            files.push(("rules.xml", rules));
             "rules = \"rules.xml\""
         });
-        write("users.csv", &users_csv(FIRST..FIRST + 1));
-        let config = format!(
-            "[node]\ndata_dir = \"data\"\n[admin]\nlisten = [\"tcp://{admin}\"]\n[sip]\nlisten = [\"tcp://{sip}\"]\n\
-             [users]\nfile = \"users.csv\"\n[[cti]]\nname = \"phones\"\n{link}\n[presence]\n{rules}\n\
+        let mut node = Node::new(&format!(
+            "[node]\ndata_dir = \"data\"\n[users]\nfile = \"users.csv\"\n\
+             [[cti]]\nname = \"phones\"\n{link}\n[presence]\n{rules}\n\
              [[presence.pools]]\nname = \"pool01\"\naddress = \"tcp://{}\"\ndomain = \"contoso.com\"\n",
             pool.addresses()[0]
-        );
-        write("node.toml", &config);
-        Self { node: Self::spawn(&folder), folder, phones, pool, sip, admin }
-    }
-
-    fn spawn(folder: &TempDir) -> Child {
-        let log = fs::File::create(folder.path().join("node.log")).unwrap();
-        let mut command = Command::new(PROGRAM);
-        command.arg("serve").arg("--config").arg(folder.path().join("node.toml"));
-        command.stdout(Stdio::null()).stderr(log).spawn().unwrap()
-    }
-
-    fn log(&self) -> String {
-        fs::read_to_string(self.folder.path().join("node.log")).unwrap()
+        ));
+        for (name, text) in files {
+            node = node.with_file(name, text);
+        }
+        Self { node: node.start(), phones, pool }
     }
 
     /// With SIGTERM, as a service manager does.
     pub async fn stop(&mut self) {
-        signal(self.node.id(), "TERM");
-        WAIT.every_ms(20).until("the node stops", || self.node.try_wait().unwrap()).await;
-    }
-
-    pub fn kill(&mut self) {
-        self.node.kill().unwrap();
-        self.node.wait().unwrap();
+        self.node.signal("TERM");
+        WAIT.every_ms(20).until("the node stops", || self.node.status()).await;
     }
 
     pub fn centre(&self) -> &Centre {
         self.phones.centre()
     }
 
-    pub fn start_again(&mut self) {
-        self.node = Self::spawn(&self.folder);
-    }
-
-    pub fn ctl_status(&self) -> String {
-        let admin = format!("http://{}", self.admin);
-        let run = Command::new(PROGRAM).args(["ctl", "--admin", &admin, "status"]).output().unwrap();
-        String::from_utf8([run.stdout, run.stderr].concat()).unwrap()
-    }
-
     /// The person signs in to Remote Call Control.
     pub async fn sign_in(&self) -> (FrontEnd, RccUser) {
-        let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
-        until("the link is up", || self.log().contains("link up")).await;
-        until_async("the node listens", async || front_end.connect(self.sip).await.is_ok()).await;
+        until("the link is up", || self.node.has_logged("link up")).await;
+        let front_end = self.node.front_end().await;
         let user = front_end.user(account(FIRST));
         user.sign_in().await.expect("the user signs in");
         (front_end, user)
@@ -136,8 +93,7 @@ impl Site {
     }
 
     pub async fn order(&self, request: Request) {
-        let reply = self.phones.control(request).await;
-        assert!(reply.is_ok(), "{reply:?}");
+        order(&self.phones, request).await;
     }
 
     pub async fn set_status(&self, status: &str) {

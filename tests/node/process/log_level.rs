@@ -5,31 +5,36 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::node::Node;
+use crate::support::node::Node;
+
+/// At level `debug` the link logs each attempt to connect.
+fn attempts(node: &Node) -> usize {
+    node.lines().iter().filter(|line| line.contains("\"connecting\"")).count()
+}
 
 #[test]
 fn the_log_level_changes_while_a_node_runs_and_comes_back_by_itself() {
-    let node = Node::start();
+    let node = Node::with_one_user();
     for line in node.lines() {
         let line: Value =
             serde_json::from_str(&line).unwrap_or_else(|why| panic!("{why}: into a file goes JSON: {line}"));
         assert!(line["level"].is_string() && line["fields"]["message"].is_string(), "{line}");
     }
     assert_eq!(node.ctl(&["log-level"]), (true, "info\n".to_owned()));
-    assert_eq!(node.tries(), 0, "attempts are logged at debug alone");
+    assert_eq!(attempts(&node), 0, "attempts are logged at debug alone");
 
     // On a busy machine the two seconds may pass without three attempts.
     node.until("attempts are logged", || {
         let (is_done, output) = node.ctl(&["log-level", "debug", "--for", "2s"]);
         assert!(is_done && output.starts_with("debug\n  info again in "), "{output}");
-        node.tries() >= 3
+        attempts(&node) >= 3
     });
     node.until("it comes back", || node.ctl(&["log-level"]) == (true, "info\n".to_owned()));
-    node.until("that is logged", || node.lines().iter().any(|line| line.contains("as configured again")));
-    let tries = node.tries();
+    node.until_logged("as configured again");
+    let tries = attempts(&node);
     // There are about 20 attempts in this time, which would be logged at `debug`.
     std::thread::sleep(Duration::from_secs(1));
-    assert_eq!(node.tries(), tries, "no more is logged than before");
+    assert_eq!(attempts(&node), tries, "no more is logged than before");
 
     let (is_done, output) = node.ctl(&["log-level", "inof"]);
     assert!(!is_done && output.contains("expected a level (off, error, warn, info, debug, trace)"), "{output}");

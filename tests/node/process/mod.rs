@@ -3,7 +3,6 @@
 mod files;
 mod log_level;
 mod name_servers;
-pub mod node;
 mod signals;
 mod sip_peers;
 mod start;

@@ -1,12 +1,12 @@
 //! A node whose `resolv.conf` names a silent server first, and a real dnsmasq second.
 
-use std::fs::{self, File};
+use std::fs;
 use std::net::{Ipv4Addr, TcpListener, TcpStream, UdpSocket};
 use std::process::Command;
 
 use lyncpin::lab::process::{Launch, Process};
 
-use super::node::Node;
+use crate::support::node::Node;
 use crate::support::programs::{Program, require};
 use crate::support::voters::PROGRAM;
 use crate::support::wait::WAIT;
@@ -36,10 +36,8 @@ fn a_link_needs_one_name_server_at_first_and_none_later() {
     let pbx = TcpListener::bind("127.0.0.1:0").unwrap();
     pbx.set_nonblocking(true).unwrap();
     let user = "[[user]]\nsip = \"sip:alice@contoso.com\"\nline = \"tel:+14255550101\"\ndevice = \"5101\"\n";
-    let (folder, admin) = Node::files(user);
-    let log = File::create(folder.path().join("node.log")).unwrap();
-    let mut node = Node::spawn(folder, admin, log.into());
-    node.until("it listens", || node.lines().iter().any(|line| line.contains("listening for operators")));
+    let mut node = Node::without_phones(user).start();
+    node.until_logged("listening for operators");
 
     let link = |name: &str| {
         let port = pbx.local_addr().unwrap().port();

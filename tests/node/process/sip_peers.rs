@@ -1,6 +1,5 @@
 //! Peers of the trunk that write SIP in their own way: names in ISO 8859-1, `maddr`, routers, and broken responses.
 
-use std::fs::File;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
@@ -10,7 +9,7 @@ use lyncpin::sip::Message;
 use lyncpin::sip::stream::{Frame, Framer};
 use socket2::{Domain, Socket, Type};
 
-use super::node::Node;
+use crate::support::node::Node;
 
 const WITHIN: Duration = Duration::from_secs(30);
 
@@ -84,13 +83,12 @@ impl Call {
             ["127.0.0.2:0", "127.0.0.3:0", "127.0.0.4:0"].map(|address| TcpListener::bind(address).unwrap());
         let (trunk, at_lync, at_pbx) =
             (free_address().unwrap(), lync_server.local_addr().unwrap(), first_server.local_addr().unwrap());
-        let (folder, admin) = Node::files(&format!(
+        let node = Node::without_phones(&format!(
             "[trunk]\nlisten = [\"tcp://{trunk}\"]\noptions_s = 0\ntrying_timeout_ms = 30000\nanswer_timeout_ms = 60000\n\
              [[trunk.peers]]\nname = \"lync\"\nside = \"lync\"\naddress = \"tcp://{at_lync}\"\nnetworks = [\"127.0.0.2\"]\n\
              [[trunk.peers]]\nname = \"cm1\"\naddress = \"tcp://{at_pbx}\"\nnetworks = [\"127.0.0.3\", \"127.0.0.4\"]\n"
-        ));
-        let log = File::create(folder.path().join("node.log")).unwrap();
-        let node = Node::spawn(folder, admin, log.into());
+        ))
+        .start();
         node.until("the trunk listens", || TcpStream::connect(trunk).is_ok());
         let mut lync = Wire::connect([127, 0, 0, 2], trunk);
         lync.send(&request("INVITE", "<sip:5202@gateway>"));

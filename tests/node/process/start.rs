@@ -1,9 +1,8 @@
 //! Starts of a node whose files were broken while it ran, or while it was stopped.
 
 use std::fs;
-use std::process::Command;
 
-use super::node::Node;
+use crate::support::node::{Node, write_certificates};
 
 /// Everything that a start reads, except the configuration itself and private keys, of which a node keeps no copies.
 const FILES: [&str; 8] =
@@ -12,7 +11,7 @@ const FILES: [&str; 8] =
 /// A voter that is a quorum by itself, with the files of [`FILES`] and the token `secret`.
 fn start() -> Node {
     let voter = lyncpin::lab::ports::free_address().unwrap();
-    let (folder, admin) = Node::files(&format!(
+    let mut node = Node::without_phones(&format!(
         "tls_ca = \"pbx-ca.pem\"\n[node]\nid = 1\ndata_dir = \"data\"\nstop_linger_s = 0\n\
          [[cluster.voter]]\nid = 1\naddress = \"{voter}\"\n\
          [cluster.tls]\ncert = \"node-1.pem\"\nkey = \"node-1.key\"\nca = \"voters-ca.pem\"\n\
@@ -20,12 +19,10 @@ fn start() -> Node {
          [users]\nfile = \"users.csv\"\ncontacts_file = \"contacts.csv\"\n\
          [dial_plan]\ncountry_code = \"49\"\naddress_book_rules = \"rules.txt\"\n"
     ));
-    let at = |name: &str| folder.path().join(name);
+    let at = |name: &str| node.path(name);
     let text = fs::read_to_string(at("node.toml")).unwrap().replace("csta://", "cstas://");
     fs::write(at("node.toml"), text.replace("[admin]\n", "[admin]\nsecret_file = \"token\"\n")).unwrap();
-    let mut certs = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-    certs.args(["certs", "--fqdn", "rccgw.contoso.com", "--voters", "1", "--dir"]).arg(folder.path());
-    assert!(certs.output().unwrap().status.success());
+    write_certificates(&at("."), &["--fqdn", "rccgw.contoso.com", "--voters", "1"]);
     fs::copy(at("sip-ca.pem"), at("pbx-ca.pem")).unwrap();
     for (name, text) in [
         ("token", "secret\n"),
@@ -35,14 +32,9 @@ fn start() -> Node {
     ] {
         fs::write(at(name), text).unwrap();
     }
-    let log = fs::File::create(at("node.log")).unwrap();
-    let node = Node::spawn(folder, admin, log.into());
-    until_it_serves(&node);
+    node.spawn();
+    node.until_logged("listening for SIP");
     node
-}
-
-fn until_it_serves(node: &Node) {
-    node.until("it serves", || node.lines().iter().any(|line| line.contains("listening for SIP")));
 }
 
 /// The names of what the node works around.
@@ -69,7 +61,7 @@ fn a_node_that_has_served_starts_with_all_its_files_broken() {
             }
         }
         node.restart();
-        until_it_serves(&node);
+        node.until_logged("listening for SIP");
         for what in ["users_file", "contacts_file", "address_book_rules", "sip_certificate", "voter_certificate"] {
             node.until(what, || troubles(&node).iter().any(|reported| reported == what));
         }
@@ -84,7 +76,7 @@ fn a_node_that_has_served_starts_with_all_its_files_broken() {
     // A token that looks like a hash and is none.
     fs::write(node.path("token"), "$argon2id$nonsense\n").unwrap();
     node.restart();
-    until_it_serves(&node);
+    node.until_logged("listening for SIP");
     assert!(!node.ctl(&["--token-file", &token, "status"]).0, "all operators are rejected");
     fs::write(node.path("token"), "secret\n").unwrap();
     assert_eq!(troubles(&node), [""; 0]);
@@ -92,7 +84,7 @@ fn a_node_that_has_served_starts_with_all_its_files_broken() {
 
 #[test]
 fn the_version_and_the_status_name_the_commit() {
-    let (node, build) = (Node::start(), concat!(env!("CARGO_PKG_VERSION"), "+", env!("LYNCPIN_COMMIT")));
+    let (node, build) = (Node::with_one_user(), concat!(env!("CARGO_PKG_VERSION"), "+", env!("LYNCPIN_COMMIT")));
     assert_eq!(node.run(&["--version"]), (true, format!("lyncpin {build}\n")));
     node.until("the status has the commit", || node.ctl(&["status"]).1.contains(&format!("(version {build}, ")));
 }

@@ -4,7 +4,7 @@ use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::process::Command;
 
-use super::node::Node;
+use crate::support::node::Node;
 use crate::support::voters::PROGRAM;
 
 /// Some container runtimes pass an abstract socket.
@@ -12,7 +12,7 @@ use crate::support::voters::PROGRAM;
 fn a_node_reports_ready_running_and_stopping_to_a_path_or_an_abstract_socket() {
     let name = format!("lyncpin-test-{}", std::process::id());
     for is_abstract in [false, true] {
-        let mut node = Node::start();
+        let mut node = Node::with_one_user();
         let (address, variable) = match is_abstract {
             true => (SocketAddr::from_abstract_name(&name), format!("@{name}").into()),
             false => (SocketAddr::from_pathname(node.path("notify")), node.path("notify")),

@@ -77,7 +77,7 @@ fn restore_huge(node: &SingleNode, prefix: &str, mib: u64) -> String {
         let (key, claims) = (format!("{prefix}{n:05}").into(), Claims::default());
         Record { key, owner: Incarnation(1), version: n, claims, body: body.clone() }
     };
-    let mut command = node.ctl_command(&["restore", "/dev/stdin"]);
+    let mut command = node.command(&["ctl", "--admin", &format!("http://{}", node.admin), "restore", "/dev/stdin"]);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let snapshot = backup::snapshot_of((1..=mib * 8).map(record).collect(), Vec::new(), 4);
     // Err: the node has refused it before its end.

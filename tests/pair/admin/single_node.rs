@@ -1,36 +1,34 @@
 //! A single node as a process, with both HTTP ports and without a phone system.
 
-use std::fs;
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::ops::{Deref, DerefMut};
 
 use lyncpin::lab::ports::free_address;
-use serde_json::{Value, json};
+use serde_json::json;
 use socket2::{Domain, Socket, Type};
-use tempfile::TempDir;
 
 use super::fake_node::PASSWORD;
 use crate::support::http::{Request, ask};
-use crate::support::memory::limit_memory;
+use crate::support::node::Node;
 use crate::support::pair::{PATIENCE, until};
-use crate::support::voters::{PROGRAM, print_tail};
 
 pub struct SingleNode {
-    child: Child,
-    folder: TempDir,
-    pub admin: SocketAddr,
+    node: Node,
     pub page: SocketAddr,
-    pub sip: SocketAddr,
 }
 
-impl Drop for SingleNode {
-    fn drop(&mut self) {
-        self.kill();
-        if std::thread::panicking() {
-            print_tail(&self.path("node.log"));
-        }
+impl Deref for SingleNode {
+    type Target = Node;
+
+    fn deref(&self) -> &Node {
+        &self.node
+    }
+}
+
+impl DerefMut for SingleNode {
+    fn deref_mut(&mut self) -> &mut Node {
+        &mut self.node
     }
 }
 
@@ -65,85 +63,22 @@ pub fn get_from(from: u8, to: SocketAddr, token: &str, path: &str) -> (u16, TcpS
 impl SingleNode {
     /// `ports`: more keys of `[admin]` and `[phone_page]`. `more`: more sections.
     pub async fn start(ports: &str, more: &str) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let [admin, page, sip, nowhere] = [(); 4].map(|()| free_address().unwrap());
+        let [page, nowhere] = [(); 2].map(|()| free_address().unwrap());
         let text = format!(
-            "[admin]\nlisten = [\"tcp://{admin}\"]\ntrusted_peers = [\"127.0.0.0/8\"]\n{ports}\n\
-             [phone_page]\nlisten = [\"tcp://{page}\"]\n{ports}\n[sip]\nlisten = [\"tcp://{sip}\"]\n\
+            "trusted_peers = [\"127.0.0.0/8\"]\n{ports}\n[phone_page]\nlisten = [\"tcp://{page}\"]\n{ports}\n\
              [[cti]]\nname = \"cm1\"\naddress = \"csta://{nowhere}\"\n\
              [[user]]\nsip = \"sip:alice@contoso.com\"\nline = \"tel:+14255550101\"\ndevice = \"5101\"\n{more}"
         );
-        fs::write(folder.path().join("node.toml"), text).unwrap();
-        let node = Self { child: Self::spawn(&folder), folder, admin, page, sip };
-        node.until_started().await;
+        let mut node = Self { node: Node::new(&text), page };
+        node.start_again().await;
         node
     }
 
-    fn spawn(folder: &TempDir) -> Child {
-        let log = fs::File::create(folder.path().join("node.log")).unwrap();
-        let mut command = Command::new(PROGRAM);
-        command.arg("serve").arg("--config").arg(folder.path().join("node.toml")).env_remove("LYNCPIN_LOG");
-        command.stdout(Stdio::null()).stderr(log).spawn().unwrap()
-    }
-
-    async fn until_started(&self) {
+    /// Starts the process, and waits until both HTTP ports serve.
+    pub async fn start_again(&mut self) {
+        self.spawn();
         let has_accounts = || Request::get(self.admin, "/api/v1/accounts").send().is_ok_and(|list| list.status == 200);
         until("the node has started", || has_accounts() && TcpStream::connect(self.page).is_ok()).await;
-    }
-
-    pub fn kill(&mut self) {
-        // Err: it has already ended.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-
-    pub async fn start_again(&mut self) {
-        self.child = Self::spawn(&self.folder);
-        self.until_started().await;
-    }
-
-    pub fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
-    }
-
-    pub fn log(&self) -> String {
-        fs::read_to_string(self.path("node.log")).unwrap()
-    }
-
-    pub fn limit_memory(&self, bytes: usize) {
-        limit_memory(self.child.id(), bytes as u64);
-    }
-
-    /// The most memory that the process has used.
-    pub fn peak_bytes(&self) -> usize {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.child.id())).unwrap();
-        let kilobytes = status.split("VmHWM:").nth(1).and_then(|rest| rest.split_whitespace().next());
-        kilobytes.unwrap().parse::<usize>().unwrap() * 1024
-    }
-
-    /// `lyncpin ctl`, in the node's folder.
-    pub fn ctl_command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(PROGRAM);
-        command.args(["ctl", "--admin", &format!("http://{}", self.admin)]).args(arguments);
-        command.current_dir(self.folder.path());
-        command
-    }
-
-    /// Whether it succeeded, and its output and errors.
-    pub fn ctl(&self, arguments: &[&str]) -> (bool, String) {
-        let run = self.ctl_command(arguments).output().unwrap();
-        (run.status.success(), String::from_utf8([run.stdout, run.stderr].concat()).unwrap())
-    }
-
-    pub async fn ask(&self, method: &str, path: &str, body: Value) -> (u16, Value) {
-        ask(self.admin, "", method, path, body).await
-    }
-
-    /// As [`Self::ask`], for a request that must succeed.
-    pub async fn order(&self, method: &str, path: &str, body: Value) -> Value {
-        let (status, reply) = self.ask(method, path, body).await;
-        assert_eq!(status, 200, "{method} {path}: {reply}");
-        reply
     }
 
     /// The account controls the phone of `sip:NAME@contoso.com`.

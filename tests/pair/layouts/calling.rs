@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use lyncpin::client::RccUser;
 
-use super::pair::{PATIENCE, Pair};
+use crate::support::pair::{PATIENCE, Pair};
 
 #[derive(Default)]
 struct Shared {

@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use lyncpin::client::{Phase, RccUser, Unanswered, Violation};
 
 use super::calling::Calling;
-use super::pair::{PATIENCE, Pair};
+use crate::support::pair::{PATIENCE, Pair};
 use crate::support::retry::{insist, sign_in};
 use crate::support::wait::{WAIT, accept_if};
 

@@ -8,14 +8,15 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin::client::FrontEnd;
+use lyncpin::lab::ports::free_address;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 
 use super::front_end::{front_end, front_end_without_callbacks};
 use super::laboratory::{BALANCER, FRONT_END, Laboratory};
-use super::pair::{self, NodeOptions, Pair, free_address};
 use super::part::{Part, shipped};
-use super::scenario::{Proxy, Site, behind};
+use super::scenario::{Proxy, Site, behind, behind_proxy, start_pair};
+use crate::support::pair::{self, Beside, Pair};
 use crate::support::programs::{Program, require};
 use crate::support::signal;
 use crate::support::wait::until;
@@ -28,14 +29,14 @@ struct Haproxy {
 impl Haproxy {
     async fn start_with(pair: &Pair, file: &str, replacements: &[(&str, String)]) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let address = free_address();
+        let address = free_address().unwrap();
         let text = shipped(
             file,
             &[
                 replacements,
                 &[
                     ("192.0.2.20:5065", address.to_string()),
-                    ("127.0.0.1:5066", free_address().to_string()),
+                    ("127.0.0.1:5066", free_address().unwrap().to_string()),
                     ("192.0.2.31:5065", pair.sip_address(1).to_string()),
                     ("192.0.2.32:5065", pair.sip_address(2).to_string()),
                     ("/run/haproxy/lyncpin.sock", socket(folder.path())),
@@ -88,14 +89,8 @@ impl Proxy for Haproxy {
 
     fn lab() {}
 
-    fn nodes((): &()) -> NodeOptions<'static> {
-        NodeOptions {
-            scheme: "tcp",
-            sip: "contact_port = 5065\nbalancers = [\"127.0.0.1\"]\ntrusted_peers = [\"127.0.0.1\"]\nkeepalive_s = 0"
-                .into(),
-            sections: String::new(),
-            voter: None,
-        }
+    fn nodes((): &()) -> Beside {
+        behind_proxy("tcp", "contact_port = 5065\nbalancers = [\"127.0.0.1\"]\ntrusted_peers = [\"127.0.0.1\"]")
     }
 
     async fn start(pair: &Pair, (): ()) -> Self {
@@ -202,7 +197,7 @@ fn behind_haproxy_each_node_is_drained_and_no_user_signs_in_again() {
 fn behind_haproxy_the_address_that_counts_is_the_one_behind_it() {
     require(Program::Haproxy);
     pair::run(async {
-        let pair = Pair::start(2, &Haproxy::nodes(&())).await;
+        let pair = start_pair(2, Haproxy::nodes(&())).await;
         let haproxy = Haproxy::start(&pair, ()).await;
         // A temporary 503 is fine, too: only the address filter is tested here.
         assert!(ask(haproxy.address, "127.0.0.1").await.starts_with("SIP/2.0 "));
@@ -219,7 +214,7 @@ fn behind_haproxy_over_tls_a_node_is_killed_and_no_user_signs_in_again() {
     pair::run(async {
         let lab = Laboratory::make("rccgw.contoso.com");
         let balancer = "contact_port = 5065\nbalancers = [\"127.0.0.1\"]";
-        let pair = Pair::start(Haproxy::USERS, &lab.nodes(balancer, &[FRONT_END, BALANCER])).await;
+        let pair = start_pair(Haproxy::USERS, lab.nodes(balancer, &[FRONT_END, BALANCER])).await;
         let checks = [
             ("/etc/haproxy/lyncpin-check.pem", lab.path("check.pem")),
             ("/etc/haproxy/lyncpin-ca.pem", lab.path("sip-ca.pem")),

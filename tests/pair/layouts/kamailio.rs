@@ -8,13 +8,14 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin::client::{EventAnswer, FrontEnd};
+use lyncpin::lab::ports::free_address;
 
 use super::front_end::front_end;
 use super::laboratory::Laboratory;
-use super::pair::{self, NodeOptions, PATIENCE, Pair, free_address};
 use super::part::{Part, shipped};
-use super::scenario::{Proxy, behind};
+use super::scenario::{Proxy, behind, start_pair};
 use crate::support::http::Request;
+use crate::support::pair::{self, Beside, PATIENCE, Pair};
 use crate::support::programs::{Program, require};
 use crate::support::wait::{WAIT, until, until_async};
 
@@ -42,13 +43,13 @@ impl Proxy for Kamailio {
         Laboratory::make("localhost")
     }
 
-    fn nodes(lab: &Laboratory) -> NodeOptions<'_> {
+    fn nodes(lab: &Laboratory) -> Beside {
         lab.nodes("", &["localhost"])
     }
 
     async fn start(pair: &Pair, lab: Laboratory) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let (address, alive) = (free_address(), free_address());
+        let (address, alive) = (free_address().unwrap(), free_address().unwrap());
         let nodes = [1, 2].map(|id| pair.sip_address(id).to_string());
         let list = folder.path().join("dispatcher.list").display().to_string();
         let text = shipped(
@@ -172,7 +173,7 @@ fn behind_kamailio_a_client_that_does_not_answer_receives_each_event_once() {
         let slow = site.users.at(Kamailio::TALKING);
         slow.answer_events(EventAnswer::Silent);
         let (events, wrong) = (slow.events(), slow.violations().len());
-        site.pair.ring(Kamailio::TALKING).await;
+        site.ring(Kamailio::TALKING).await;
         slow.until(PATIENCE, |view| (!view.calls().is_empty()).then_some(())).await.expect("it rings");
         // Twice the time-out, and some more.
         tokio::time::sleep(Duration::from_secs(5)).await;
@@ -191,7 +192,7 @@ fn kamailio_is_killed_and_no_user_signs_in_again() {
             // Killing one of its processes is enough.
             let killed = Command::new("pkill").args(["-KILL", "-P", &old_pid.to_string(), "-o"]).status().unwrap();
             assert!(killed.success());
-            site.pair.ring(Kamailio::TALKING + round).await;
+            site.ring(Kamailio::TALKING + round).await;
             until("it is started again", || site.proxy.part.pid().is_some_and(|pid| pid != old_pid)).await;
             site.users.all_go_on(&site.pair).await;
             site.users.hold_and_retrieve(round).await;
@@ -205,7 +206,7 @@ fn keepalived_learns_from_kamailio_whether_a_node_serves() {
     require(Program::Kamailio);
     pair::run(async {
         let lab = Kamailio::lab();
-        let pair = Pair::start(2, &Kamailio::nodes(&lab)).await;
+        let pair = start_pair(2, Kamailio::nodes(&lab)).await;
         let kamailio = Kamailio::start(&pair, lab).await;
         let status = async || Request::get(kamailio.alive, "/").send_async().await.unwrap().status;
         until_async("Kamailio has a node", async || status().await == 200).await;

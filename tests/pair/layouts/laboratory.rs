@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +14,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
-use super::pair::NodeOptions;
+use super::scenario::behind_proxy;
+use crate::support::node::write_certificates;
+use crate::support::pair::Beside;
 
 pub const FRONT_END: &str = "pool01.contoso.com";
 pub const BALANCER: &str = "haproxy.contoso.com";
@@ -47,12 +48,7 @@ impl Tls {
 impl Laboratory {
     pub fn make(fqdn: &'static str) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let made = Command::new(env!("CARGO_BIN_EXE_lyncpin"))
-            .args(["certs", "--fqdn", fqdn, "--client", FRONT_END, "--client", BALANCER, "--dir"])
-            .arg(folder.path())
-            .output()
-            .unwrap();
-        assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+        write_certificates(folder.path(), &["--fqdn", fqdn, "--client", FRONT_END, "--client", BALANCER]);
         let lab = Self { folder, fqdn };
         // HAProxy needs both in one file.
         let read = |end: &str| std::fs::read_to_string(lab.path(&format!("client-{BALANCER}.{end}"))).unwrap();
@@ -65,19 +61,11 @@ impl Laboratory {
     }
 
     /// The nodes' settings for the balancer, and the certificate names that they accept.
-    pub fn nodes(&self, sip: &str, names: &[&str]) -> NodeOptions<'_> {
-        let sip = format!("{sip}\ntrusted_peers = [\"127.0.0.1\"]\nkeepalive_s = 0\npeer_names = {names:?}");
-        let tls = |section: &str, name: &str, ca: &str| {
-            let [cert, key, ca] =
-                [format!("{name}.pem"), format!("{name}.key"), ca.into()].map(|file| self.path(&file));
-            format!("[{section}]\ncert = {cert:?}\nkey = {key:?}\nca = {ca:?}\n")
-        };
-        NodeOptions {
-            scheme: "mtls",
-            sip,
-            sections: tls("sip.tls", "sip", "sip-ca.pem"),
-            voter: Some(Box::new(move |id| tls("cluster.tls", &format!("node-{id}"), "voters-ca.pem"))),
-        }
+    pub fn nodes(&self, sip: &str, names: &[&str]) -> Beside {
+        let sip = format!("{sip}\ntrusted_peers = [\"127.0.0.1\"]\npeer_names = {names:?}");
+        let [cert, key, ca] = ["sip.pem", "sip.key", "sip-ca.pem"].map(|file| self.path(file));
+        let tls = format!("[sip.tls]\ncert = {cert:?}\nkey = {key:?}\nca = {ca:?}\n");
+        Beside { links: [(1, tls.clone()), (2, tls)].into(), has_tls: true, ..behind_proxy("mtls", &sip) }
     }
 
     fn certificates(&self, file: &str) -> Vec<CertificateDer<'static>> {

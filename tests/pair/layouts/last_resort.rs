@@ -1,8 +1,7 @@
 //! A node that serves alone gets traffic only if no node has a quorum, and never together with the other one.
 
-use super::checks::Users;
-use super::pair::{self, Pair};
-use super::scenario::{Proxy, SERVER};
+use super::scenario::{Proxy, sign_in};
+use crate::support::pair::{self, Pair};
 use crate::support::programs::require;
 use crate::support::wait::until;
 
@@ -10,14 +9,14 @@ pub fn a_node_that_is_alone_is_the_last_resort<P: Proxy>() {
     require(P::PROGRAM);
     pair::run(async {
         let lab = P::lab();
-        let (pair, cables) = Pair::start_with_cables(4, &P::nodes(&lab)).await;
+        let pair = Pair::start_beside("wan", 4, true, None, P::nodes(&lab)).await;
         let proxy = P::start(&pair, lab).await;
         let front_ends = proxy.proxied_front_ends().await;
         let sessions = |id| pair.metric(id, "lyncpin_sessions ");
-        let users = Users::sign_in(pair.users(4, &front_ends, SERVER)).await;
+        let users = sign_in(4, &front_ends).await;
 
         // The other two have a quorum.
-        cables.cut(2);
+        pair.cables().cut(2);
         pair.until_alone(2).await;
         let users = users.sign_in_again().await;
         assert_eq!(sessions(2), 0.0);
@@ -34,7 +33,7 @@ pub fn a_node_that_is_alone_is_the_last_resort<P: Proxy>() {
         assert_eq!(sessions(1), 4.0);
 
         pair.spawn(3);
-        cables.heal();
+        pair.heal();
         for id in 1..=2 {
             proxy.until_up(id).await;
         }

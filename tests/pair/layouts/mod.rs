@@ -8,6 +8,5 @@ mod haproxy;
 mod kamailio;
 mod laboratory;
 mod last_resort;
-mod pair;
 pub mod part;
 mod scenario;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use lyncpin::lab::process::{Launch, Process};
 use tempfile::TempDir;
 
-use super::pair::print_tail;
+use crate::support::voters::print_tail;
 
 /// Interval of the check whether the program has ended.
 const LOOK: Duration = Duration::from_millis(50);

@@ -1,15 +1,34 @@
 //! Scenarios for a pair behind any proxy: users sign in and talk, and nodes are killed, frozen and
 //! restarted one at a time.
 
-use lyncpin::client::FrontEnd;
+use lyncpin::client::{FrontEnd, UserOptions};
+use lyncpin::lab::pbx::Request;
 use tokio::net::TcpStream;
 
 use super::checks::Users;
-use super::pair::{self, NodeOptions, Pair};
+use crate::support::pair::{self, Beside, Pair, account, device};
 use crate::support::programs::{Program, require};
 use crate::support::wait::{until, until_async};
 
-pub const SERVER: &str = "sip:rccgw@rccgw.contoso.com";
+/// The settings of nodes behind any proxy. `sip`: more keys of `[sip]`.
+pub fn behind_proxy(scheme: &'static str, sip: &str) -> Beside {
+    Beside {
+        cluster: "without_quorum = \"serve_alone\"".into(),
+        sip: format!("fqdn = \"rccgw.contoso.com\"\n{sip}"),
+        proxy_scheme: Some(scheme),
+        ..Beside::default()
+    }
+}
+
+pub async fn start_pair(users: usize, nodes: Beside) -> Pair {
+    Pair::start_beside("default", users, false, None, nodes).await
+}
+
+/// Signs users in, distributed over these front ends.
+pub async fn sign_in(count: usize, front_ends: &[FrontEnd]) -> Users {
+    let options = |n| UserOptions { server: "sip:rccgw@rccgw.contoso.com".into(), ..account(n) };
+    Users::sign_in((0..count).map(|n| front_ends[n % front_ends.len()].user(options(n))).collect()).await
+}
 
 /// A program in front of the pair.
 pub trait Proxy: Sized {
@@ -24,7 +43,7 @@ pub trait Proxy: Sized {
     fn lab() -> Self::Lab;
 
     /// The nodes' settings for this proxy.
-    fn nodes(lab: &Self::Lab) -> NodeOptions<'_>;
+    fn nodes(lab: &Self::Lab) -> Beside;
 
     /// Starts the proxy, and waits until its health checks find both nodes up.
     async fn start(pair: &Pair, lab: Self::Lab) -> Self;
@@ -58,7 +77,7 @@ pub fn behind<P: Proxy>(scenario: impl AsyncFnOnce(&Site<P>)) {
     require(P::PROGRAM);
     pair::run(async {
         let lab = P::lab();
-        let pair = Pair::start(P::USERS, &P::nodes(&lab)).await;
+        let pair = start_pair(P::USERS, P::nodes(&lab)).await;
         let proxy = P::start(&pair, lab).await;
         let front_ends = proxy.front_ends().await;
         scenario(&Site::begin(pair, proxy, front_ends).await).await;
@@ -67,15 +86,21 @@ pub fn behind<P: Proxy>(scenario: impl AsyncFnOnce(&Site<P>)) {
 
 impl<P: Proxy> Site<P> {
     pub async fn begin(pair: Pair, proxy: P, front_ends: Vec<FrontEnd>) -> Self {
-        let users = Users::sign_in(pair.users(P::USERS, &front_ends, SERVER)).await;
+        let users = sign_in(P::USERS, &front_ends).await;
         users.talk(P::TALKING).await;
         Self { pair, proxy, front_ends, users }
+    }
+
+    /// An outside call rings at a user's phone.
+    pub async fn ring(&self, user: usize) {
+        let reply = self.pair.ask_pbx(Request::Ring { device: device(user), from: Some("+14165550199".into()) }).await;
+        assert!(reply.is_ok(), "{reply:?}");
     }
 
     /// Kills a node, lets a new call ring meanwhile, and starts the node again. `round`: the talking user that acts.
     pub async fn kill(&self, round: usize, victim: u32) {
         self.pair.kill(victim);
-        self.pair.ring(P::TALKING + round).await;
+        self.ring(P::TALKING + round).await;
         self.users.outlast_the_election().await;
         self.users.all_go_on(&self.pair).await;
         self.users.hold_and_retrieve(round).await;

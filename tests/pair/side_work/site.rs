@@ -8,8 +8,8 @@ use std::process::Command;
 use lyncpin::lab::pair::config_of;
 use lyncpin::lab::ports::free_address;
 
+use crate::support::node::write_certificates;
 use crate::support::pair::Pair;
-use crate::support::voters::PROGRAM;
 
 /// The files without which a node starts, from copies or without their feature.
 pub const FILES: [&str; 24] = [
@@ -110,12 +110,10 @@ fn write_files(folder: &Path) {
     for name in FILES.iter().filter(|name| name.ends_with(".password")) {
         fs::write(folder.join(name), "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz\n").unwrap();
     }
-    for (program, arguments) in
-        [("cc", "-shared -fPIC -o hang.so hang.c -ldl"), (PROGRAM, "certs --fqdn rccgw.contoso.com --dir .")]
-    {
-        let output = Command::new(program).args(arguments.split(' ')).current_dir(folder).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-    }
+    let arguments = "-shared -fPIC -o hang.so hang.c -ldl".split(' ');
+    let output = Command::new("cc").args(arguments).current_dir(folder).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    write_certificates(folder, &["--fqdn", "rccgw.contoso.com"]);
     for (from, to) in [
         ("sip.pem", "page.pem"),
         ("sip.key", "page.key"),

@@ -1,13 +1,12 @@
 //! A phone that rings during a takeover is shown before the idle sessions have recovered.
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, FrontEndOptions, Phase, RccUser};
+use lyncpin::client::{FrontEnd, Phase, RccUser};
 use lyncpin::csta::Service;
 use lyncpin::lab::pbx::{Occurrence, Request};
-use tokio::net::TcpListener;
 
 use super::{all_go_on, all_sign_in, identities};
-use crate::support::pair::{Beside, PATIENCE, Pair, account, device, run, until};
+use crate::support::pair::{Beside, PATIENCE, Pair, account, device, run};
 use crate::support::wait::WAIT;
 
 const USERS: usize = 12;
@@ -20,11 +19,7 @@ async fn pair_with(keys: &str) -> (Pair, FrontEnd, Vec<RccUser>) {
         pair.until_ctl(id, &["links"], |links| links[0]["state"] == "up" && links[1]["state"] == "up").await;
     }
     // The users send nothing after the takeover, so node 2 must be able to connect to their front end.
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let front_end = FrontEnd::new(FrontEndOptions::listening(listener.local_addr().unwrap()));
-    front_end.listen(listener);
-    front_end.keep_connected(pair.sip.values().map(ToString::to_string).collect(), 1);
-    until("it is connected", || front_end.flows().len() == 1).await;
+    let front_end = pair.listening_front_end().await;
     let users: Vec<_> = (0..USERS).map(|n| front_end.user(account(n))).collect();
     all_sign_in(&users).await;
     (pair, front_end, users)

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin::client::{Phase, RccUser, UserOptions};
+use lyncpin::client::{Phase, RccUser};
 use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions, Request};
 
+use super::systems::{plant_account, plant_row};
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, answers, device, run};
+use crate::support::pbx::order;
 use crate::support::wait::{until, until_async};
 
 const USERS: usize = 4;
@@ -17,13 +19,6 @@ struct Site {
     plant: PbxLab,
     office_users: Vec<RccUser>,
     plant_users: Vec<RccUser>,
-}
-
-fn plant_account(n: usize) -> UserOptions {
-    let extension = device(n);
-    let (user, line) =
-        (format!("sip:plant{extension}@contoso.com"), format!("tel:+1503555{extension};ext={extension}"));
-    UserOptions { epid: format!("b{extension:0>9}"), ..UserOptions::new(user, line, "sip:rccgw@localhost") }
 }
 
 impl Site {
@@ -39,12 +34,8 @@ impl Site {
                  heartbeat_s = 3\nheartbeat_misses_max = 10\nbackoff_max_ms = 250\n"
             )
         };
-        let row = |n| {
-            let UserOptions { user, line, .. } = plant_account(n);
-            format!("{user},{line},{},plant\n", device(n))
-        };
         let links = (1..).zip(plant.addresses().iter().map(link)).collect();
-        let beside = Beside { links, users: (0..USERS).map(row).collect(), ..Beside::default() };
+        let beside = Beside { links, users: (0..USERS).map(plant_row).collect(), ..Beside::default() };
         let mut pair = Pair::start_beside("wan", USERS, false, None, beside).await;
         let office_users = pair.users(USERS, 1).await;
         let plant_users = (0..USERS).map(|n| pair.user(plant_account(n))).collect();
@@ -53,8 +44,7 @@ impl Site {
     }
 
     async fn control(&self, request: Request) {
-        let reply = self.plant.control(request).await;
-        assert!(reply.is_ok(), "{reply:?}");
+        order(&self.plant, request).await;
     }
 
     async fn refuse(&self, node: u32) {

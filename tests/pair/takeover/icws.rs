@@ -1,61 +1,36 @@
 //! A pair in front of a contact centre (ICWS). `tests/systems` has the usual calls and failovers, with one server.
 //! This test adds a transfer across two failovers, and a call that ends while the second server takes over.
 
-use std::fs;
-use std::net::SocketAddr;
 use std::path::Path;
 
 use lyncpin::client::Phase;
 use lyncpin::csta::{ConnectionId, LocalState, Service};
-use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, LinkOptions, Occurrence, PbxLab, PbxOptions, Reply, Request};
-use lyncpin::lab::ports::free_address;
+use lyncpin::lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Request};
 
 use super::{all_sign_in, identities, talk};
 use crate::support::pair::{self, PATIENCE, Pair, device, until};
+use crate::support::pbx::{self, calls};
 use crate::support::users::{have_their_dialogs, sees};
 
 pub const USERS: usize = 6;
 
 pub async fn contact_centre() -> PbxLab {
-    let port = free_address().unwrap().port();
-    let server = |n: u8| LinkOptions { name: format!("ic{n}"), address: SocketAddr::from(([127, 0, 0, n], port)) };
-    let mut options = PbxOptions { links: Vec::new(), icws: vec![server(1), server(2)], ..PbxOptions::default() };
-    options.devices = vec![DeviceRange { first: device(0), count: USERS }];
-    options.credentials = Some(("lyncpin".into(), "secret".into()));
-    options.model.ring_timeout_ms = None;
-    PbxLab::start(options).await.unwrap()
+    pbx::start_centre(vec![DeviceRange { first: device(0), count: USERS }]).await
 }
 
 /// The `[[cti]]` table of a node, with an account for each phone.
 pub fn link(centre: &PbxLab, folder: &Path) -> String {
-    let (password, accounts) = (folder.join("password"), folder.join("accounts.csv"));
-    fs::write(&password, "secret\n").unwrap();
     let rows: String = (0..USERS).map(|n| format!("{0},{0},secret\n", device(n))).collect();
-    fs::write(&accounts, format!("device,user,password\n{rows}")).unwrap();
-    format!(
-        "[[cti]]\nname = \"ic\"\naddress = \"icws://lyncpin@{}\"\npassword_file = \"{}\"\naccounts_file = \"{}\"\n\
-         heartbeat_s = 1\nbackoff_min_ms = 20\n",
-        centre.icws_addresses()[0],
-        password.display(),
-        accounts.display()
-    )
-}
-
-async fn calls(centre: &PbxLab) -> Vec<CallSeen> {
-    match centre.control(Request::Calls { after: 0, max: 1_000 }).await {
-        Reply::Calls { calls } => calls,
-        other => panic!("{other:?}"),
-    }
+    pbx::centre_link(centre, folder, &format!("device,user,password\n{rows}"))
 }
 
 /// The numbers that the contact centre has dialled for users.
 async fn dialled(centre: &PbxLab) -> Vec<String> {
-    let Reply::History(page) = centre.control(Request::History { after: 0, max: 10_000 }).await else { panic!() };
     let number = |what| match what {
         Occurrence::Service { service: Service::MakeCall { called, .. }, did: Did::Call(_), .. } => Some(called),
         _ => None,
     };
-    page.entries.into_iter().filter_map(|entry| number(entry.what)).collect()
+    pbx::history(centre).await.into_iter().filter_map(|entry| number(entry.what)).collect()
 }
 
 #[test]

@@ -22,7 +22,7 @@ mod slow_phone_system;
 mod stages;
 mod switchover;
 mod systems;
-mod trunk;
+pub mod trunk;
 mod users;
 
 use crate::support::users::{all_go_on, all_sign_in, identities, talk};

@@ -8,7 +8,7 @@ use lyncpin::lab::pair::config_of;
 use lyncpin::lab::pbx::Request;
 use serde_json::{Value, json};
 
-use super::{all_go_on, all_sign_in, identities, talk};
+use super::{all_go_on, identities, talk};
 use crate::admin::single_node::SingleNode;
 use crate::support::http::ask;
 use crate::support::pair::{Beside, Pair, run};
@@ -63,9 +63,7 @@ async fn restart_at_once(pair: &Pair, ids: &[u32]) {
 #[test]
 fn three_machines_that_are_restarted_at_once_take_turns_and_lose_no_dialog() {
     run(async {
-        let mut pair = Pair::start(6).await;
-        let users = pair.users(6, 2).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(6, 2).await;
         talk(&users[0], &users[1]).await;
         let were = identities(&users);
         restart_at_once(&pair, &[1, 2, 3]).await;

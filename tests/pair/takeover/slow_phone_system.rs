@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::os::unix::net::UnixDatagram;
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, FrontEndOptions, Phase, RccUser};
+use lyncpin::client::{FrontEnd, Phase, RccUser};
 use lyncpin::csta::Service;
 use lyncpin::lab::pbx::{Occurrence, Request};
 use lyncpin_lab::pbx::limit_requests;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, account, device, run, until};
@@ -32,11 +32,7 @@ impl Site {
         for id in [1, 2] {
             pair.until_status(id, |status| status["node"]["service"]["links_up"] == 2).await;
         }
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let front_end = FrontEnd::new(FrontEndOptions::listening(listener.local_addr().unwrap()));
-        front_end.listen(listener);
-        front_end.keep_connected(pair.sip.values().map(ToString::to_string).collect(), 1);
-        until("it is connected", || front_end.flows().len() == 1).await;
+        let front_end = pair.listening_front_end().await;
         let users: Vec<_> = (0..users).map(|n| front_end.user(account(n))).collect();
         for some in users.chunks(25) {
             all_sign_in(some).await;

@@ -58,9 +58,7 @@ async fn all_ask<T>(users: &[RccUser], moving: impl Future<Output = T>) -> T {
 fn a_switchover_prepares_the_monitors_and_takes_many_records_with_one_entry() {
     const USERS: usize = 64;
     run(async {
-        let mut pair = Pair::start(USERS).await;
-        let users = pair.users(USERS, 4).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(USERS, 4).await;
         is_ready_for_switchover(&pair).await;
         assert!(pair.ctl(2, &["switchover"]).await.0);
         is_ready_for_switchover(&pair).await;
@@ -90,9 +88,7 @@ fn a_switchover_prepares_the_monitors_and_takes_many_records_with_one_entry() {
 #[test]
 fn a_switchover_moves_every_session_and_no_request_fails() {
     run(async {
-        let mut pair = Pair::start(24).await;
-        let users = pair.users(24, 4).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(24, 4).await;
         let were = identities(&users);
         for two in users[..8].chunks(2) {
             talk(&two[0], &two[1]).await;
@@ -170,9 +166,7 @@ fn each_node_is_restarted_and_no_user_notices() {
 #[test]
 fn a_node_that_is_stopped_waits_for_the_other_one_that_has_just_been_started() {
     run_as(Load::Alone, async {
-        let mut pair = Pair::start(8).await;
-        let users = pair.users(8, 2).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(8, 2).await;
         let were = identities(&users);
         let is_handed_over = async || {
             pair.end(2).await;
@@ -237,9 +231,7 @@ fn a_drain_ends_by_itself_when_the_wrong_machine_is_stopped_or_lost() {
 #[test]
 fn a_drain_that_is_taken_back_ends_and_the_node_keeps_its_users() {
     run(async {
-        let mut pair = Pair::start(24).await;
-        let users = pair.users(24, 4).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(24, 4).await;
         let were = identities(&users);
         for _ in 0..10 {
             is_ready_for_switchover(&pair).await;
@@ -276,9 +268,7 @@ fn a_drain_that_is_taken_back_ends_and_the_node_keeps_its_users() {
 #[test]
 fn a_question_that_is_open_at_a_switchover_is_asked_again_by_the_other_node() {
     run_as(Load::Alone, async {
-        let mut pair = Pair::start(1).await;
-        let users = pair.users(1, 1).await;
-        all_sign_in(&users).await;
+        let (pair, users) = Pair::with_users(1, 1).await;
         is_ready_for_switchover(&pair).await;
         let from = if served_by(&pair, 1).await == ["node1"] { 1 } else { 2 };
         fall_silent(&pair).await;

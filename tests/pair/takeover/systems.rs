@@ -10,6 +10,7 @@ use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
 use crate::support::pair::{self, Beside, PATIENCE, Pair, device};
+use crate::support::pbx::{calls, order};
 use crate::support::wait::until_async;
 
 const USERS: usize = 4;
@@ -22,13 +23,19 @@ struct Site {
     _password: TempDir,
 }
 
-fn plant_account(n: usize) -> UserOptions {
+pub fn plant_account(n: usize) -> UserOptions {
     let extension = device(n);
     let (user, line) =
         (format!("sip:plant{extension}@contoso.com"), format!("tel:{};ext={extension}", plant_number(n)));
     let mut options = UserOptions::new(user, line, "sip:rccgw@localhost");
     options.epid = format!("b{extension:0>9}");
     options
+}
+
+/// The user's row of the users file.
+pub fn plant_row(n: usize) -> String {
+    let UserOptions { user, line, .. } = plant_account(n);
+    format!("{user},{line},{},plant\n", device(n))
 }
 
 fn office_number(n: usize) -> String {
@@ -61,13 +68,9 @@ impl Site {
             };
             ["aes1", second].into_iter().zip(plant.addresses()).map(link).collect()
         };
-        let row = |n| {
-            let UserOptions { user, line, .. } = plant_account(n);
-            format!("{user},{line},{},plant\n", device(n))
-        };
         let beside = Beside {
             links: [(1, links("aes2")), (2, links("aes2-new"))].into(),
-            users: (0..USERS).map(row).collect(),
+            users: (0..USERS).map(plant_row).collect(),
             ..Beside::default()
         };
         let mut pair = Pair::start_beside("wan", USERS, false, None, beside).await;
@@ -87,8 +90,7 @@ impl Site {
         let is_answered =
             |party: &lyncpin::lab::pbx::PartySeen| party.is_device && party.state == LocalState::Connected;
         found(to, |seen| seen.call == call && seen.parties.iter().any(is_answered)).await;
-        let reply = from.control(Request::Answer { device: None, call: Some(dialled.call) }).await;
-        assert!(reply.is_ok(), "{reply:?}");
+        order(from, Request::Answer { device: None, call: Some(dialled.call) }).await;
     }
 
     /// A user of one system calls a user of the other, who answers. Returns the call's id on either side.
@@ -110,13 +112,6 @@ impl Site {
             user.until(PATIENCE, |view| (view.phase(id)? == Phase::Talking).then_some(())).await.expect("they talk");
         }
         (call, theirs)
-    }
-}
-
-async fn calls(pbx: &PbxLab) -> Vec<CallSeen> {
-    match pbx.control(Request::Calls { after: 0, max: 1_000 }).await {
-        Reply::Calls { calls } => calls,
-        other => panic!("{other:?}"),
     }
 }
 

@@ -11,17 +11,18 @@ use crate::support::pair::{self, Beside, Pair, until};
 const UP: usize = 6;
 const RINGING: usize = 4;
 
-struct Site {
-    pair: Pair,
-    lync: TrunkPeer,
-    phones: TrunkPeer,
+/// A pair between a Mediation Server and a phone system.
+pub struct Site {
+    pub pair: Pair,
+    pub lync: TrunkPeer,
+    pub phones: TrunkPeer,
 }
 
 /// A call's number at the Mediation Server and at the phone system.
 type Ends = (usize, usize);
 
 impl Site {
-    async fn start() -> Self {
+    pub async fn start(beside: Beside) -> Self {
         let gateways = vec![free_address().unwrap(), free_address().unwrap()];
         let peer = async |host: [u8; 4], is_lync| {
             let (listen, gateways, answering) = ((host, 0).into(), gateways.clone(), Answering::Rings);
@@ -38,7 +39,7 @@ impl Site {
             )
         };
         let links = (1..).zip(gateways.iter().map(trunk)).collect();
-        let pair = Pair::start_beside("wan", 1, false, None, Beside { links, ..Beside::default() }).await;
+        let pair = Pair::start_beside("wan", 1, false, None, Beside { links, ..beside }).await;
         Self { pair, lync, phones }
     }
 
@@ -111,7 +112,7 @@ impl Site {
 #[test]
 fn calls_outlive_the_node_that_handles_them() {
     pair::run(async {
-        let site = Site::start().await;
+        let site = Site::start(Beside::default()).await;
         site.outlives(async || site.pair.kill(1)).await;
         site.no_call_is_left(&[2]).await;
         site.pair.start_again(&[1]).await;

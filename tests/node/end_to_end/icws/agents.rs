@@ -101,7 +101,7 @@ fn each_party_of_a_conference_acts_for_itself_only() {
         for (user, call, left) in [(bob, &own.call, 3), (alice, &conference.unwrap(), 2)] {
             assert!(user.hang_up(call).await.unwrap().is_done());
             sees(user, call, None).await;
-            assert_eq!(site.calls().await[0].parties.len(), left);
+            assert_eq!(pbx::calls(&site.pbx).await[0].parties.len(), left);
         }
         site.views_are_true().await;
         is_clean(&[alice, bob, carol, dave]);

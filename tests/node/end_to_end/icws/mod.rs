@@ -4,21 +4,19 @@ mod agents;
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin::admin::Backend;
-use lyncpin::client::{CallView, FrontEndOptions, Phase, RccUser};
-use lyncpin::config::{Lines, check};
+use lyncpin::client::{CallView, Phase, RccUser};
+use lyncpin::config::check;
 use lyncpin::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
-use lyncpin::directory::DirectoryWatch;
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, LinkOptions, Occurrence, PbxLab, PbxOptions, Reply, Request};
-use lyncpin::lab::ports::free_address;
+use lyncpin::lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Reply, Request};
 
 use super::rig::{PATIENCE, account, is_clean, one_call, talk};
+use crate::support::users::{front_end, named_users};
 use crate::support::wait::{WAIT, accept_if, until};
+use crate::support::{gateway, pbx};
 
 const USERS: usize = 5;
 /// People without Lync. The contact centre's list of all users has more than one page.
@@ -29,13 +27,6 @@ struct Site {
     gateway: Gateway,
     users: Vec<RccUser>,
     folder: tempfile::TempDir,
-}
-
-/// The servers have the same port, as real ones do.
-fn servers() -> Vec<LinkOptions> {
-    let port = free_address().unwrap().port();
-    let server = |n: u8| LinkOptions { name: format!("ic{n}"), address: SocketAddr::from(([127, 0, 0, n], port)) };
-    vec![server(1), server(2)]
 }
 
 fn accounts(changed: &[(usize, &str)]) -> String {
@@ -50,61 +41,32 @@ fn accounts(changed: &[(usize, &str)]) -> String {
 
 impl Site {
     async fn start(accounts: &str, login_delay: Duration) -> Self {
-        let mut options = PbxOptions { links: Vec::new(), icws: servers(), ..PbxOptions::default() };
         let phones = |first: &str, count: usize| DeviceRange { first: first.into(), count };
-        options.devices = vec![phones("5101", USERS), phones("7001", OTHERS)];
-        options.credentials = Some(("lyncpin".into(), "secret".into()));
-        options.model.ring_timeout_ms = None;
-        let pbx = PbxLab::start(options).await.unwrap();
+        let pbx = pbx::start_centre(vec![phones("5101", USERS), phones("7001", OTHERS)]).await;
         pbx.centre().set_login_delay(login_delay);
         let folder = tempfile::tempdir().unwrap();
-        let (password, file) = (folder.path().join("password"), folder.path().join("accounts.csv"));
-        fs::write(&password, "secret\n").unwrap();
-        fs::write(&file, accounts).unwrap();
-        let mut text = format!(
-            "[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n[[cti]]\nname = \"ic\"\naddress = \"icws://lyncpin@{}\"\n\
-             password_file = \"{}\"\naccounts_file = \"{}\"\nbackoff_min_ms = 20\nheartbeat_s = 1\n",
-            pbx.icws_addresses()[0],
-            password.display(),
-            file.display()
-        );
-        for n in 0..USERS {
-            let options = account(n);
-            let (sip, line) = (options.user, options.line);
-            text += &format!("[[user]]\nsip = \"{sip}\"\nline = \"{line}\"\ndevice = \"{}\"\n", 5101 + n);
-        }
-        let config = check(&text).unwrap();
-        let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).unwrap();
-        let gateway = Gateway::start(config, Arc::new(directory), Options::default()).await.unwrap();
-        let site = Self { pbx, gateway, users: Vec::new(), folder };
-        until("the link is up", || site.is_up()).await;
-        let front_end = lyncpin::client::FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
-        front_end.connect(site.gateway.addresses()[0]).await.unwrap();
-        Self { users: (0..USERS).map(|n| front_end.user(account(n))).collect(), ..site }
+        let link = pbx::centre_link(&pbx, folder.path(), accounts);
+        let text = format!("[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n{link}{}", named_users(USERS));
+        let gateway = gateway::start(check(&text).unwrap(), Options::default()).await;
+        until("the link is up", || gateway::links_are_up(&gateway)).await;
+        let front_end = front_end(gateway.addresses()[0]).await;
+        Self { pbx, gateway, users: (0..USERS).map(|n| front_end.user(account(n))).collect(), folder }
     }
 
     fn is_up(&self) -> bool {
-        self.gateway.node().links.iter().all(|link| link.is_up())
+        gateway::links_are_up(&self.gateway)
     }
 
     async fn ask_pbx(&self, request: Request) -> Reply {
-        let reply = self.pbx.control(request.clone()).await;
-        assert!(reply.is_ok(), "{request:?}: {reply:?}");
-        reply
-    }
-
-    async fn calls(&self) -> Vec<CallSeen> {
-        match self.ask_pbx(Request::Calls { after: 0, max: 1_000 }).await {
-            Reply::Calls { calls } => calls,
-            other => panic!("{other:?}"),
-        }
+        pbx::order(&self.pbx, request).await
     }
 
     /// Waits until each client shows its phone's calls, and no others.
     async fn views_are_true(&self) {
         let agree = async || {
             let mut actual: BTreeMap<String, Vec<LocalState>> = BTreeMap::new();
-            for party in self.calls().await.into_iter().flat_map(|call| call.parties).filter(|party| party.is_device) {
+            let calls = pbx::calls(&self.pbx).await;
+            for party in calls.into_iter().flat_map(|call| call.parties).filter(|party| party.is_device) {
                 actual.entry(party.party).or_default().push(party.state);
             }
             let mut differ = Vec::new();
@@ -124,8 +86,7 @@ impl Site {
     }
 
     async fn count(&self, is_it: impl Fn(&Occurrence) -> bool) -> usize {
-        let Reply::History(page) = self.ask_pbx(Request::History { after: 0, max: 10_000 }).await else { panic!() };
-        page.entries.iter().filter(|entry| is_it(&entry.what)).count()
+        pbx::history(&self.pbx).await.iter().filter(|entry| is_it(&entry.what)).count()
     }
 
     /// How often the contact centre has dialled this number.
@@ -142,8 +103,7 @@ impl Site {
     }
 
     async fn stop(self) {
-        tokio::time::timeout(PATIENCE, self.gateway.stop()).await.expect("the gateway stops");
-        self.pbx.stop().await;
+        gateway::stop(self.gateway, self.pbx).await;
     }
 }
 

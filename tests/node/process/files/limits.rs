@@ -1,9 +1,11 @@
 //! Files that are within `file_bytes_max`, and whose parsed form would be many times larger.
 
 use std::fs;
+use std::process::Command;
 
-use super::super::node::Node;
 use super::{assert_reply, import, start, table, troubles, until_it_serves, users};
+use crate::support::node::Node;
+use crate::support::voters::PROGRAM;
 
 const MB: usize = 1024 * 1024;
 
@@ -23,7 +25,7 @@ fn files_of_tiny_parts_are_refused_without_taking_memory() {
         ("empty-tables.toml", "[[user]]\n".repeat(MB), "10000 rows or more are faulty"),
     ] {
         let reply = import(&node, name, file, &["--dry-run"]);
-        assert!(node.peak_mb() < 300, "{name}: {} MB", node.peak_mb());
+        assert!(node.peak_bytes() < 300 * MB, "{name}: {} MB", node.peak_bytes() / MB);
         assert_reply(reply, false, &[cause]);
     }
     assert_reply(import(&node, "long.csv", vec![b'x'; 65 * MB], &[]), false, &["file_bytes_max"]);
@@ -38,13 +40,13 @@ fn imports_at_the_same_time_take_the_memory_of_one() {
         let imports = [(); 6].map(|()| threads.spawn(|| node.users(&["import", "users.csv", "--dry-run"])));
         imports.into_iter().for_each(|import| assert_reply(import.join().unwrap(), true, &["10 new"]));
     });
-    assert!(node.peak_mb() < 250, "{} MB", node.peak_mb());
+    assert!(node.peak_bytes() < 250 * MB, "{} MB", node.peak_bytes() / MB);
 }
 
 #[test]
 fn an_import_that_would_exceed_the_memory_limit_of_the_node_is_refused() {
     let node = start("", &[]);
-    node.limit_memory(270);
+    node.limit_memory(270 * MB);
     let reply = import(&node, "users.csv", table(112_000), &[]);
     assert_reply(reply, false, &["112000 entered users", "limited to 270 MB"]);
     // The last byte is Latin-1, so the estimate includes a conversion, and is far above the file's size.
@@ -65,7 +67,7 @@ fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_goo
     let mut node = start(settings, &files.each_ref().map(|(name, text)| (*name, text.as_bytes())));
     assert_reply(node.ctl(&["reload"]), true, &["30 users, 1 contact and"]);
     // This leaves room for the memory that threads only reserve, while both files are read at once.
-    node.limit_memory(220);
+    node.limit_memory(220 * MB);
     let are_both_refused = |node: &Node| troubles(node).matches("left below its memory limit").count() == 2;
 
     fs::write(node.path("users.csv"), large("sip,line,device", |n| format!("u{n}@contoso.com,tel:7{n},7{n},")))
@@ -84,7 +86,9 @@ fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_goo
         fs::write(node.path(name), [text.as_bytes(), remarks.as_slice()].concat()).unwrap();
     }
     node.until("both are refused after a change", || are_both_refused(&node));
-    node.restart_within(220);
+    let mut limited = Command::new("prlimit");
+    limited.arg(format!("--data={}", 220 * MB)).arg(PROGRAM);
+    node.restart_as(limited);
     until_it_serves(&node);
     node.until("both are refused at a start", || are_both_refused(&node));
     assert_eq!(users(&node), 30);

@@ -10,22 +10,22 @@ use std::fs;
 
 use serde_json::Value;
 
-use super::node::Node;
+use crate::support::node::Node;
 
 /// A single node whose configuration ends with `settings`, beside these files.
 fn start(settings: &str, files: &[(&str, &[u8])]) -> Node {
-    let (folder, admin) = Node::files(&format!("[node]\ndata_dir = \"data\"\nstop_linger_s = 0\n{settings}"));
-    files.iter().for_each(|(name, bytes)| fs::write(folder.path().join(name), bytes).unwrap());
-    let log = fs::File::create(folder.path().join("node.log")).unwrap();
-    let node = Node::spawn(folder, admin, log.into());
+    let mut node = Node::without_phones(&format!("[node]\ndata_dir = \"data\"\nstop_linger_s = 0\n{settings}"));
+    for (name, bytes) in files {
+        fs::write(node.path(name), bytes).unwrap();
+    }
+    node.spawn();
     until_it_serves(&node);
     node
 }
 
 fn until_it_serves(node: &Node) {
-    for what in ["listening for operators", "listening for SIP"] {
-        node.until(what, || node.lines().iter().any(|line| line.contains(what)));
-    }
+    node.until_logged("listening for operators");
+    node.until_logged("listening for SIP");
 }
 
 /// A table with the users `u0`, `u1` and so on.
