@@ -135,6 +135,21 @@ fn without_standby_monitors_the_sessions_change_their_link() {
 }
 
 #[test]
+fn a_node_that_starts_while_a_server_is_away_reports_no_unmonitored_phone() {
+    run(async {
+        let site = Site::start(false).await;
+        site.commands_wait_for_the_move().await;
+        site.pair.kill(2);
+        site.pair.start_again(&[2]).await;
+        let is_complete = |status: &serde_json::Value| {
+            let service = &status["node"]["service"];
+            service["links_up"] == 1 && service["refused_phones"]["unmonitored"] == 0
+        };
+        site.pair.until_status(2, is_complete).await;
+    });
+}
+
+#[test]
 fn the_monitors_of_a_phone_with_sessions_at_both_nodes_spread_too() {
     run(async {
         let site = Site::start(true).await;

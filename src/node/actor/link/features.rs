@@ -12,6 +12,12 @@ use crate::actor::node::links::{LinkEntry, LinkMail};
 
 /// If the PBX does not answer within this time, the standard set is used.
 const ANSWER_TIMEOUT_MS: u64 = 2_000;
+const ID_PREFIX: &str = "features@";
+
+/// Whether this id names a [`FeatureProbe`] instead of a session.
+pub(super) fn is_probe(id: &SessionId) -> bool {
+    id.as_str().starts_with(ID_PREFIX)
+}
 
 /// Binds to its link as a session does, under a name that no session has.
 pub struct FeatureProbe {
@@ -26,7 +32,7 @@ impl FeatureProbe {
     }
 
     fn id(&self) -> SessionId {
-        SessionId::new(format!("features@{}", self.entry.name))
+        SessionId::new(format!("{ID_PREFIX}{}", self.entry.name))
     }
 }
 

@@ -76,7 +76,7 @@ impl Handler<Bind> for LinkActor {
         } else {
             self.deliver(&session, FromLink::Down);
             if !self.phones.has_subscription(&session) {
-                self.sessions.unsubscribed.insert(session);
+                self.sessions.add_unsubscribed(session);
             }
         }
         self.after_step(ctx);

@@ -9,7 +9,7 @@ use lyncpin_proto::id::{Moment, SessionId};
 
 use super::inbox::{Delivery, Inbox};
 use super::phones::Notice;
-use super::{LinkActor, trace};
+use super::{LinkActor, features, trace};
 use crate::actor::messages::FromLink;
 
 /// Sessions that are notified together. The requests of many more would overflow the link's mailbox.
@@ -24,7 +24,7 @@ pub(super) struct Sessions {
     /// Sessions that must synchronise, and do not wait for the table.
     pub(super) to_notify: VecDeque<SessionId>,
     /// Sessions that wait for the link, and whose phones are not in the table.
-    pub(super) unsubscribed: HashSet<SessionId>,
+    unsubscribed: HashSet<SessionId>,
 }
 
 /// One bound session.
@@ -55,6 +55,13 @@ impl Sessions {
     pub(super) fn unbind(&mut self, session: &SessionId) {
         self.bound.remove(session);
         self.unsubscribed.remove(session);
+    }
+
+    /// The link's own probe has no phone, so it does not count.
+    pub(super) fn add_unsubscribed(&mut self, session: SessionId) {
+        if !features::is_probe(&session) {
+            self.unsubscribed.insert(session);
+        }
     }
 
     pub(super) fn of_mut(&mut self, session: &SessionId) -> Option<&mut Bound> {
@@ -130,7 +137,7 @@ impl LinkActor {
                 self.phones.leave(&session, now);
             } else if !self.may_follow_unasked() {
                 self.phones.leave(&session, now);
-                self.sessions.unsubscribed.insert(session);
+                self.sessions.add_unsubscribed(session);
             }
         }
     }
