@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use lyncpin_node::client::{FrontEnd, RccUser};
+use lyncpin_node::client::{FrontEnd, RccUser, Violation};
 use serde::Serialize;
 
 use super::meter::Meter;
@@ -62,7 +62,12 @@ impl From<&Meter> for Timing {
 
 impl Report {
     pub(super) fn of(tally: &Tally, users: &[RccUser], front_ends: &[FrontEnd]) -> Self {
-        let connections_lost = front_ends.iter().map(FrontEnd::flows_lost).sum();
+        let connections_lost: u64 = front_ends.iter().map(FrontEnd::flows_lost).sum();
+        // A session that moves to the other node skips numbers, also if it keeps its connection (RFC 3261 §12.2.2).
+        let is_explained = |violation: &Violation| {
+            matches!(violation, Violation::CSeqGap { .. })
+                || (connections_lost > 0 && violation.is_explained_by_takeover())
+        };
         let mut violations = BTreeMap::<String, u64>::new();
         let mut examples = BTreeMap::new();
         for user in users {
@@ -71,8 +76,7 @@ impl Report {
                 *violations.entry("not kept".to_owned()).or_default() += lost;
             }
             let found = user.violations();
-            let counted = found.iter().filter(|v| connections_lost == 0 || !v.is_explained_by_takeover());
-            for one in counted {
+            for one in found.iter().filter(|violation| !is_explained(violation)) {
                 *violations.entry(one.name().to_owned()).or_default() += 1;
                 examples.entry(one.name().to_owned()).or_insert_with(|| format!("{}: {one:?}", user.name()));
             }

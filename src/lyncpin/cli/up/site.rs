@@ -279,7 +279,7 @@ impl Site {
         let trunk = self.trunk.as_ref().map(|trunk| trunk.line(serving)).unwrap_or_default();
         let nodes: Vec<String> = (1..)
             .zip(serving)
-            .map(|(id, serves)| format!("node{id} {}", if serves { "serves" } else { "is down" }))
+            .map(|(id, serves)| format!("node{id} {}", if serves { "serves" } else { "does not serve" }))
             .collect();
         let users = match self.users.status().await {
             Ok(status) => format!("{} of {} users", status.signed_in, self.users_count),
