@@ -82,7 +82,7 @@ enum Part {
     Failover,
     /// The same with ten times as many users, and only with `kill -9`.
     FailoverLarge,
-    /// Planned moves, a killed node, a lost link and a lost server at a phone system with a limit of requests a second.
+    /// Planned moves, a killed machine, a lost link and a lost server at a phone system with a limit of requests a second.
     Capacity,
     /// Round trips of a command while one node is lost and the witness is 80 ms away.
     Witness,

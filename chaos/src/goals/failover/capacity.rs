@@ -14,6 +14,7 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use lyncpin::client::{Phase, RccUser, Unanswered};
 use lyncpin::lab::accounts::phone_of;
+use lyncpin::lab::pair::WITNESS;
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::process::Process;
 use lyncpin_lab::pbx::{limit_requests, stop_server};
@@ -54,7 +55,7 @@ pub struct Capacity {
     standby_monitors: Option<bool>,
 }
 
-/// What happens to the node that serves all users, or to the phone system.
+/// What happens to the node that serves all users, to another machine, or to the phone system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Fault {
     /// `lyncpin ctl drain`
@@ -65,6 +66,10 @@ enum Fault {
     Setting,
     /// `kill -9`
     Kill,
+    /// `kill -9` of the node without users
+    KillStandby,
+    /// `kill -9` of the witness
+    KillWitness,
     /// The phone system closes the links of both nodes once.
     Link,
     /// One of two servers closes its connections, and stays away.
@@ -80,6 +85,10 @@ impl Fault {
         matches!(self, Self::Drain | Self::Stop | Self::Setting)
     }
 
+    fn moves_no_session(self) -> bool {
+        matches!(self, Self::KillStandby | Self::KillWitness)
+    }
+
     fn hits_a_server(self) -> bool {
         matches!(self, Self::ServerCloses | Self::ServerSilent | Self::ServersRestart)
     }
@@ -87,7 +96,7 @@ impl Fault {
     /// The time within which every call must be shown. `None`: there is no such goal.
     fn shown_within_ms(self, has_monitors: bool) -> Option<f64> {
         match self {
-            Self::Drain | Self::Stop | Self::Setting => Some(500.0),
+            Self::Drain | Self::Stop | Self::Setting | Self::KillStandby | Self::KillWitness => Some(500.0),
             Self::ServerCloses if has_monitors => Some(1_500.0),
             Self::ServerSilent if has_monitors => Some(6_000.0),
             _ => None,
@@ -169,6 +178,7 @@ impl Capacity {
             match self.standby_monitors {
                 Some(has_monitors) => cases.push((fault, has_monitors)),
                 None if fault.is_planned() => cases.push((fault, false)),
+                None if fault.moves_no_session() => cases.push((fault, true)),
                 None if matches!(fault, Fault::ServerSilent | Fault::ServersRestart) => cases.push((fault, true)),
                 None => cases.extend([(fault, false), (fault, true)]),
             }
@@ -252,6 +262,8 @@ async fn cause(site: &Site, build: &Build, fault: Fault, has_monitors: bool, nod
             site.place.ctl_json(node, &["config", "apply", &file.to_string_lossy()]).await?;
         }
         Fault::Kill => pair.signal(node, "KILL")?,
+        Fault::KillStandby => pair.signal(if node == 1 { 2 } else { 1 }, "KILL")?,
+        Fault::KillWitness => pair.signal(WITNESS, "KILL")?,
         Fault::Link => site.control(Request::Drop { link: SERVERS[0].to_owned() }).await?,
         Fault::ServerCloses => stop(site, SERVERS[0]).await?,
         Fault::ServerSilent => site.control(Request::Freeze { link: SERVERS[0].to_owned(), on: true }).await?,
@@ -362,7 +374,7 @@ fn add_rows(
         // The server had half of the phones.
         let goal = goal_if(fault == Fault::ServerCloses, least_recovery.as_secs_f64() / 2.0 + 2.0);
         add("its phones are followed again, s", goal, |run| run.followed_s);
-    } else if !fault.hits_a_server() && !standby_takes_over {
+    } else if !fault.hits_a_server() && !fault.moves_no_session() && !standby_takes_over {
         let a_tenth_more = (least_recovery.as_secs_f64() * 11.0).round() / 10.0;
         add("all phones are followed again, s", goal_if(!is_kill, a_tenth_more), |run| run.followed_s);
     }
