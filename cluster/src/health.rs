@@ -97,6 +97,8 @@ struct State {
     distant: BTreeMap<u64, Duration>,
     /// The last report of each other voter, and its arrival.
     reports: BTreeMap<u64, (Report, Instant)>,
+    /// The voter whose node was last fenced for its silence, and until when it gets no heartbeats.
+    paused: Option<(u64, Instant)>,
 }
 
 impl State {
@@ -130,7 +132,13 @@ impl Health {
     pub fn sends(&self, to: u64, is_heartbeat: bool) -> bool {
         let state = self.state.lock();
         let gives_way = is_heartbeat && state.waited >= LEADER_STALLS;
-        !(state.is_cut_from(to) || gives_way) || mutant(Mutant::HeartbeatsSuffice)
+        let is_paused = is_heartbeat && state.paused.is_some_and(|(id, until)| id == to && Instant::now() < until);
+        !(state.is_cut_from(to) || gives_way || is_paused) || mutant(Mutant::HeartbeatsSuffice)
+    }
+
+    /// Sends no heartbeats to this voter for a time.
+    pub fn pause_heartbeats(&self, to: u64, pause: Duration) {
+        self.state.lock().paused = Some((to, Instant::now() + pause));
     }
 
     /// Whether this voter answers a message of consensus from that one. A stalled follower refuses appends half of the

@@ -4,8 +4,9 @@
 //! so it stops before they elect a leader. No disk takes part: `replica/appends.rs` gives the reason why that is safe.
 //!
 //! A follower counts from the time at which the leader's message *arrived*. The leader counts the follower's silence
-//! from the sending of the last answered one, which is earlier. So if a message is late and its answer is lost, the
-//! follower may act for up to one lease after its fence. It can commit nothing then. ARCHITECTURE.md lists this gap.
+//! from the sending of the last answered one, which is earlier. So if its answers are lost, the follower may act for up
+//! to one lease after its fence, because the leader's heartbeats pause only then. It can commit nothing meanwhile.
+//! ARCHITECTURE.md lists this gap.
 //!
 //! The next message of a leader does not renew an expired lease: the node may have been fenced meanwhile. It first
 //! applies everything that was committed.

@@ -248,6 +248,9 @@ impl FailureDetector {
                 // With a time limit: one slow fence must not block the detector.
                 match timeout(Duration::from_millis(PROPOSAL_MS), replica.propose_here(command)).await {
                     Ok(Proposed::Reply { reply: Reply::Fenced { moved }, .. }) => {
+                        if let Some(id) = id.filter(|_| !has_left) {
+                            replica.let_lease_expire(id, lease + margin);
+                        }
                         tracing::warn!(
                             %node, %incarnation, moved, why = reason,
                             "a node was fenced: its sessions were taken over"

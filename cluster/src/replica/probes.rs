@@ -58,6 +58,12 @@ impl Replica {
         self.0.lease.is_valid(acked)
     }
 
+    /// Lets the lease of a fenced node expire. If only its answers are lost, heartbeats would still renew that lease,
+    /// while the entry that fences it waits behind an unanswered one. `pause` must be longer than the lease.
+    pub(crate) fn let_lease_expire(&self, voter: u64, pause: Duration) {
+        self.0.health.pause_heartbeats(voter, pause);
+    }
+
     /// Whether this voter's own disk hangs or has failed.
     pub fn has_bad_disk(&self) -> bool {
         matches!(self.0.health.obstacle(), Some(Obstacle::DiskHangs | Obstacle::DiskFails))
