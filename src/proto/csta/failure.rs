@@ -47,13 +47,14 @@ impl Failure {
         [Self::invalid_device_id(), Self::invalid_monitor_object(), Self::object_not_known()].contains(self)
     }
 
-    /// Whether the switch has too much work at present, so that the same request may soon succeed.
+    /// Whether the switch has too much work at present, or is restarting, so that the same request may soon succeed.
     #[doc(hidden)]
     pub fn means_busy(&self) -> bool {
         let busy = [
             Self::resource_busy(),
             Self::internal_resource_busy(),
             Self::network_busy(),
+            Self::resource_out_of_service(),
             Self::outstanding_req_limit_exceeded(),
             // Its name in TSAPI, which Avaya's servers build on.
             Self::SubscribedResource("outstandingRequestLimitExceeded".to_owned()),

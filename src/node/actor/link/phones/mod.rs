@@ -606,7 +606,7 @@ impl Phones {
     /// A refusal makes the sessions wait before they ask again, and shows the fault to their users and in the status.
     fn refuse_if_flapping(&mut self, device: &Arc<str>, now: Moment) {
         if self.all.get(device).is_some_and(|phone| phone.is_flapping(now)) {
-            self.refused(device, &Ok(Outcome::Failed(Failure::resource_out_of_service())), now);
+            self.refused(device, &Ok(Outcome::Failed(Failure::resource_generic())), now);
         }
     }
 

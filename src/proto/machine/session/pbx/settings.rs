@@ -3,7 +3,7 @@
 
 use super::super::{Context, Session};
 use super::BUSY_RETRY;
-use crate::csta::{DeviceRef, Event, EventBody, FORWARDING_TYPES, Failure, Outcome, Service};
+use crate::csta::{DeviceRef, Event, EventBody, FORWARDING_TYPES, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::effect::Effect;
 use crate::machine::service_request::ServiceId;
@@ -115,7 +115,7 @@ impl Session {
     pub(super) fn on_setting_read(&mut self, cx: Context<'_>, answer: Option<Outcome>, effects: &mut Vec<Effect>) {
         let Some(answer) = answer else { return self.retry_reading(cx.now) };
         if let Outcome::Failed(failure) = &answer
-            && (failure.means_busy() || *failure == Failure::resource_out_of_service())
+            && failure.means_busy()
         {
             return self.retry_reading(cx.now);
         }
