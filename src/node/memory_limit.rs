@@ -1,8 +1,8 @@
 //! Whether users and contacts fit into the memory that a voter may use. A refused import or file is better than a node
 //! that is killed at each start.
 //!
-//! The estimates are peaks until the phone book is made, with the allocator's reserves. docs/reference/measurements.md
-//! has measurements.
+//! The estimates are peaks until the phone book is made, with the allocator's reserves. benches/import_memory.py
+//! measures them.
 
 use std::fs;
 use std::path::Path;
