@@ -8,12 +8,14 @@ the Unix socket that the first line of output names; its answer is a line of JSO
   phone 5101~b plain      plug in one phone by name; this one is a further contact of the endpoint 5101
   baresip 5101            start the softphone baresip as a phone
   5101 dial 5102          a person at a phone: dial, answer, hold, resume, hangup, digits 12, transfer 5103, join, state,
-                          mode busy, forward 5103, name Bob, becomes 0309999, register, unregister
+                          mode busy, forward 5103, name Bob, becomes 0309999, register, register 2, unregister
+  5101 moves 127.1.0.2    baresip unregisters, and registers at the Asterisk with this address; `5101 quits` ends it
   outside dial 5101       a call from outside
   outside:0301 dial 5101  the same from one person outside, who also gets the calls to that number
   storm 5100 100, calm    hundred phones call each other at the same moment, later they hang up
   dialled                 how often each outside number was called
   relayed                 the actions, functions and applications that were sent to the manager's second port, see relay.py
+  actions                 how many actions of each kind that port has had, and how many have named each number
   damage Hangup 5101      at that port, the phone's next event of this kind lacks its channel's id
   states                  what every phone's calls are doing
   channels                Asterisk's state of every call
@@ -21,6 +23,7 @@ the Unix socket that the first line of output names; its answer is a line of JSO
   unload res_pjsip_notify a module of Asterisk; `load` undoes it
   cli core show uptime    any command of Asterisk's own command line
   kill, stop, start, freeze, continue
+  expire 5101 5102        while Asterisk is stopped, the registrations of these phones expire
   @2 5101 dial 5102       the same at the second node
 """
 

@@ -3,8 +3,10 @@
 import asyncio
 import shutil
 import signal
+import sqlite3
 import subprocess
 import time
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -116,6 +118,11 @@ class Node:
         while not all(phone.is_registered for phone in phones):
             await asyncio.sleep(0.01)
 
+    def expire(self, names: list[str]) -> None:
+        """Asterisk stores registrations, so it has them again after a restart, unless it was stopped for longer than they last."""
+        with closing(sqlite3.connect(self.folder / "var/astdb.sqlite3")) as astdb, astdb:
+            astdb.executemany("DELETE FROM astdb WHERE key GLOB ?", [(f"/registrar/contact/{one};*",) for one in names])
+
     async def channels(self) -> list[dict[str, str]]:
         """Asterisk's state of every channel."""
         found = []
@@ -175,6 +182,12 @@ class Node:
                 return self.wire.dialled
             case "relayed", []:
                 return {"names": sorted(self.relay.names), "without_channel": sorted(self.relay.without_channel)}
+            case "actions", []:
+                return {"kinds": self.relay.counts, "extensions": self.relay.extensions}
+            case "expire", [*names] if not self.process:
+                return self.expire(names)
+            case name, ["quits"] if name in self.softphones:
+                return await self.softphones.pop(name).quit()
             case "damage", [event, name]:
                 return self.relay.damage(event, name)
             case "cli", [*words]:

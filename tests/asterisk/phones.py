@@ -332,6 +332,8 @@ class Phone:
                     call.end()
             case "register", []:
                 self.register(3600)
+            case "register", [seconds]:
+                self.register(int(seconds))
             case "restarted", [port]:  # its registration from that port has not expired
                 self.old_port = int(port)
                 self.register(3000)

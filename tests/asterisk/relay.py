@@ -5,12 +5,14 @@ It can also damage an event, because Asterisk itself sends none that cannot be r
 
 import asyncio
 import re
+from collections import Counter
 
 PORT = 5040
 # `CHANNEL` is many functions in one, so its argument belongs to its name. `DIALPLAN_EXISTS` is safe only with one argument.
 FUNCTION = re.compile(r"CHANNEL\([^)]*\)|DIALPLAN_EXISTS\([^)]*,|[A-Z_]+(?=\()")
 # Text that Asterisk could expand. It counts as a name, except in the fixed extensions of the gateway's own context.
 EXPANSION = re.compile(r"\$[{\[].*")
+EXTENSION = re.compile(r"(?<!\d)\d{4}(?!\d)")
 
 
 class Relay:
@@ -19,6 +21,9 @@ class Relay:
         self.names: set[str] = set()
         # The functions that Asterisk has run on a dummy channel, or on none.
         self.without_channel: set[str] = set()
+        # The number of actions, by their kind and by the extensions that they name.
+        self.counts: Counter[str] = Counter()
+        self.extensions: Counter[str] = Counter()
         # For each connection, how the event that it is to damage begins.
         self.to_damage: dict[asyncio.StreamWriter, re.Pattern[bytes] | None] = {}
 
@@ -34,6 +39,8 @@ class Relay:
 
     def note(self, action: str) -> None:
         fields = [line.partition(": ")[::2] for line in action.split("\r\n")]
+        self.counts[dict(fields).get("Action", "")] += 1
+        self.extensions.update({one for key, value in fields if key != "ActionID" for one in EXTENSION.findall(value)})
         for key, value in fields:
             functions = FUNCTION.findall(value) if key in ("Variable", "Variables", "Data", "ApplicationData") else []
             self.names.update(functions)

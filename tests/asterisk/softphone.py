@@ -23,6 +23,7 @@ class Softphone:
     def __init__(self, name: str, host: str, folder: Path, has_registrar: bool = True) -> None:
         """Without a registrar it listens at port 5060 itself."""
         self.account, self.host, self.folder, self.has_registrar = name.partition("~")[0], host, folder, has_registrar
+        self.registrar = host
         self.calls: dict[str, dict[str, str]] = {}
         self.registered = asyncio.Event()
         self.process: asyncio.subprocess.Process | None = None
@@ -30,7 +31,7 @@ class Softphone:
         self.listening: asyncio.Task[None]
 
     def configure(self, port: int) -> None:
-        self.folder.mkdir()
+        self.folder.mkdir(exist_ok=True)
         settings = [
             "module_path /usr/lib/baresip/modules",
             *(f"module {name}.so" for name in ["g711", "aubridge"]),
@@ -64,8 +65,25 @@ class Softphone:
                 except ConnectionError:
                     await asyncio.sleep(0.02)
             self.listening = asyncio.create_task(self.listen(events))
-            self.send("uanew", f"<sip:{self.account}@{self.host}>;regint={3600 if self.has_registrar else 0}")
-            await self.registered.wait()
+            await self.register()
+
+    async def register(self) -> None:
+        self.registered.clear()
+        self.send("uanew", f"<sip:{self.account}@{self.registrar}>;regint={3600 if self.has_registrar else 0}")
+        await self.registered.wait()
+
+    async def move(self, registrar: str) -> None:
+        """Returns when it has registered there. It unregisters at the former one."""
+        former, self.registrar = self.registrar, registrar
+        async with asyncio.timeout(STARTS_WITHIN):
+            await self.register()
+        self.send("uadel", f"sip:{self.account}@{former}")
+
+    async def quit(self) -> None:
+        """It unregisters first."""
+        if self.process:
+            self.process.terminate()
+            await self.process.wait()
 
     async def stop(self) -> None:
         if self.process and self.process.returncode is None:
@@ -101,6 +119,8 @@ class Softphone:
         """Carries out one command of a person at this phone; a text is an error. A held call has the state `up`."""
         if command == "state":
             return {"calls": list(self.calls.values())}
+        if command == "moves":
+            return await self.move(*arguments)
         if command not in COMMANDS:
             return f"{command!r} is no command of baresip"
         self.send(COMMANDS[command], " ".join(arguments))

@@ -138,7 +138,9 @@ def trunk() -> Iterator[Job]:
 
 def systems() -> list[Job]:
     jobs = [suite("systems", system) for system in SYSTEMS]
-    jobs += [suite("systems", name, f"{name}.py") for name in ["countries", "dialling", "origins"]]
+    jobs += [suite("systems", name, f"{name}.py") for name in ["countries", "dialling", "origins", "spare"]]
+    # `chaos goals asterisk` runs this measurement.
+    jobs.append(suite("systems", "spare_goal", "spare_goal.py", is_usual=False))
     return [replace(job, load=SYSTEM_LOAD) for job in jobs]
 
 
@@ -182,6 +184,7 @@ def table() -> list[Job]:
         ),
         # The calls of a day are shorter than the delays of a saturated node.
         *(replace(suite("systems", system, "day.py"), subject="day", load=ALONE) for system in SYSTEMS),
+        replace(suite("systems", "spare", "spare_day.py"), subject="day", load=ALONE),
         Job("old_tls", ["tests/setup/old_tls.py", "target/ci/lyncpin"], after=READY, needs="rust", is_isolated=True),
         suite("people"),
         suite("admin_page", "views"),

@@ -2,6 +2,7 @@
 
 import socket
 import threading
+import time
 import xml.etree.ElementTree as ET
 from collections.abc import Iterable
 from contextlib import suppress
@@ -122,6 +123,8 @@ class Client:
         self.receiving, self.last_received = threading.Lock(), -1
         # The state of each call, in the words of the phone page.
         self.calls: dict[str, str] = {}
+        # When it last began to show an incoming call, since 1970.
+        self.rang = 0.0
         self.events: list[str] = []
         # The events as they have arrived.
         self.documents: list[ET.Element] = []
@@ -220,6 +223,8 @@ class Client:
             calls[call] = (
                 "failed" if name == "FailedEvent" else STATES.get(local, "talking" if is_talking else "ringing")
             )
+        if calls.get(call) == "incoming" and call not in self.calls:
+            self.rang = time.time()
         self.calls = calls
 
     def parties(self) -> set[str]:

@@ -1,5 +1,6 @@
 """The parts that the Python suites and benchmarks share: waiting, HTTP, processes and the labs."""
 
+import copy
 import json
 import os
 import signal
@@ -156,16 +157,32 @@ class Asterisk(Lab):
     def __init__(self, phones: int, *options: str) -> None:
         super().__init__("asterisk/lab.py", "--first", "5101", "--numbers", str(phones), *options)
         self.asking = threading.Lock()
-        [node] = json.loads(self.read())["nodes"]
-        self.host, self.folder = node["host"], Path(node["folder"])
-        # As in the guide. The Rust tests use the lab without this setting.
-        with (self.folder / "etc/manager.conf").open("a") as file:
-            file.write("\n[general](+)\nchannelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres),EXTTOCALL\n")
-        self.ask("cli manager reload")
+        self.described = json.loads(self.read())["nodes"]
+        self.number = 1
+        for server in self.servers():
+            # As in the guide. The Rust tests use the lab without this setting.
+            with (server.folder / "etc/manager.conf").open("a") as file:
+                file.write("\n[general](+)\nchannelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres),EXTTOCALL\n")
+            server.ask("cli manager reload")
+
+    @property
+    def host(self) -> str:
+        return str(self.described[self.number - 1]["host"])
+
+    @property
+    def folder(self) -> Path:
+        return Path(self.described[self.number - 1]["folder"])
+
+    def servers(self) -> list["Asterisk"]:
+        """Each Asterisk of a lab with the option `--nodes`."""
+        servers: list[Asterisk] = [copy.copy(self) for _ in self.described]
+        for number, server in enumerate(servers, 1):
+            server.number = number
+        return servers
 
     def ask(self, line: str) -> Any:
         with self.asking:
-            print(line, file=self.process.stdin, flush=True)
+            print(f"@{self.number} {line}", file=self.process.stdin, flush=True)
             return json.loads(self.read())["ok"]
 
     def phone_is(self, phone: str, *states: str) -> None:

@@ -21,23 +21,16 @@ from random import Random
 from typing import Any
 
 from day_judge import Judge
-from day_phones import TEAMS, phones_of
+from day_phones import TEAMS, LoggedCall, phones_of
 from day_team import Team, stories
 from lync import Client
-from office import Office, Page, shows
+from office import ASTERISK_KEYS, Office, Page, shows
 from phone_systems import PHONES, SYSTEMS, A, Genesys, RealAsterisk
 from rig import NODES, NotYet, until
 from suite import run_cases
 
 # The freeze is longer than a lease. Afterwards the node has time to report what it has missed.
 FREEZE_S, AWAKE_S = 8.0, 2.0
-ASTERISK_KEYS: dict[str, object] = {
-    "park_number": "700",
-    "queues": ["600"],
-    "queue_log_in_code": "*45",
-    "queue_pause_code": "*46",
-    "side_effects": ["answer", "resume", "transfer"],
-}
 
 
 class Day:
@@ -107,13 +100,16 @@ class Day:
         process.send_signal(signal.SIGCONT)
         time.sleep(AWAKE_S)
 
+    def record(self) -> dict[str, LoggedCall]:
+        return self.phones.record()
+
     def judge(self) -> Judge:
         """First the phone system must have recorded what the stories meant."""
         meant = {customer: call for team in self.teams for customer, call in team.meant.items()}
         told = {customer: story for team in self.teams for customer, story in team.stories.items()}
 
         def is_recorded() -> bool:
-            record = self.phones.record()
+            record = self.record()
             for customer in meant.keys() | record.keys():
                 if record.get(customer) != meant.get(customer):
                     raise NotYet(
@@ -123,10 +119,9 @@ class Day:
 
         until("the phone system has recorded each story", is_recorded)
         consultations = sum(team.unanswered_consultations for team in self.teams)
-        return Judge(self.office.crm, self.pages, self.phones.record(), told, consultations)
+        return Judge(self.office.crm, self.pages, self.record(), told, consultations)
 
-    def run(self, failovers: int) -> None:
-        self.split_teams()
+    def work(self, failovers: int) -> None:
         if not failovers:
             self.shift()
         for failover in range(failovers):
@@ -139,6 +134,10 @@ class Day:
             else:
                 self.until_standing_by()
                 self.shift(fault)
+
+    def run(self, failovers: int) -> None:
+        self.split_teams()
+        self.work(failovers)
         self.until_ready()
         judge = self.judge()
         lost = [customer for customer, call in judge.calls.items() if call.owed_by()]

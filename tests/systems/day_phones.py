@@ -6,7 +6,6 @@ A customer is an E.164 number, and calls once.
 import csv
 import json
 import re
-import shutil
 import tempfile
 import threading
 import time
@@ -18,7 +17,7 @@ from pathlib import Path
 from random import Random
 
 from phone_systems import PHONES, Avaya, Cisco, Genesys, RealAsterisk, Simulated, System
-from rig import until
+from rig import Asterisk, until
 
 # The members of each group, in the order in which they are hunted.
 TEAMS = list(zip(PHONES[::2], PHONES[1::2], strict=True))
@@ -131,8 +130,8 @@ class AsteriskPhones(Phones):
 
     PROVIDER = "1234567"
 
-    def __init__(self, system: RealAsterisk, seed: int) -> None:
-        self.lab, self.seed = system.lab, seed
+    def __init__(self, lab: Asterisk, seed: int) -> None:
+        self.lab, self.seed = lab, seed
         # One call is parked at a time, so it gets the first space.
         self.parking = threading.Lock()
 
@@ -222,8 +221,13 @@ class AsteriskPhones(Phones):
 
     def record(self) -> dict[str, LoggedCall]:
         # The copy stays with the files of a failed job.
-        copy = shutil.copy(self.lab.folder / "log/cel-custom/Master.csv", Path(tempfile.gettempdir()) / "cel.csv")
-        rows = list(csv.reader(Path(copy).read_text().splitlines()))
+        log, copy = (
+            self.lab.folder / "log/cel-custom/Master.csv",
+            Path(tempfile.gettempdir(), f"cel{self.lab.number}.csv"),
+        )
+        # A server has the file only after its first call.
+        copy.write_text(log.read_text() if log.exists() else "")
+        rows = list(csv.reader(copy.read_text().splitlines()))
         related = related_ids(rows)
         by_channel: dict[str, LoggedCall] = {}
         calls: dict[str, LoggedCall] = {}
@@ -447,7 +451,7 @@ class CiscoPhones(DoublePhones):
 
 def phones_of(system: System, seed: int) -> Phones:
     if isinstance(system, RealAsterisk):
-        return AsteriskPhones(system, seed)
+        return AsteriskPhones(system.lab, seed)
     if isinstance(system, Cisco):
         return CiscoPhones(system, seed)
     assert isinstance(system, Simulated)

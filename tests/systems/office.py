@@ -1,15 +1,15 @@
 """A pair at one phone system, with Lync users, a phone page and a CRM. tests/run ends the processes."""
 
 import itertools
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import Any
 
 from crm import PORT, Crm
 from gateway import Gateway, page_token
 from lync import EVERY_S, Client, FrontEnd, Refused
-from phone_systems import PHONES, A, System
-from rig import NODES, PASSWORD, VOTERS, NotYet, exchange, until
+from phone_systems import A, System
+from rig import NODES, PASSWORD, VOTERS, NotYet, Processes, exchange, until
 
 NODE = """
 [phone_page]
@@ -19,6 +19,14 @@ listen = ["tcp://127.0.0.1:808{voter}"]
 contacts_file = "contacts.csv"
 """
 DIAL_PLAN = {"country_code": "49", "area_code": "89", "company_number": "+4989123", "extension_digits": 4}
+# The keys of a link to Asterisk for the front desk, and for queues that call their agents directly.
+ASTERISK_KEYS: dict[str, object] = {
+    "park_number": "700",
+    "queues": ["600"],
+    "queue_log_in_code": "*45",
+    "queue_pause_code": "*46",
+    "side_effects": ["answer", "resume", "transfer"],
+}
 RECEIVER = {
     "name": "crm",
     "url": f"http://127.0.0.1:{PORT}/calls",
@@ -90,11 +98,12 @@ class Office:
     def __init__(
         self,
         folder: Path,
-        system: type[System],
+        system: Callable[[Processes], System],
         is_pair: bool = True,
         link: Mapping[str, object] = {},
         with_password: Collection[str] = (A,),
         is_imported: bool = False,
+        pace: str = "wan",
     ) -> None:
         """A single node applies settings at once, because it waits for no other. `link` adds keys to those of the guide."""
         self.services = Gateway(folder, VOTERS if is_pair else [1], served, restarts=True, has_tls=is_pair)
@@ -109,7 +118,7 @@ class Office:
             mount = f'mount --bind {folder}/run{voter} {folder}/run && exec "$@"'
             self.services.launchers[voter] = ["unshare", "--mount", "sh", "-c", mount, "-"]
             self.services.write(
-                voter, NODE.format(voter=voter), "stored_settings = true", 'name = "office"\npace = "wan"'
+                voter, NODE.format(voter=voter), "stored_settings = true", f'name = "office"\npace = "{pace}"'
             )
         self.system = system(self.services)
         self.services.start_missing()
@@ -117,7 +126,7 @@ class Office:
         calls = {"watch": True, "list": "full", **self.system.calls}
         self.save(
             {
-                "cti": [self.link],
+                "cti": [self.link, *({**self.link, **keys} for keys in self.system.further_links)],
                 "calls": calls,
                 "dial_plan": {**DIAL_PLAN, **self.system.dial_plan},
                 "webhooks": {"receivers": [RECEIVER]},
@@ -126,7 +135,7 @@ class Office:
         if is_imported:
             self.import_from_freepbx()
         else:
-            for phone in PHONES:
+            for phone in self.system.phones:
                 person = {"name": f"Person {phone}", "device": phone, "user": f"sip:{phone}@contoso.com"}
                 self.admin("POST", "people", person | ({"password": PASSWORD} if phone in with_password else {}))
         self.lync = {
@@ -138,7 +147,7 @@ class Office:
     def import_from_freepbx(self) -> None:
         """The columns are those of the Bulk Handler. Each person then accepts an invitation."""
         table = "extension,password,name,voicemail,outboundcid,sipname,tech,dial,description,voicemail_email\n"
-        for phone in PHONES:
+        for phone in self.system.phones:
             table += f"{phone},,Person {phone},default,,,pjsip,PJSIP/{phone},Desk,{phone}@contoso.com\n"
         self.admin("POST", "users/import", table.encode())
         for invitation in self.admin("POST", "invitations", {})["invitations"]:

@@ -4,7 +4,7 @@ import socket
 import subprocess
 import threading
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
@@ -33,6 +33,9 @@ class System(ABC):
     link: Mapping[str, object]
     dial_plan: Mapping[str, object] = {}
     calls: Mapping[str, object] = {}
+    # For each further link, the keys in which it differs from the first one.
+    further_links: Sequence[Mapping[str, object]] = ()
+    phones: Sequence[str] = PHONES
 
     @abstractmethod
     def __init__(self, processes: Processes) -> None: ...
@@ -88,9 +91,9 @@ class RealAsterisk(System):
     guide, cannot = "asterisk.md", (ADD,)
     unloaded: tuple[str, ...] = ()
 
-    def __init__(self, processes: Processes) -> None:
-        self.lab = Asterisk(len(PHONES))
-        self.lab.ask(f"phones {A} {len(PHONES)}")
+    def __init__(self, processes: Processes, servers: int = 1) -> None:
+        self.lab = Asterisk(len(self.phones), "--nodes", str(servers))
+        self.lab.ask(f"phones {A} {len(self.phones)}")
         # The lab's own connection has the usual port.
         self.link = {
             "address": f"ami://lyncpin@{self.lab.host}:5040",
