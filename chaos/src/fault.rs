@@ -46,6 +46,7 @@ faults! {
     RestartWithoutLink = "node restarted while its links are refused",
     ServerCloses = "one server of the PBX closes and refuses its links",
     ServerSilent = "one server of the PBX goes silent",
+    ServerDoesNotServe = "one server of the PBX answers, but does not serve its phones",
     NameServerSilent = "first name server silent, links closed",
     NameServersSilent = "all name servers silent, links closed",
     Delay = "packets delayed",
@@ -122,7 +123,7 @@ impl Kind {
             Self::Intruders | Self::Slowloris | Self::Torture => Some(150),
             Self::NameServerSilent => Some(1_000),
             Self::NameServersSilent => Some(2_000),
-            Self::ServerCloses => Some(1_500),
+            Self::ServerCloses | Self::ServerDoesNotServe => Some(1_500),
             Self::ServerSilent => Some(6_000),
             _ => self.handover_ms(),
         }
@@ -145,7 +146,7 @@ impl Kind {
     }
 
     pub fn hits_a_server(self) -> bool {
-        matches!(self, Self::ServerCloses | Self::ServerSilent)
+        matches!(self, Self::ServerCloses | Self::ServerSilent | Self::ServerDoesNotServe)
     }
 
     pub fn silences_names(self) -> bool {

@@ -10,6 +10,12 @@ use super::pbx::{CallSeen, Entry, PAGE_MAX, Reply, Request};
 #[derive(Clone)]
 pub struct PbxControl(ControlClient);
 
+/// Replaces the habits of the PBX behind this control port. `habits`: the members of the line `{"op":"habits"}`.
+pub async fn set_habits(pbx: &PbxControl, mut habits: serde_json::Value) -> io::Result<Reply> {
+    habits["op"] = "habits".into();
+    pbx.0.ask(&habits).await
+}
+
 impl PbxControl {
     pub fn at(address: SocketAddr) -> Self {
         Self(ControlClient::at(address))

@@ -82,7 +82,8 @@ pub fn check(history: &History) -> Checked {
     let mut returns: BTreeMap<(&str, Option<&str>, Actor), usize> = BTreeMap::new();
     let faults = history.faults();
     // In these runs a link also follows the other node's phones: as a standby, or because its stops are still queued.
-    let has_spare_monitors = history.run.is_simulated && matches!(&*history.run.scenario, "capacity" | "servers");
+    let has_spare_monitors =
+        history.run.is_simulated && matches!(&*history.run.scenario, "capacity" | "servers" | "unserved");
     let has_watches = watched::observations(history).next().is_some();
     let mut only_watched: BTreeSet<&str> = watched::phones(history).collect();
     let page_calls = history.operations().filter(|(_, operation)| operation.op == PAGE_CALL);

@@ -100,7 +100,7 @@ const CHECKS: &[Check] = &[
     ("I30", "a call in which nothing has changed causes no event, whatever node or link fails", unchanged::check),
     ("I31", "a planned move hides no call: each is shown within 0.5 s, however slow the PBX is", planned_moves::check),
     ("I32", "every signed-in phone is monitored, or its node reports it as not monitored", monitors::check),
-    ("I33", "if another server of the PBX answers, every phone is followed again in time", servers::check),
+    ("I33", "if any server of the PBX serves a phone, that phone is followed in time", servers::check),
 ];
 
 /// How long the machine itself was stalled between these two times. A stall is recorded at its end.

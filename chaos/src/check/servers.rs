@@ -1,13 +1,14 @@
-//! I33: if a server of the PBX fails and another one answers, every phone is followed again in time. So each call that
+//! I33: if a server of the PBX fails and another one serves its phones, every phone is followed again in time. So each call that
 //! rings after that time reaches its client within half a second.
 //!
 //! | fault | the time, from its beginning |
 //! |---|---|
 //! | a server closes its connections | 1.5 s |
 //! | a server goes silent | 6 s |
+//! | a server answers, but refuses phones or reports them as out of service | 1.5 s |
 //! | a node fails, too | 3 s |
 //!
-//! The time for the requests that monitor all phones is added, unless standby monitors were ready. If servers flap, a
+//! The time for the requests that monitor all phones is added, unless standby monitors were ready for a lost server. If servers flap, a
 //! hold-down may keep the sessions at the lost one, so the time counts from its return.
 
 use std::ops::Range;
@@ -31,7 +32,7 @@ pub fn check(history: &History) -> Checked {
     }
     let excused = Vec::from_iter(faults.iter().map(|fault| excused_by(fault, &faults, history)));
     let is_promised = |at_us| at_us >= faults[0].began_us && !excused.iter().any(|span| span.contains(&at_us));
-    calls_are_shown(history, is_promised, "a server answers")
+    calls_are_shown(history, is_promised, "a server serves the phone")
 }
 
 /// The time in which a call may begin without being shown at once.
@@ -43,9 +44,11 @@ fn excused_by(fault: &FaultSeen, faults: &[FaultSeen], history: &History) -> Ran
     let mut until_us = fault.began_us + within_us;
     // If the server returns before its sessions have left, their monitors are started again.
     let mut needs_requests = !history.run.has_standby_monitors || !fault.contains(until_us, 0, 0);
+    needs_requests |= fault.kind == Kind::ServerDoesNotServe;
     for other in faults.iter().filter(|other| other.fault != fault.fault) {
+        let held_us = if other.kind == Kind::ServerDoesNotServe { 0 } else { HELD_DOWN_US };
         needs_requests |= other.contains(fault.began_us, within_us, SPREAD_US);
-        if fault.kind.hits_a_server() && other.kind.hits_a_server() && other.contains(fault.began_us, 0, HELD_DOWN_US) {
+        if fault.kind.hits_a_server() && other.kind.hits_a_server() && other.contains(fault.began_us, 0, held_us) {
             until_us = fault.healed_us.unwrap_or(fault.began_us) + within_us;
         }
     }

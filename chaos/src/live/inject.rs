@@ -245,7 +245,7 @@ impl Injection {
             Kind::PbxSlow | Kind::PbxDrops | Kind::PbxTwice | Kind::PbxFreeze | Kind::PbxRestart => {
                 (self.proof, self.undo) = pbx_faults::inject(site, self.kind, rng).await?;
             }
-            Kind::ServerCloses | Kind::ServerSilent => {
+            Kind::ServerCloses | Kind::ServerSilent | Kind::ServerDoesNotServe => {
                 (self.proof, self.undo) = link_faults::fail_server(site, self.kind).await?;
             }
             Kind::CentreSwitchover | Kind::PoolRestart | Kind::PoolLoss | Kind::PoolCut => {

@@ -5,6 +5,8 @@ use std::time::Duration;
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::pbx_control::PbxControl;
 use lyncpin_lab::pbx::stop_server;
+use lyncpin_lab::pbx_control::set_habits;
+use serde_json::json;
 use tokio::time::sleep;
 
 use super::LiveError;
@@ -36,9 +38,17 @@ pub async fn inject(site: &mut Site, kind: Kind, node: u32, rng: &mut Rng) -> Re
 /// Fails the links of both nodes to one server. The second server goes silent, because the first one's sessions move there.
 pub async fn fail_server(site: &Site, kind: Kind) -> Result<(Proof, Undo), LiveError> {
     let proof = Proof::Rises(links_lost, links_lost(site), "times a node has logged that a link is down");
+    let mut undo = Undo::Pbx(vec![Request::Heal { link: None }]);
+    if kind == Kind::ServerDoesNotServe {
+        set_habits(&site.pbx_control()?, json!({ "links_without_licences": ["n1cm1", "n2cm1"] })).await?;
+        undo = Undo::Habits;
+    }
     for node in [1, 2] {
         let requests = match kind {
             Kind::ServerCloses => stop_server(&format!("n{node}cm1")),
+            Kind::ServerDoesNotServe => {
+                vec![Request::Restart { link: Some(format!("n{node}cm1")), forget_calls: false }]
+            }
             _ => vec![Request::Freeze { link: format!("n{node}cm2"), on: true }],
         };
         for request in requests {
@@ -47,7 +57,7 @@ pub async fn fail_server(site: &Site, kind: Kind) -> Result<(Proof, Undo), LiveE
             }
         }
     }
-    Ok((proof, Undo::Pbx(vec![Request::Heal { link: None }])))
+    Ok((proof, undo))
 }
 
 /// Closes the links of both nodes once, so that each must look up the PBX again and no handover hides a failure.

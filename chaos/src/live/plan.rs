@@ -108,6 +108,7 @@ scenarios! {
     "pbx", "the PBX answers late, drops answers, answers twice, freezes, restarts", [
         (PbxSlow, NoNode), (PbxDrops, NoNode), (PbxTwice, NoNode), (PbxFreeze, NoNode), (PbxRestart, NoNode)];
     "servers", "one server of the PBX closes its links, and later the other one goes silent", [(ServerCloses, NoNode), (ServerSilent, NoNode)];
+    "unlicensed", "one server of the PBX restarts without its licences, and refuses every monitor", [(ServerDoesNotServe, NoNode)];
     "flood", "OPTIONS as fast as four connections take them", [(Flood, NoNode)];
     "slow-reader", "one front end reads slowly, another one only after it has written 10 MB", [(SlowReader, NoNode)];
     "phone-page", "six people dial on the phone page, behind the example HAProxy; the owner is killed, frozen and stopped", [

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx_control::set_habits;
+use serde_json::json;
 use tokio::task::JoinHandle;
 
 use super::config::{self, Validity};
@@ -35,6 +37,7 @@ pub enum Undo {
     Balancer,
     BalancerContinue,
     Pbx(Vec<Request>),
+    Habits,
     /// Refuses links again and again, until it is stopped.
     Flapping(JoinHandle<()>),
 }
@@ -108,6 +111,7 @@ impl Undo {
                 let _ = task.await;
                 site.pbx.control(Request::Heal { link: None }).await;
             }
+            Self::Habits => drop(set_habits(&site.pbx_control()?, json!({})).await?),
             Self::Pbx(requests) => {
                 for request in requests {
                     site.pbx.control(request).await;

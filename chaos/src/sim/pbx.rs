@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::csta::{Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
+use lyncpin::csta::{DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
 use lyncpin::lab::pbx::{Due, Model, ModelOptions};
 use lyncpin::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 use lyncpin_lab::pbx::RequestLimit;
@@ -78,12 +78,38 @@ impl RestartNotice {
     pub const ALL: [Self; 4] = [Self::StatusFirst, Self::StopsFirst, Self::OnlyStatus, Self::OnlyStops];
 }
 
+/// How a server fails to serve its phones, while it answers all requests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Defect {
+    /// It ends its monitors and refuses every service, as an AES does without licences.
+    NoLicences,
+    /// The same with a temporary error, as a server does that has lost its switch and does not report that.
+    NoSwitch,
+    /// It grants monitors, but reports the phones as out of service, as a CTIManager does during an upgrade.
+    OutOfService,
+}
+
+impl Defect {
+    pub const ALL: [Self; 3] = [Self::NoLicences, Self::NoSwitch, Self::OutOfService];
+
+    /// `None`: the service works.
+    fn refusal(self, service: &Service) -> Option<Failure> {
+        match (self, service) {
+            (_, Service::MonitorStop { .. }) | (Self::OutOfService, Service::MonitorStart { .. }) => None,
+            (Self::NoLicences, _) => Some(Failure::resource_limit_exceeded()),
+            (Self::NoSwitch, _) => Some(Failure::resource_out_of_service()),
+            (Self::OutOfService, _) => Some(Failure::device_out_of_service()),
+        }
+    }
+}
+
 /// A message to the task that runs the PBX.
 enum Post {
     Open { origin: Origin, port: Port, opened: oneshot::Sender<Connection> },
     Send(Sent),
     Close { link: u64 },
     SetWay { route: Route, way: Way },
+    SetDefect { server: u64, defect: Option<Defect> },
     Ring { device: String },
     HangUp { device: String },
     SwitchStops(RestartNotice),
@@ -126,6 +152,8 @@ struct State {
     monitors: BTreeMap<String, Monitor>,
     links: BTreeMap<u64, Link>,
     ways: BTreeMap<Route, Way>,
+    /// By server.
+    defects: BTreeMap<u64, Defect>,
     /// Attempts to connect over a silent way.
     unanswered: Vec<oneshot::Sender<Connection>>,
     next_xref: u64,
@@ -216,6 +244,7 @@ impl Pbx {
             monitors: BTreeMap::new(),
             links: BTreeMap::new(),
             ways: BTreeMap::new(),
+            defects: BTreeMap::new(),
             unanswered: Vec::new(),
             next_xref: 1,
             next_link: 1,
@@ -255,6 +284,12 @@ impl Pbx {
         self.port.post(Post::SwitchStops(notice));
         sleep(lasts).await;
         self.port.post(Post::SwitchReturns);
+    }
+
+    pub async fn impair(&self, server: u64, defect: Defect, lasts: Duration) {
+        self.port.post(Post::SetDefect { server, defect: Some(defect) });
+        sleep(lasts).await;
+        self.port.post(Post::SetDefect { server, defect: None });
     }
 
     /// The devices that have a monitor on an open link of this machine.
@@ -338,6 +373,7 @@ impl State {
                 Way::Silent => self.unanswered.push(opened),
             },
             Post::Send(sent) => self.forward(sent, agenda),
+            Post::SetDefect { server, defect } => self.set_defect(server, defect, agenda),
             Post::Ring { device } => {
                 log_line!(self.run_log, "PBX   {device} rings");
                 let applied = self.model.ring(&device, Some("+14165550199"));
@@ -373,6 +409,35 @@ impl State {
                 }
             }
         }
+    }
+
+    fn defect_at(&self, link: u64) -> Option<Defect> {
+        self.defects.get(&self.links.get(&link)?.route.server).copied()
+    }
+
+    fn set_defect(&mut self, server: u64, defect: Option<Defect>, agenda: &mut Agenda) {
+        self.defects.remove(&server);
+        self.defects.extend(defect.map(|defect| (server, defect)));
+        for xref in Vec::from_iter(self.monitors.keys().cloned()) {
+            if self.links.get(&self.monitors[&xref].link).is_some_and(|link| link.route.server == server) {
+                self.report_service(xref, agenda);
+            }
+        }
+    }
+
+    /// Reports to a monitor whether its server serves the phone.
+    fn report_service(&mut self, xref: String, agenda: &mut Agenda) {
+        let Monitor { device, link } = &self.monitors[&xref];
+        let (device, link) = (DeviceRef::device(&**device), *link);
+        let body = match self.defect_at(link) {
+            None => EventBody::BackInService { device, cause: None },
+            Some(Defect::OutOfService) => EventBody::OutOfService { device, cause: None },
+            Some(Defect::NoLicences | Defect::NoSwitch) => {
+                self.monitors.remove(&xref);
+                EventBody::MonitorStopped
+            }
+        };
+        self.back(link, Received::Event(Event { xref, body }), Duration::ZERO, agenda);
     }
 
     fn stop_switch(&mut self, notice: RestartNotice, agenda: &mut Agenda) {
@@ -509,7 +574,10 @@ impl State {
                 // whatever the links' delays.
                 let asked = Asked::of(machine as u32, incarnation as u32, &service, is_done);
                 self.notes.add_at(at, What::Asked(Asked { session, ..asked }));
-                self.back(link, Received::Answer { ticket, outcome }, self.delay() / 4, agenda);
+                self.back(link, Received::Answer { ticket, outcome: outcome.clone() }, self.delay() / 4, agenda);
+                if let (Outcome::MonitorStart { xref, .. }, Some(_)) = (outcome, self.defect_at(link)) {
+                    self.report_service(xref, agenda);
+                }
                 self.report(events, agenda);
             }
         }
@@ -522,6 +590,9 @@ impl State {
         service: &Service,
         agenda: &mut Agenda,
     ) -> (Outcome, Vec<(Arc<str>, EventBody)>) {
+        if let Some(failure) = self.defect_at(link).and_then(|defect| defect.refusal(service)) {
+            return (Outcome::Failed(failure), Vec::new());
+        }
         match service {
             _ if self.restart.is_some() => (Outcome::Failed(Failure::resource_out_of_service()), Vec::new()),
             Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
@@ -554,7 +625,7 @@ impl State {
             let receivers: Vec<(String, u64)> = self
                 .monitors
                 .iter()
-                .filter(|(_, monitor)| monitor.device == device)
+                .filter(|(_, monitor)| monitor.device == device && self.defect_at(monitor.link).is_none())
                 .map(|(xref, monitor)| (xref.clone(), monitor.link))
                 .collect();
             for (xref, link) in receivers {

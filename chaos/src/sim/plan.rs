@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 use super::net::{Conditions, LineSpeed};
-pub use super::pbx::RestartNotice;
+pub use super::pbx::{Defect, RestartNotice};
 use super::random::Random;
 
 /// A kind of simulated environment.
@@ -40,10 +40,12 @@ pub enum Profile {
     Capacity,
     /// One of the PBX's two servers closes, hangs or flaps. Shows whether its phones are followed at the other one.
     Servers,
+    /// One of the two servers answers, but refuses its phones or reports them as out of service.
+    Unserved,
 }
 
 impl Profile {
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Mixed,
         Self::Fence,
         Self::Stores,
@@ -57,6 +59,7 @@ impl Profile {
         Self::Lines,
         Self::Capacity,
         Self::Servers,
+        Self::Unserved,
     ];
 
     /// The name on the command line.
@@ -75,6 +78,7 @@ impl Profile {
             Self::Lines => "lines",
             Self::Capacity => "capacity",
             Self::Servers => "servers",
+            Self::Unserved => "unserved",
         }
     }
 }
@@ -135,6 +139,8 @@ pub enum Fault {
     ServerCloses { server: u64, only: Option<u64> },
     /// Packets are lost between one server of the PBX and `only` this node, or both.
     ServerSilent { server: u64, only: Option<u64> },
+    /// One server of the PBX keeps its links, but does not serve phones.
+    ServerDoesNotServe { server: u64, defect: Defect },
     /// The PBX serves only this many requests a second, for both nodes together.
     PbxLimit { requests_per_s: u32 },
     /// The switch behind the PBX's CTI server restarts, and loses all monitors. Calls and links remain.
@@ -186,6 +192,7 @@ impl fmt::Display for Fault {
                 write!(f, "the links of both nodes fail in turn, first that of node {node}")
             }
             Self::ServerCloses { server, only } => write!(f, "server {server} closes for nodes {:?}", nodes(*only)),
+            Self::ServerDoesNotServe { server, defect } => write!(f, "server {server} does not serve: {defect:?}"),
             Self::ServerSilent { server, only } => write!(f, "server {server} is silent for nodes {:?}", nodes(*only)),
             Self::PbxLimit { requests_per_s } => write!(f, "the PBX serves {requests_per_s} requests a second"),
             Self::PbxRestart { notice } => write!(f, "the PBX restarts ({notice:?})"),
@@ -245,7 +252,7 @@ impl Plan {
     pub(super) fn has_standby_monitors(&self) -> bool {
         match self.profile {
             Profile::Capacity => self.seed % 5 < 2,
-            Profile::Servers => self.seed % 2 == 1,
+            Profile::Servers | Profile::Unserved => self.seed % 2 == 1,
             // The other profiles' faults begin before a standby has its monitors.
             _ => false,
         }
@@ -264,6 +271,7 @@ impl Plan {
             Profile::Lines => return Self::between_sites(seed),
             Profile::Capacity => return Self::at_a_limited_pbx(seed),
             Profile::Servers => return Self::with_two_servers(seed),
+            Profile::Unserved => return Self::with_a_server_that_does_not_serve(seed),
             Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,

@@ -209,7 +209,7 @@ impl World {
         if plan.profile == Profile::Lines {
             spawn_local(self.clone().check_survival());
         }
-        if plan.profile == Profile::Servers {
+        if plan.servers().len() > 1 {
             spawn_local(self.clone().count_moves());
         }
         if let Some(at_ms) = plan.raises_at_ms {
@@ -231,7 +231,7 @@ impl World {
         for person in &self.people {
             workloads.push(match plan.profile {
                 Profile::Alone => spawn_local(self.clone().live_with_lost_dialogs(person.clone())),
-                Profile::Capacity | Profile::Servers if person.number > DIALLING_USERS => {
+                Profile::Capacity | Profile::Servers | Profile::Unserved if person.number > DIALLING_USERS => {
                     spawn_local(self.clone().get_calls(person.clone()))
                 }
                 _ => spawn_local(person.clone().live(plan.idle_from_ms(), plan.pace_ms)),

@@ -1,5 +1,5 @@
-//! The runs of [`Profile::Servers`]: each node has a link to both servers of a PBX of limited speed. The users are those
-//! of [`Profile::Capacity`].
+//! The runs of [`Profile::Servers`] and [`Profile::Unserved`]: each node has a link to both servers of a PBX of limited
+//! speed. The users are those of [`Profile::Capacity`].
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -10,6 +10,7 @@ use lyncpin::machine::session::Session;
 use tokio::time::sleep;
 
 use super::capacity::REQUESTS_PER_PHONE;
+use super::pbx::Defect;
 use super::plan::{DATA, Fault, Plan, Planned, Profile, SERVERS};
 use super::random::Random;
 use super::run::World;
@@ -36,7 +37,7 @@ impl Plan {
         let closes = Planned { at_ms, lasts_ms: 8_000, fault: Fault::ServerCloses { server, only } };
         let hangs = Planned { at_ms, lasts_ms: 12_000, fault: Fault::ServerSilent { server, only } };
         let other_closes = Fault::ServerCloses { server: 3 - server, only };
-        let mut faults = match seed / 2 % 8 {
+        let faults = match seed / 2 % 8 {
             0 => vec![closes],
             1 => vec![hangs],
             2 => vec![closes, node_fault(at_ms - 400..at_ms + 2_000, &mut random)],
@@ -49,11 +50,39 @@ impl Plan {
             6 => flapping(at_ms, closes.fault, Some(other_closes), &mut random),
             _ => overloads(at_ms, &mut random),
         };
-        let end_ms = faults.iter().map(|planned| planned.at_ms + planned.lasts_ms).max().unwrap_or(at_ms);
+        Self::at_two_servers(seed, Profile::Servers, faults, &mut random)
+    }
+
+    /// Thirty seeds in a row have each case with each defect, with and without standby monitors.
+    pub(super) fn with_a_server_that_does_not_serve(seed: u64) -> Self {
+        let mut random = Random::new(seed ^ 0xde_fec7);
+        let server = *random.pick(&SERVERS);
+        let defect = Defect::ALL[(seed / 2 % 3) as usize];
+        let at_ms = CALM_AT_MS + random.within(500..3_000);
+        let first = Planned { at_ms, lasts_ms: 8_000, fault: Fault::ServerDoesNotServe { server, defect } };
+        let long = Planned { lasts_ms: 24_000, ..first };
+        let at_other = |defect| Fault::ServerDoesNotServe { server: 3 - server, defect };
+        let faults = match seed / 6 % 5 {
+            0 => vec![first],
+            1 => vec![first, node_fault(at_ms - 400..at_ms + 4_000, &mut random)],
+            // The servers are upgraded in turn.
+            2 => vec![first, Planned { at_ms: at_ms + 20_000, lasts_ms: 8_000, fault: at_other(defect) }],
+            // The phones are unplugged, and only one server sees them return.
+            3 => vec![long, Planned { at_ms: at_ms + 4_000, lasts_ms: 8_000, fault: at_other(Defect::OutOfService) }],
+            _ => {
+                let fault = Fault::ServerCloses { server: 3 - server, only: None };
+                vec![long, Planned { at_ms: at_ms + 4_000, lasts_ms: 4_000, fault }]
+            }
+        };
+        Self::at_two_servers(seed, Profile::Unserved, faults, &mut random)
+    }
+
+    fn at_two_servers(seed: u64, profile: Profile, mut faults: Vec<Planned>, random: &mut Random) -> Self {
+        let end_ms = faults.iter().map(|planned| planned.at_ms + planned.lasts_ms).max().unwrap_or(CALM_AT_MS);
         let limit = Fault::PbxLimit { requests_per_s: REQUESTS_PER_S };
         faults.push(Planned { at_ms: CALM_AT_MS, lasts_ms: end_ms - CALM_AT_MS, fault: limit });
         Self {
-            profile: Profile::Servers,
+            profile,
             faults,
             // The return of a server must hide no call either.
             faults_until_ms: end_ms + 5_000,
@@ -64,7 +93,7 @@ impl Plan {
 
     /// The servers to which each node has a link.
     pub(super) fn servers(&self) -> &'static [u64] {
-        if self.profile == Profile::Servers { &SERVERS } else { &SERVERS[..1] }
+        if matches!(self.profile, Profile::Servers | Profile::Unserved) { &SERVERS } else { &SERVERS[..1] }
     }
 
     /// The time that I33 grants for the requests which follow all phones again.
@@ -81,7 +110,9 @@ impl Plan {
                 distinct.push(*fault);
             }
         }
-        distinct.len()
+        // If the only server that serves is lost, its sessions leave it, and return with it.
+        let has_loss = distinct.iter().any(|fault| matches!(fault, Fault::ServerCloses { .. }));
+        distinct.len() + usize::from(self.profile == Profile::Unserved && has_loss)
     }
 }
 

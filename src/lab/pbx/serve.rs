@@ -3,7 +3,8 @@
 use lyncpin_cti::csta::frame::Frame;
 use lyncpin_proto::csta::writer::Writer;
 use lyncpin_proto::csta::{
-    Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode, namespace,
+    DeviceRef, EventBody, Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode,
+    namespace,
 };
 use tokio::time::Instant;
 
@@ -164,7 +165,17 @@ impl Switch {
             return self.habits.apply(&mut self.model, service);
         }
 
+        let lacks_licences = self.habits.links_without_licences.contains(&self.links[link].name);
+        let lacks_phones = self.habits.links_without_phones.contains(&self.links[link].name);
+        let mut events = Vec::new();
         let outcome = match service {
+            Service::MonitorStart { .. } if lacks_licences => Outcome::Failed(Failure::resource_limit_exceeded()),
+            Service::MonitorStart { object: object @ MonitorObject::Device(name), .. } if lacks_phones => {
+                let device = DeviceRef::device(name.as_str());
+                events.push((name.as_str().into(), EventBody::OutOfService { device, cause: None }));
+                self.monitor_start(session, object, namespace)
+            }
+            Service::MakeCall { .. } if lacks_phones => Outcome::Failed(Failure::device_out_of_service()),
             Service::RequestSystemStatus { .. } => {
                 Outcome::RequestSystemStatus { system_status: self.links[link].faults.system_status.clone() }
             }
@@ -184,7 +195,7 @@ impl Switch {
             }
             other => return self.habits.apply(&mut self.model, other),
         };
-        Applied { outcome, events: Vec::new(), later: Vec::new() }
+        Applied { outcome, events, later: Vec::new() }
     }
 
     fn monitor_start(&mut self, session: u64, object: &MonitorObject, namespace: &Namespace) -> Outcome {

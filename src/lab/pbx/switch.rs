@@ -266,6 +266,11 @@ impl Switch {
         let mut ready = Vec::with_capacity(monitors.len());
         for monitor in monitors {
             let Some(session) = self.sessions.get(&monitor.session) else { continue };
+            // Only a server without phones reports them as out of service, and it reports nothing else.
+            let lacks_phones = self.habits.links_without_phones.contains(&self.links[session.link].name);
+            if lacks_phones != matches!(body, EventBody::OutOfService { .. }) {
+                continue;
+            }
             let Some(flow) = session.flow else {
                 self.stats.events_lost += 1;
                 continue;
