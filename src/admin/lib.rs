@@ -62,7 +62,7 @@ pub use self::verdict::phones::missing_links;
 pub use self::verdict::{promises_survival, stop};
 pub use self::view::backup::{BackupView, RestoredView, SkippedView};
 pub use self::view::figures::Figures;
-pub use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPhonesView, Verdict};
+pub use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, Verdict};
 pub use self::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
 pub use self::view::link_test::{FunctionView, LinkTestView, PhoneTestView, Trouble, Works};
 pub use self::view::phone::{

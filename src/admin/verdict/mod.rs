@@ -101,6 +101,7 @@ impl<'a> Site<'a> {
             says: self.summary(sessions)
                 + &way_in::holder_sentence(self)
                 + &phones::restart_sentence(self)
+                + &phones::servers_sentence(self)
                 + &self.budget_sentence(),
             problems,
             sessions,

@@ -40,6 +40,15 @@ pub(super) fn restart_sentence(site: Site<'_>) -> String {
     }
 }
 
+/// Where the phones of a site with several Asterisks are. It allows no restart, because each has its own calls.
+pub(super) fn servers_sentence(site: Site<'_>) -> String {
+    let of_nodes = site.services().map(|(_, service)| &service.refused_phones.by_server);
+    let fullest = of_nodes.max_by_key(|servers| servers.iter().map(|server| server.phones).sum::<usize>());
+    let parts =
+        Vec::from_iter(fullest.into_iter().flatten().map(|server| format!("{} at {}", server.phones, server.link)));
+    if parts.is_empty() { String::new() } else { format!(" Phones: {}.", parts.join(", ")) }
+}
+
 /// Whether a phone system works at one node and not at another.
 pub(super) fn depends_on_one_node(site: Site<'_>) -> bool {
     for link in all_links(&site.0.nodes) {

@@ -89,10 +89,20 @@ pub struct RefusedPhonesView {
     /// Further phones, which are not refused but wait for their monitor. Their calls are not shown meanwhile.
     #[serde(default)]
     pub unmonitored: usize,
-    /// The other node's phones that wait for their standby monitor at another server of the phone system. Null without
+    /// The other node's phones that no other server of the phone system serves by a standby monitor. Null without
     /// standby monitors at several servers, and while a server is lost or has only just returned.
     #[serde(default)]
     pub without_standby: Option<usize>,
+    /// Where the phones of both nodes' users are, if a phone system has several Asterisks.
+    #[serde(default)]
+    pub by_server: Vec<ServerPhonesView>,
+}
+
+/// The phones that one of several Asterisks serves.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ServerPhonesView {
+    pub link: String,
+    pub phones: usize,
 }
 
 /// One of these users.

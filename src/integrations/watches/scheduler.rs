@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_node::actor::messages::SessionNotice;
-use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::node::{Node, phone_links};
 use lyncpin_node::actor::record::resolve::{Expected, is_committed};
 use lyncpin_node::actor::{personal_phone, record, router};
 use lyncpin_node::runtime;
@@ -233,7 +233,7 @@ impl WatchScheduler {
 
 /// Returns the key of the new record. `None`: the next round tries again, unless another node was faster.
 async fn begin(node: &Arc<Node>, phone: Appearance) -> Option<String> {
-    let link = node.links.of_phone(&phone).or_else(|| node.links.pick(phone.system.as_deref()))?.name.clone();
+    let link = phone_links::link_of(node, &phone)?.name.clone();
     let watch = Session::watch(runtime::random()?, phone, link, node.clock.now());
     let key = record::key(&watch.id);
     let version = match node.records.commit(&key, 0, record::claims(&watch), &watch).await {

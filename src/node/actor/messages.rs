@@ -9,10 +9,13 @@ use lyncpin_cti::{LinkFailed, ServiceId};
 use lyncpin_proto::csta::{Event, Outcome, Service};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::{FlowId, Retire};
+use lyncpin_proto::machine::server_choice::Presence;
 use tokio::sync::mpsc;
 
 /// The id under which the test of a phone binds. The phone system itself must confirm its monitors.
 pub const PHONE_TEST: &str = "check-phones";
+/// The id under which a phone is followed for a [`Purpose::Trial`]. No session has it.
+pub(crate) const TRIAL: &str = "trial";
 
 /// Session → link: bind this session to the link. If the link is down, it answers [`FromLink::Down`] at once.
 /// If it is up, it answers [`FromLink::Up`]. A second `Bind` of the
@@ -64,8 +67,7 @@ pub(crate) struct AskPhones(pub Vec<Arc<str>>);
 pub(crate) struct PhoneState {
     /// It has a monitor and a snapshot.
     pub is_followed: bool,
-    /// The phone system has refused its monitor, and was not merely busy.
-    pub is_refused: bool,
+    pub presence: Presence,
     /// The sessions of this node that use it.
     pub sessions: Vec<SessionId>,
     pub has_calls: bool,
@@ -95,6 +97,8 @@ pub(crate) struct Phone {
     pub device: Arc<str>,
     /// The phone system's id of the call in the session's record, if that is its only one and all parties talk.
     pub call: Option<Arc<str>>,
+    /// The session's own server refuses the phone, or reports it as out of service.
+    pub is_declined: bool,
 }
 
 /// Session → link: a request of the user waits for this session's recovery.
@@ -113,6 +117,8 @@ pub(crate) enum Purpose {
     Takeover,
     /// The other node may fail.
     Standby,
+    /// A session of this node moves to this server if the phone turns out to be there.
+    Trial,
 }
 
 /// Session → link: the session's first call has begun, or its last one has ended.
@@ -198,7 +204,7 @@ pub enum SessionNotice {
     End(Retire),
     /// This link has a new actor.
     BindAgain { link: Arc<str> },
-    /// This link is lost: its sessions move to another one of their phone system.
+    /// This link is lost, or another one has the phone: its sessions choose their link again.
     LeaveLink { link: Arc<str> },
     /// The record of a phone page's user has changed, by its key; `None`: any of them. Perhaps another phone was chosen.
     PhoneChosen { key: Option<Arc<str>> },

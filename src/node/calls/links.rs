@@ -22,7 +22,7 @@ const ENDED_MS: u64 = 60_000;
 
 /// The open calls of each link that reports whole calls.
 pub(super) struct Links {
-    /// The phone systems whose calls are followed.
+    /// The phone system of each link whose calls are followed.
     systems: Vec<Option<String>>,
     by_name: Mutex<BTreeMap<String, LinkCalls>>,
 }
@@ -51,8 +51,13 @@ impl Links {
             return true;
         }
         let by_name = self.by_name.lock();
+        let listed = by_name.values().filter(|link| link.system == source.system);
+        if listed.clone().count() < self.systems.iter().filter(|system| **system == source.system).count() {
+            // The call may be at a server that has not listed its calls yet.
+            return false;
+        }
         let mut has_ended = false;
-        for link in by_name.values().filter(|link| link.system == source.system) {
+        for link in listed {
             let needs_leg = open.call.answered_ms.is_some() && open.call.whole.is_none();
             if link.open.get(&open.call.pbx_id).is_some_and(|legs| !needs_leg || legs.contains(&open.pbx_id)) {
                 return false;
@@ -74,6 +79,15 @@ impl CallFeed {
         let listed_at = self.clock.now();
         let calls = LinkCalls { system: system.clone(), listed_at, open: HashMap::new(), ended: HashMap::new() };
         self.links.by_name.lock().insert(link.to_owned(), calls);
+    }
+
+    /// The calls that this link had before its loss, `lost_ms` ago, have ended with their server.
+    pub(crate) fn server_is_gone(&self, link: &str, system: &Option<String>, lost_ms: u64) {
+        let now = self.clock.now();
+        let is_known = self.links.by_name.lock().get(link).is_some_and(|calls| now.ms_from(calls.listed_at) < lost_ms);
+        if !is_known {
+            self.link_has_listed(link, system);
+        }
     }
 
     /// `legs`: `None` if the call has ended.

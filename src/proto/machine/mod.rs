@@ -43,6 +43,7 @@ pub mod restore;
 pub mod routing;
 pub mod rules;
 pub mod selection;
+pub mod server_choice;
 pub mod service_request;
 pub mod session;
 pub mod session_timer;

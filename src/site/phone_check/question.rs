@@ -6,8 +6,8 @@ use std::time::Duration;
 use actix::{Actor, ActorContext, AsyncContext, Context, Handler};
 use lyncpin_cti::ServiceId;
 use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
-use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::node::links::LinkMail;
+use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
+use lyncpin_node::actor::node::{Node, phone_links};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::SessionId;
@@ -24,18 +24,16 @@ pub(crate) async fn ask_about(
     service: Service,
 ) -> Option<Outcome> {
     let question = |id, link_handle, answer| Question { id, link_handle, service, answer: Some(answer) };
-    ask_link(node, threads, phone.system.as_deref(), question).await
+    ask_link(threads, phone_links::link_of(node, phone)?, question).await
 }
 
-/// Starts an actor that uses a link of this phone system as a session does, and waits for its answer.
+/// Starts an actor that uses this link as a session does, and waits for its answer.
 pub(crate) async fn ask_link<A: Actor<Context = Context<A>>, T: Send + 'static>(
-    node: &Node,
     threads: &WorkerThreads,
-    system: Option<&str>,
+    link: &LinkEntry,
     actor: impl FnOnce(SessionId, Arc<LinkMail>, oneshot::Sender<T>) -> A + Send + 'static,
 ) -> Option<T> {
-    let link = node.links.pick(system).filter(|link| link.is_up())?;
-    let link_handle = link.mail()?;
+    let link_handle = link.mail().filter(|_| link.is_up())?;
     let id = SessionId::new(format!("phones@{:016x}", getrandom::u64().ok()?));
     let (answer, answered) = oneshot::channel();
     let start = move || drop(actor(id, link_handle, answer).start());

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::{FrontDeskView, ParkedCallView, PhoneCommand, PhoneError, QueueView, WaitingCallerView};
+use lyncpin_node::actor::node::phone_links;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::keeps_call_backs;
 use lyncpin_proto::config::front_desk::{EVERYONE, is_dialable};
@@ -115,22 +116,28 @@ impl PhonePage {
         })
     }
 
-    /// The queues to which each person's phone is logged in, by the key of the person. While a phone system cannot be
+    /// The queues to which each person's phone is logged in at its server, by the key of the person. While a phone system cannot be
     /// reached, its last list counts. The front desk has every queue.
     pub(super) fn queues_by_member(&self) -> BTreeMap<String, Vec<Owner>> {
         let users = self.node.rules.load().directory.clone();
         let mut queues: BTreeMap<String, Vec<Owner>> = BTreeMap::new();
-        for system in self.systems.keys() {
-            let Some(link) = self.node.links.of_system(system).min_by_key(|link| !link.is_up()) else { continue };
+        for link in self.node.links.iter().filter(|link| self.systems.contains_key(&link.system)) {
+            let system = link.system.as_deref();
             for Queue { name, members, .. } in &link.front_desk.load().queues {
                 let mut keys = BTreeSet::clone(&self.people.rights.front_desk());
                 for member in members {
-                    let Some(device) = users.device_of_number(&member.phone, system.as_deref()) else { continue };
-                    keys.extend(users.entries_of_device(device, system.as_deref()).map(|entry| key(entry.sip)));
+                    let Some(device) = users.device_of_number(&member.phone, system) else { continue };
+                    if phone_links::link_of_device(&self.node, system, device).is_some_and(|own| own.name == link.name)
+                    {
+                        keys.extend(users.entries_of_device(device, system).map(|entry| key(entry.sip)));
+                    }
                 }
+                let queue = Owner::Queue { system: link.system.clone(), name: name.clone() };
                 for key in keys {
-                    let queue = Owner::Queue { system: system.clone(), name: name.clone() };
-                    queues.entry(key).or_default().push(queue);
+                    let own = queues.entry(key).or_default();
+                    if !own.contains(&queue) {
+                        own.push(queue.clone());
+                    }
                 }
             }
         }
@@ -146,7 +153,7 @@ impl PhonePage {
             own_mailbox_number: link.own_mailbox_number.clone(),
             ..FrontDeskView::default()
         };
-        let Some(connected) = self.node.links.of_system(&phone.system).find(|link| link.is_up()) else { return view };
+        let Some(connected) = phone_links::link_of(&self.node, phone).filter(|link| link.is_up()) else { return view };
         let desk = connected.front_desk.load_full();
         let rules = self.node.rules.load();
         let numbers = rules.numbers(&link.name);

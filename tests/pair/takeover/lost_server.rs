@@ -1,15 +1,22 @@
-//! One of two servers of a phone system is lost at both nodes.
+//! One of two servers of a phone system is lost at both nodes, or answers without serving its phones.
+
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin::client::{FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
 use lyncpin::csta::Service;
 use lyncpin::lab::pbx::{Occurrence, Request};
+use lyncpin_lab::pbx_control::{PbxControl, set_habits};
+use serde_json::{Value, json};
+use tokio::time::sleep;
 
 use super::{all_sign_in, identities};
 use crate::support::pair::{PATIENCE, Pair, account, device, run, until};
 use crate::support::voters::Phones;
 
 const USERS: usize = 8;
+/// A node repeats its standby monitors and trials twice in this time.
+const TWO_RENEWALS: Duration = Duration::from_secs(7);
 
 struct Site {
     pair: Pair,
@@ -17,9 +24,19 @@ struct Site {
     users: Vec<RccUser>,
 }
 
+async fn change_habits(phones: &Phones, habits: Value) {
+    let control = PbxControl::at(phones.pbx.control_address().unwrap());
+    assert!(set_habits(&control, habits).await.unwrap().is_ok());
+}
+
 impl Site {
     async fn start(has_standby: bool) -> Self {
+        Self::with_habits(has_standby, json!({})).await
+    }
+
+    async fn with_habits(has_standby: bool, habits: Value) -> Self {
         let phones = Phones::start(USERS).await;
+        change_habits(&phones, habits).await;
         let mut links = String::new();
         for (n, address) in (1..).zip(phones.pbx.addresses()) {
             // Missed heartbeats alone would end a silent connection only after the test's patience.
@@ -42,9 +59,15 @@ impl Site {
         assert!(reply.is_ok(), "{reply:?}");
     }
 
+    /// The server restarts, and has these habits afterwards.
+    async fn restart(&self, link: &str, habits: Value) {
+        change_habits(&self.phones, habits).await;
+        self.control(Request::Restart { link: Some(link.into()), forget_calls: false }).await;
+    }
+
     /// Waits until each node has one monitor for each phone, and the status allows a restart.
     async fn until_spread(&self) {
-        let count = |links: &serde_json::Value, n: usize| links[n]["monitors"].as_u64().unwrap_or(0) as usize;
+        let count = |links: &Value, n: usize| links[n]["monitors"].as_u64().unwrap_or(0) as usize;
         for id in [1, 2] {
             self.pair.until_ctl(id, &["links"], |links| count(links, 0) + count(links, 1) == USERS).await;
         }
@@ -141,7 +164,7 @@ fn a_node_that_starts_while_a_server_is_away_reports_no_unmonitored_phone() {
         site.commands_wait_for_the_move().await;
         site.pair.kill(2);
         site.pair.start_again(&[2]).await;
-        let is_complete = |status: &serde_json::Value| {
+        let is_complete = |status: &Value| {
             let service = &status["node"]["service"];
             service["links_up"] == 1 && service["refused_phones"]["unmonitored"] == 0
         };
@@ -169,5 +192,44 @@ fn the_monitors_of_a_phone_with_sessions_at_both_nodes_spread_too() {
         for (_, user) in clients {
             assert!(user.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.is_some());
         }
+    });
+}
+
+#[test]
+fn phones_that_one_server_does_not_serve_use_the_other_which_must_not_be_restarted() {
+    for habit in ["links_without_licences", "links_without_phones"] {
+        run(async {
+            let site = Site::with_habits(true, json!({ habit: ["pbx1"] })).await;
+            site.pair.until_ctl(1, &["links"], |links| links[0]["sessions"] == 0).await;
+            let forbids = format!("Restart no server of the phone system yet: {USERS} standby monitors to go");
+            site.pair.until_ctl(1, &["status"], |status| status.to_string().contains(&forbids)).await;
+            // The standby's monitors have their answers by now, and these do not change the verdict.
+            site.calls_are_shown().await;
+            sleep(TWO_RENEWALS).await;
+            assert!(site.pair.ctl(1, &["status"]).await.1.to_string().contains(&forbids), "{habit}");
+
+            site.restart("pbx1", json!({})).await;
+            site.until_spread().await;
+        });
+    }
+}
+
+#[test]
+fn an_unplugged_phone_causes_no_requests_and_is_found_at_whichever_server_it_returns() {
+    run(async {
+        let site = Site::with_habits(false, json!({ "links_without_phones": ["pbx1", "pbx2"] })).await;
+        let is_tried = |links: &Value| links[0]["monitors"] == USERS && links[1]["monitors"] == USERS;
+        site.pair.until_ctl(1, &["links"], is_tried).await;
+        let is_about_monitor =
+            |service: &Service| matches!(service, Service::MonitorStart { .. } | Service::MonitorStop { .. });
+        sleep(TWO_RENEWALS).await;
+        assert_eq!(site.count(is_about_monitor).await, 2 * USERS);
+        assert_eq!(site.pair.ctl(1, &["links"]).await.1[0]["sessions"], USERS / 2);
+        assert_eq!(site.pair.ctl(1, &["status"]).await.1["health"]["headline"], "All is well");
+
+        site.restart("pbx2", json!({ "links_without_phones": ["pbx1"] })).await;
+        site.pair.until_ctl(1, &["links"], |links| links[0]["sessions"] == 0).await;
+        site.calls_are_shown().await;
+        site.pair.until_ctl(1, &["links"], |links| links[0]["monitors"] == 0).await;
     });
 }

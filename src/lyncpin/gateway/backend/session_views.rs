@@ -1,6 +1,6 @@
 //! Sessions as administrators see them: searched, sorted, and with names out of the phone book.
 
-use lyncpin_admin::{CallView, RefusedPhoneView, RefusedPhonesView, SessionColumn, SessionView};
+use lyncpin_admin::{CallView, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, SessionColumn, SessionView};
 use lyncpin_node::actor::node::refused_phones::RefusedPhone;
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
@@ -29,11 +29,13 @@ impl NodeBackend {
             let user = if is_generated(user) { book.name_of(user).unwrap_or(user) } else { user };
             named.push(RefusedPhoneView { user: user.to_owned(), link: phone.link.clone(), problem: phone.problem() });
         }
+        let by_server = self.node.links.phones_by_server().into_iter();
         RefusedPhonesView {
             count: all.len(),
             named,
             unmonitored: self.node.links.unmonitored_phones(),
             without_standby: self.node.links.phones_without_standby(),
+            by_server: by_server.map(|(link, phones)| ServerPhonesView { link, phones }).collect(),
         }
     }
 

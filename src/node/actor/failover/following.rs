@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::server_choice::Seeker;
 use lyncpin_proto::machine::session::Session;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
@@ -15,8 +16,8 @@ use tokio::time::timeout;
 
 use super::summaries::Outline;
 use crate::actor::messages::{PhoneState, Prepare, Release};
-use crate::actor::node::Node;
 use crate::actor::node::links::LinkEntry;
+use crate::actor::node::{Node, phone_links};
 use crate::actor::record;
 use crate::actor::router::relay::RelayError;
 use crate::store::part_of;
@@ -45,6 +46,9 @@ pub(super) struct Answer {
     /// In a report: the sessions whose phones have calls.
     #[serde(default)]
     pub with_calls: Vec<SessionId>,
+    /// The names of the node's steady links. A node before 0.9.0 names none.
+    #[serde(default)]
+    pub steady_links: Vec<String>,
 }
 
 /// The state of one session's phone at one node.
@@ -77,7 +81,7 @@ impl<'a> SessionPhone<'a> {
             return Err(Following::Followed);
         }
 
-        let replacement = node.links.replacement(&outline.link, &outline.appearance);
+        let replacement = phone_links::replacement(node, &outline.appearance, &outline.link, Seeker::Resumed);
         let Some(link) = replacement.or(node.links.by_name(&outline.link)) else { return Err(Following::Pending) };
         Ok(Self {
             link,
@@ -133,7 +137,8 @@ pub(crate) async fn answer(node: &Node, question: &[u8]) -> serde_json::Result<V
     } else {
         Some(prepare(node, &follow).await)
     };
-    serde_json::to_vec(&Answer { phones, unmonitored: node.links.unmonitored_phones(), with_calls })
+    let steady_links = node.links.iter().filter(|link| link.is_steady()).map(|link| link.name.clone()).collect();
+    serde_json::to_vec(&Answer { phones, unmonitored: node.links.unmonitored_phones(), with_calls, steady_links })
 }
 
 /// The present state of a session's phone at this node, and whether it has calls.

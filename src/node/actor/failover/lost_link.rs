@@ -5,6 +5,8 @@
 //! |---|---|
 //! | is followed by the other node's [`standby`](super::standby) monitor | moves to that node, and needs no request if it is idle |
 //! | is not | moves to another link of this node, and starts a monitor there |
+//!
+//! The loss of a [`separate_server`] needs further steps, because no other server shows its calls.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -18,6 +20,7 @@ use tracing::warn;
 use super::following::{self, Following, Question};
 use super::handover::{CHECK_INTERVAL, RETRY_DELAY, record_later};
 use super::reports::{self, RESPONSE_TIMEOUT};
+use super::separate_server;
 use super::switchover::{ASKED_MAX, Switchover};
 use crate::actor::messages::{AskSessions, SessionNotice};
 use crate::actor::node::Node;
@@ -26,9 +29,9 @@ use crate::actor::node::links::LinkEntry;
 use crate::runtime::polls;
 
 /// Sessions that change their link together. The requests of many more would overflow the new link's mailbox.
-const AT_ONCE: usize = 256;
+pub(super) const AT_ONCE: usize = 256;
 /// The pause between two such groups, and between two checks while the sessions wait for their move.
-const SHORT_PAUSE: Duration = Duration::from_millis(40);
+pub(super) const SHORT_PAUSE: Duration = Duration::from_millis(40);
 
 /// Watches one link until it is dropped.
 pub(crate) async fn run(node: &Arc<Node>, link: &LinkEntry) -> Infallible {
@@ -62,9 +65,15 @@ async fn leave(node: &Arc<Node>, link: &LinkEntry) {
         return;
     }
     link.give_up();
+    if link.is_separate_server() {
+        separate_server::make_up_for(node, link).await;
+    }
 
     let sessions = sessions_of(node, link).await;
     if sessions.is_empty() {
+        if link.is_separate_server() {
+            sleep(RETRY_DELAY).await;
+        }
         return;
     }
     warn!(link = %link.name, sessions = sessions.len(), "the link is lost: its sessions move to another server");

@@ -1,7 +1,7 @@
 //! Asks the links to follow phones whose sessions do not run here: during a takeover, and all the time if a link has
 //! standby monitors. What a link does then is in `src/node/actor/link/phones`.
 //!
-//! If a phone system has several servers, a standby monitor is at another one than its session. So one monitor survives
+//! Separate servers each get a standby monitor, because a call may arrive at any of them. In a cluster, a standby monitor is at another one than its session. So one monitor survives
 //! the loss of a node or of a server. To change its server, a standby monitor is no longer renewed, and starts again
 //! when it has stopped. So no phone needs a third monitor. If sessions of both nodes use a phone at the same server, they
 //! first gather at one node, which leaves the other one with a standby monitor.
@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::server_choice::{Presence, Seeker, Topology};
 use tokio::sync::mpsc;
 
 use super::lost_link;
@@ -56,7 +57,7 @@ pub(super) async fn follow_other_node(node: &Arc<Node>, summaries: &SharedSummar
     }
 }
 
-/// Returns the number of phones that are not followed at another server. `None`: no phone system has several.
+/// Returns the number of phones that no other server serves for this node. `None`: no phone system has several.
 async fn renew(node: &Arc<Node>, summaries: &SharedSummaries) -> Option<usize> {
     let (reading, summaries) = (node.clone(), summaries.clone());
     let mut round = runtime::run_blocking(move || {
@@ -72,9 +73,8 @@ async fn renew(node: &Arc<Node>, summaries: &SharedSummaries) -> Option<usize> {
     gather(node, &round.to_gather).await;
     tokio::time::sleep(COUNT_DELAY).await;
     let states = states_of(node, &round.spread).await;
-    // A refusal has an alert of its own, and waiting does not help.
-    let settled = states.values().filter(|state| state.is_followed || state.is_refused).count();
-    Some(round.unspread + round.spread.len() - settled)
+    let served = states.values().filter(|state| state.presence >= Presence::Served).count();
+    Some(round.unspread + round.spread.len() - served)
 }
 
 /// Moves some of these sessions to the other node. Both nodes find the same phones, so only the second by name does it.
@@ -94,7 +94,8 @@ async fn gather(node: &Arc<Node>, sessions: &[SessionId]) {
 struct Round {
     /// One for each session, at the link of its standby monitor.
     followed: Vec<Phone>,
-    /// One for each phone whose standby monitor is at another server than its session.
+    /// One for each phone whose standby monitor is at another server than its session. A phone that does not work at
+    /// its session's server, such as an unplugged one, loses nothing by a restart. It counts neither here nor below.
     spread: Vec<Phone>,
     /// The phones for which that is still to come.
     unspread: usize,
@@ -118,13 +119,24 @@ impl Round {
         phones.sort_unstable_by(|one, other| (one.hash, &one.session).cmp(&(other.hash, &other.session)));
         let mut round = Self::default();
         for sessions in phones.chunk_by(|one, other| one.hash == other.hash) {
-            let Phone { link, hash, .. } = sessions[0];
-            match (node.links.phones.last(hash), node.links.for_standby(link, hash)) {
-                (_, None) => round.followed.extend_from_slice(sessions),
-                (Some(from), Some(to)) if from != to => {
-                    round.moving.push(Move { sessions: sessions.to_vec(), from, to })
+            let Phone { link, hash, ref device, .. } = sessions[0];
+            let system = node.links.system_of(node.links.at(link));
+            if system.topology() == Topology::Separate {
+                for server in &system.links {
+                    round.follow_at(sessions, server.position);
                 }
-                (_, Some(to)) => round.place(node, sessions, to),
+                continue;
+            }
+            if !node.links.is_spreading(node.links.at(link)) {
+                round.follow_at(sessions, link);
+                continue;
+            }
+            let monitor = system.last_link(device);
+            let to =
+                system.choose(device, Seeker::Standby { session: link, monitor }, hash).map_or(link, |to| to.position);
+            match monitor {
+                Some(from) if from != to => round.moving.push(Move { sessions: sessions.to_vec(), from, to }),
+                _ => round.place(node, sessions, to),
             }
         }
         round
@@ -141,7 +153,7 @@ impl Round {
                 continue;
             };
             if state.sessions.is_empty() {
-                self.unspread += 1;
+                self.unspread += usize::from(!sessions[0].is_declined);
                 continue;
             }
             // Sessions of this node keep that monitor running.
@@ -152,9 +164,16 @@ impl Round {
         }
     }
 
-    fn place(&mut self, node: &Node, sessions: &[Phone], link: usize) {
-        node.links.phones.add_standby(sessions[0].hash, link);
+    fn follow_at(&mut self, sessions: &[Phone], link: usize) {
         self.followed.extend(sessions.iter().map(|phone| Phone { link, ..phone.clone() }));
+    }
+
+    fn place(&mut self, node: &Node, sessions: &[Phone], link: usize) {
+        node.links.system_of(node.links.at(link)).add_standby(&sessions[0].device, link);
+        self.follow_at(sessions, link);
+        if sessions[0].is_declined {
+            return;
+        }
         if link == sessions[0].link {
             self.unspread += 1;
         } else {

@@ -25,6 +25,8 @@ pub(super) struct Outline {
     pub appearance: Appearance,
     #[serde(default)]
     pub monitor_refusal: Option<Box<Failure>>,
+    #[serde(default)]
+    is_unregistered: bool,
     monitors: Vec<IgnoredAny>,
     calls: Calls,
     natives: BTreeMap<String, String>,
@@ -69,7 +71,8 @@ impl Outline {
 
     pub(super) fn phone_at(&self, link: usize, session: &SessionId, device: Arc<str>) -> Phone {
         let hash = self.appearance.phone_hash();
-        Phone { session: session.clone(), link, hash, device, call: self.plain_call().map(Arc::from) }
+        let is_declined = self.is_unregistered || self.monitor_refusal.is_some();
+        Phone { session: session.clone(), link, hash, device, call: self.plain_call().map(Arc::from), is_declined }
     }
 }
 

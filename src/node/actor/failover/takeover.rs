@@ -12,6 +12,7 @@ use futures_util::future::{join, join_all};
 use futures_util::stream::FuturesUnordered;
 use lyncpin_proto::id::{CALL_PREFIX, SessionId};
 use lyncpin_proto::machine::input::Retire;
+use lyncpin_proto::machine::server_choice::Seeker;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
@@ -155,7 +156,10 @@ fn find_unserved(node: &Node, summaries: &SharedSummaries) -> Unserved {
     let mut found =
         unserved(&node.records, &mut summaries.lock(), calls, is_served, |id, outline| outline.phone(node, id));
     for phone in &mut found.phones {
-        phone.link = node.links.for_session(phone.link, phone.hash);
+        let system = node.links.system_of(node.links.at(phone.link));
+        if let Some(link) = system.choose(&phone.device, Seeker::Resumed(phone.link), phone.hash) {
+            phone.link = link.position;
+        }
     }
     found
 }

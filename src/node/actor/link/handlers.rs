@@ -188,8 +188,7 @@ impl Handler<AskPhones> for LinkActor {
     type Result = MessageResult<AskPhones>;
 
     fn handle(&mut self, AskPhones(devices): AskPhones, _: &mut Self::Context) -> Self::Result {
-        let now = self.clock.now();
-        MessageResult(devices.iter().map(|device| self.phones.state(device, now)).collect())
+        MessageResult(devices.iter().map(|device| self.phones.state(device)).collect())
     }
 }
 
@@ -213,7 +212,7 @@ impl Handler<Prepare> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, Prepare { session, device, pending }: Prepare, ctx: &mut Self::Context) {
-        let phones = vec![Phone { session, link: 0, hash: 0, device: device.into(), call: None }];
+        let phones = vec![Phone { session, link: 0, hash: 0, device: device.into(), call: None, is_declined: false }];
         Handler::handle(self, Follow { purpose: Purpose::Switchover, phones, pending: Some(pending) }, ctx);
     }
 }

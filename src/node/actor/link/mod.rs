@@ -55,7 +55,7 @@ use self::outputs::OnPhones;
 use self::pace::Pace;
 use self::phones::Phones;
 use self::services::{OnSent, Pending};
-use self::sessions::Sessions;
+use self::sessions::{OnPresence, Sessions};
 use crate::actor::messages::FromLink;
 use crate::actor::node::gates::QueuedCommands;
 use crate::actor::node::links::LinkEntry;
@@ -122,6 +122,7 @@ pub struct LinkActor {
     on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
     /// Called if the calls of a session that does not run here have changed.
     wake_session: Box<dyn Fn(&SessionId) + Send>,
+    on_presence: OnPresence,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,
     /// The link's entry in the registry, if its sessions could move to another node or link.
@@ -172,6 +173,7 @@ impl LinkActor {
             on_sent: Box::new(|_, _| {}),
             on_status_ids: Box::new(drop),
             wake_session: Box::new(|_| {}),
+            on_presence: Box::new(|_, _| {}),
             advice: None,
             entry: None,
         }
@@ -313,6 +315,8 @@ impl LinkActor {
             Trouble::LoginRefused(refusal) => {
                 tracing::error!(link = %self.config.name, trouble = %failure, "link down: {}", refusal.remedy());
             }
+            // Such a link tries each second, and its loss is in the log already.
+            _ if self.entry.as_ref().is_some_and(|entry| entry.is_separate_server() && entry.is_given_up()) => {}
             _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
         }
 

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use super::LinkActor;
 use super::features::FeatureProbe;
-use crate::actor::failover::lost_link;
+use crate::actor::failover::{lost_link, phone_moves};
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::AskStatus;
@@ -49,6 +49,7 @@ impl LinkActor {
                     biased;
                     () = publish_state(&node, &entry, state) => {}
                     never = lost_link::run(&node, &entry) => match never {},
+                    never = phone_moves::run(&node, &entry) => match never {},
                 }
             };
             has_panicked("state of a link", following).await;
@@ -101,6 +102,14 @@ impl LinkActor {
         if node.peers.is_some() || node.links.siblings(entry).next().is_some() {
             self.entry = Some(entry.clone());
         }
+        // At a contact centre, a monitor logs its user on. A refused password must not be tried at each server.
+        if node.links.system_of(entry).has_choice() && self.may_follow_unasked() {
+            node.links.system_of(entry).forget_reports(entry.position);
+            self.phones.report_presence();
+            let (node, entry) = (node.clone(), entry.clone());
+            self.on_presence =
+                Box::new(move |device, presence| node.links.system_of(&entry).report(device, entry.position, presence));
+        }
         self.may_act = {
             let node = node.clone();
             Arc::new(move || node.may_act())
@@ -128,7 +137,7 @@ fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, config: 
         sessions: addr.clone().recipient(),
         release: addr.clone().recipient(),
         has_standby_monitors: config.has_standby_monitors(),
-        // Each Asterisk reports only its own calls.
+        is_separate_server: config.has_whole_calls(),
         spreads_standby: config.standby_monitors && !config.has_whole_calls() && config.leave_after_s > 0,
         leave_after_ms: (config.leave_after_s > 0).then_some(u64::from(config.leave_after_s) * 1_000),
         follows_switchover: config.address.system.facts().is_contact_centre,

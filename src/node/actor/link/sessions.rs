@@ -3,17 +3,22 @@
 //! After an interruption, a session is notified when the table follows its phone again, or as soon as its user waits.
 
 use std::collections::{HashMap, HashSet, VecDeque};
+use std::sync::Arc;
 
 use actix::Recipient;
 use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::server_choice::Presence;
 
 use super::inbox::{Delivery, Inbox};
 use super::phones::Notice;
 use super::{LinkActor, features, trace};
-use crate::actor::messages::FromLink;
+use crate::actor::messages::{FromLink, TRIAL};
 
 /// Sessions that are notified together. The requests of many more would overflow the link's mailbox.
 const NOTIFIED_AT_ONCE: usize = 256;
+
+/// Receives a device, and what the link's server now reports about it.
+pub(super) type OnPresence = Box<dyn Fn(&Arc<str>, Presence) + Send>;
 
 /// The bound sessions by their ids.
 #[derive(Debug, Default)]
@@ -153,6 +158,8 @@ impl LinkActor {
                     self.deliver(&session, message);
                 }
                 Notice::Resume(session) => self.notify_up(&session),
+                Notice::Presence(device) => (self.on_presence)(&device, self.phones.presence(&device)),
+                Notice::Wake(session) if session.as_str() == TRIAL => {}
                 Notice::Wake(session) => (self.wake_session)(&session),
                 Notice::Served { xref, is_served } => self.driver.set_lookout(&xref, !is_served),
                 Notice::StandbyRefused(result) => self.report_standby_refusal(&result),

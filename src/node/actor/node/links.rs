@@ -8,15 +8,15 @@ use actix::Recipient;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::handover::{Handover, Reach, Track};
 use lyncpin_proto::machine::link::Contact;
 use lyncpin_proto::machine::selection::{LinkCountRefused, Selection};
+use lyncpin_proto::machine::server_choice::{LinkHealth, Seeker};
 use lyncpin_proto::machine::whole_call::FrontDesk;
 use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
-use super::phone_links::{LinkUse, PhoneLinks};
+use super::phone_links::PhoneLinks;
 use super::recent_callers::RecentCallers;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
@@ -49,6 +49,8 @@ pub(crate) struct TableMail {
     pub sessions: Recipient<AskSessions>,
     pub release: Recipient<Release>,
     pub has_standby_monitors: bool,
+    /// Its server reports only its own registrations and calls, as each Asterisk does.
+    pub is_separate_server: bool,
     /// A phone's standby monitor may be at another server than its session.
     pub spreads_standby: bool,
     /// `None`: the sessions stay at the link while it is lost.
@@ -62,6 +64,8 @@ pub struct LinkEntry {
     pub name: String,
     /// The link's phone system; `None`: the default one.
     pub system: Option<String>,
+    /// Its place in the configuration, from 0.
+    pub(crate) position: usize,
     handle: ArcSwapOption<LinkMail>,
     checks: ArcSwapOption<Recipient<LinkCheck>>,
     table: ArcSwapOption<TableMail>,
@@ -71,7 +75,9 @@ pub struct LinkEntry {
     contact: Mutex<Option<Contact>>,
     /// `None`: the link has not been observed yet.
     track: Mutex<Option<Track>>,
-    /// It is silent, or was lost a moment ago. So other links are preferred.
+    /// It is up, but a heartbeat has no answer.
+    is_silent: AtomicBool,
+    /// It was down or silent a moment ago. So other links are preferred.
     is_held_down: AtomicBool,
     /// It is lost, and its sessions move to another link.
     is_given_up: AtomicBool,
@@ -115,6 +121,10 @@ impl LinkEntry {
 
     pub(crate) fn has_standby_monitors(&self) -> bool {
         self.table().is_some_and(|table| table.has_standby_monitors)
+    }
+
+    pub(crate) fn is_separate_server(&self) -> bool {
+        self.table.load().as_ref().is_some_and(|table| table.is_separate_server)
     }
 
     pub(crate) fn spreads_standby(&self) -> bool {
@@ -178,13 +188,34 @@ impl LinkEntry {
     pub(crate) fn observe(&self, now: Moment) -> Reach {
         let mut track = self.track.lock();
         let track = track.get_or_insert_with(|| Track::new(now));
-        track.observe(self.contact(), now);
+        let contact = self.contact();
+        track.observe(contact, now);
+        let reach = track.reach(now);
+        self.is_silent.store(contact.is_some() && !reach.is_served(), Ordering::Relaxed);
         self.is_held_down.store(track.is_held_down(now), Ordering::Relaxed);
-        track.reach(now)
+        if reach.is_served() {
+            self.is_given_up.store(false, Ordering::Relaxed);
+        }
+        reach
     }
 
-    fn is_steady(&self) -> bool {
-        self.is_up() && !self.is_held_down.load(Ordering::Relaxed)
+    /// As of the last [`Self::observe`].
+    pub(crate) fn health(&self) -> LinkHealth {
+        if self.is_given_up() {
+            LinkHealth::Lost
+        } else if !self.is_up() {
+            LinkHealth::Down
+        } else if self.is_silent.load(Ordering::Relaxed) {
+            LinkHealth::Silent
+        } else if self.is_held_down.load(Ordering::Relaxed) {
+            LinkHealth::Unsteady
+        } else {
+            LinkHealth::Steady
+        }
+    }
+
+    pub(crate) fn is_steady(&self) -> bool {
+        self.health() == LinkHealth::Steady
     }
 
     pub(crate) fn is_given_up(&self) -> bool {
@@ -238,20 +269,11 @@ impl LinkEntry {
 /// All links, in configured order.
 pub struct Links {
     entries: Vec<Arc<LinkEntry>>,
-    systems: Vec<System>,
-    pub(crate) phones: PhoneLinks,
+    systems: Vec<PhoneLinks>,
     /// See [`Links::phones_without_standby`].
     pub(crate) without_standby: Mutex<Option<usize>>,
     /// `None`: the node has no peers.
     handover: Mutex<Option<Handover>>,
-}
-
-/// The links to one phone system. New sessions are distributed over them.
-struct System {
-    /// `None`: the default phone system.
-    name: Option<String>,
-    entries: Vec<Arc<LinkEntry>>,
-    selection: Mutex<Selection>,
 }
 
 impl Links {
@@ -263,6 +285,7 @@ impl Links {
             let entry = Arc::new(LinkEntry {
                 name,
                 system: system.clone(),
+                position: entries.len(),
                 handle: ArcSwapOption::empty(),
                 checks: ArcSwapOption::empty(),
                 table: ArcSwapOption::empty(),
@@ -270,6 +293,7 @@ impl Links {
                 lost_at: Mutex::default(),
                 contact: Mutex::default(),
                 track: Mutex::default(),
+                is_silent: AtomicBool::new(false),
                 is_held_down: AtomicBool::new(false),
                 is_given_up: AtomicBool::new(false),
                 features: ArcSwapOption::empty(),
@@ -288,18 +312,8 @@ impl Links {
             Selection::new(entries.len())?;
         }
 
-        let mut systems = Vec::new();
-        for (name, entries) in grouped {
-            let selection = Mutex::new(Selection::new(entries.len())?);
-            systems.push(System { name, entries, selection });
-        }
-        Ok(Self {
-            entries,
-            systems,
-            phones: PhoneLinks::default(),
-            without_standby: Mutex::default(),
-            handover: Mutex::default(),
-        })
+        let systems = grouped.into_iter().map(|(system, links)| PhoneLinks::new(system, links)).collect();
+        Ok(Self { entries, systems, without_standby: Mutex::default(), handover: Mutex::default() })
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Arc<LinkEntry>> {
@@ -308,12 +322,21 @@ impl Links {
 
     #[doc(hidden)]
     pub fn systems(&self) -> impl Iterator<Item = &Option<String>> {
-        self.systems.iter().map(|system| &system.name)
+        self.systems.iter().map(|links| &links.system)
     }
 
     #[doc(hidden)]
     pub fn of_system<'a>(&'a self, system: &'a Option<String>) -> impl Iterator<Item = &'a Arc<LinkEntry>> {
         self.iter().filter(move |entry| entry.system == *system)
+    }
+
+    /// `None`: no link leads to this phone system.
+    pub(crate) fn system(&self, name: Option<&str>) -> Option<&PhoneLinks> {
+        self.systems.iter().find(|links| links.system.as_deref() == name)
+    }
+
+    pub(crate) fn system_of(&self, link: &LinkEntry) -> &PhoneLinks {
+        self.system(link.system.as_deref()).expect("each link is listed under its phone system")
     }
 
     /// The other links to the phone system of this one.
@@ -348,8 +371,8 @@ impl Links {
     pub(crate) fn handover<T>(&self, now: Moment, decide: impl FnOnce(&mut Handover) -> T) -> Option<T> {
         let mut handover = self.handover.lock();
         let handover = handover.as_mut()?;
-        for system in &self.systems {
-            handover.observe(&system.name, system.entries.iter().filter_map(|entry| entry.contact()), now);
+        for PhoneLinks { system, links, .. } in &self.systems {
+            handover.observe(system, links.iter().filter_map(|entry| entry.contact()), now);
         }
         Some(decide(handover))
     }
@@ -367,100 +390,39 @@ impl Links {
         self.entries.iter().position(|entry| entry.name == name)
     }
 
-    /// Whether the link gets new sessions: it is steady, or it is up and no sibling is steady.
-    fn takes_sessions(&self, link: &LinkEntry) -> bool {
-        link.is_steady() || (link.is_up() && !self.siblings(link).any(|sibling| sibling.is_steady()))
+    pub(crate) fn at(&self, position: usize) -> &Arc<LinkEntry> {
+        &self.entries[position]
     }
 
-    /// The link for a new session of a user of this phone system: round robin over the links that take sessions, or
-    /// the first one if none does. `None`: no link leads to this phone system.
+    /// The link for a new session of a user of this phone system, or its first link if none is up. The servers of a
+    /// cluster take turns. `None`: no link leads to this phone system.
     pub fn pick(&self, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
-        let system = self.systems.iter().find(|candidate| candidate.name.as_deref() == system)?;
-        let up: Vec<bool> = system.entries.iter().map(|entry| self.takes_sessions(entry)).collect();
-        let picked = system.selection.lock().pick(&up);
-        system.entries.get(picked.unwrap_or(0))
-    }
-
-    /// The link at which this phone has a monitor already. A further session uses it too, and shares that monitor.
-    #[doc(hidden)]
-    pub fn of_phone(&self, phone: &Appearance) -> Option<&Arc<LinkEntry>> {
-        let link = &self.entries[self.phones.in_use(phone.phone_hash())?];
-        (link.is_up() && link.system == phone.system).then_some(link)
-    }
-
-    /// A session uses this link while it keeps the result. `None`: its phone system has no other link.
-    pub(crate) fn note_use(&self, phone: &Appearance, link: &str) -> Option<LinkUse> {
-        if self.of_system(&phone.system).count() < 2 {
-            return None;
-        }
-        Some(self.phones.add_session(phone.phone_hash(), self.position(link)?))
+        Some(self.system(system)?.for_new_session())
     }
 
     /// The link that a session moves to, because its own is not configured here, or is given up while another one
     /// to its phone system is up. `None`: it stays.
     pub fn instead_of(&self, name: &str, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
-        match self.by_name(name) {
-            None => self.pick(system),
-            Some(preferred) if preferred.is_given_up() => self.pick(system).filter(|other| other.is_up()),
-            Some(_) => None,
-        }
+        let Some(present) = self.position(name) else { return self.pick(system) };
+        self.system(system)?.choose("", Seeker::Running(present), 0).filter(|link| link.position != present)
     }
 
-    /// The link that a session must use instead of the one in its record. `None`: it stays.
-    pub(crate) fn replacement(&self, name: &str, phone: &Appearance) -> Option<&Arc<LinkEntry>> {
-        let hash = phone.phone_hash();
-        let position = match self.position(name) {
-            Some(recorded) => self.for_session(recorded, hash),
-            None => self.for_phone(&phone.system, hash).or(self.iter().position(|link| link.system == phone.system))?,
-        };
-        Some(&self.entries[position]).filter(|link| link.name != name)
-    }
-
-    /// The link at which a session continues: that of its standby monitor, or else the recorded one unless it is lost.
-    pub(crate) fn for_session(&self, recorded: usize, phone: u64) -> usize {
-        let link = &self.entries[recorded];
-        match self.phones.of_standby(phone) {
-            Some(standby) if self.entries[standby].is_up() && !self.entries[standby].is_given_up() => standby,
-            _ if link.is_given_up() => self.for_phone(&link.system, phone).unwrap_or(recorded),
-            _ => recorded,
-        }
-    }
-
-    /// The link for the standby monitor of a phone whose session uses `recorded` at the other node. It leads to another
-    /// server if one is steady. `None`: standby monitors use the session's link here.
-    pub(crate) fn for_standby(&self, recorded: usize, phone: u64) -> Option<usize> {
-        let link = &self.entries[recorded];
-        let is_other =
-            |other: &LinkEntry| other.system == link.system && other.name != link.name && other.spreads_standby();
-        if !link.spreads_standby() || !self.iter().any(|other| is_other(other)) {
-            return None;
-        }
-        // A monitor stays at a server that is merely slow, because its move would add to the load.
-        if let Some(last) = self.phones.last(phone)
-            && is_other(&self.entries[last])
-            && !self.entries[last].is_given_up()
-        {
-            return Some(last);
-        }
-        Some(self.choose(phone, |other| is_other(other) && other.is_steady()).unwrap_or(recorded))
-    }
-
-    fn for_phone(&self, system: &Option<String>, phone: u64) -> Option<usize> {
-        self.choose(phone, |link| link.system == *system && self.takes_sessions(link))
-    }
-
-    /// Always chooses the same link for one phone, so that a session finds the monitor that was prepared for it.
-    fn choose(&self, phone: u64, is_candidate: impl Fn(&LinkEntry) -> bool) -> Option<usize> {
-        let candidates = Vec::from_iter((0..self.entries.len()).filter(|link| is_candidate(&self.entries[*link])));
-        Some(candidates[(phone as usize).checked_rem(candidates.len())?])
+    /// The number of phones at each separate server that has a sibling, by the name of its link.
+    #[doc(hidden)]
+    pub fn phones_by_server(&self) -> Vec<(String, usize)> {
+        self.systems.iter().flat_map(PhoneLinks::phones_by_server).collect()
     }
 
     /// The links whose standby monitors are spread over several servers.
     pub(crate) fn spreading(&self) -> impl Iterator<Item = &Arc<LinkEntry>> {
-        self.iter().filter(|link| link.spreads_standby() && self.siblings(link).any(|other| other.spreads_standby()))
+        self.iter().filter(|link| self.is_spreading(link))
     }
 
-    /// The other node's phones that this node does not follow at another server yet. `None`: they are not counted,
+    pub(crate) fn is_spreading(&self, link: &LinkEntry) -> bool {
+        link.spreads_standby() && self.siblings(link).any(|other| other.spreads_standby())
+    }
+
+    /// The other node's phones that no other server serves for this node yet. `None`: they are not counted,
     /// because standby monitors are not spread, or a server is not steady.
     #[doc(hidden)]
     pub fn phones_without_standby(&self) -> Option<usize> {

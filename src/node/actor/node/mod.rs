@@ -11,7 +11,7 @@ pub mod last_takeover;
 pub mod link_status;
 pub mod links;
 pub mod live_calls;
-pub(crate) mod phone_links;
+pub mod phone_links;
 pub mod recent_attempts;
 pub mod recent_callers;
 pub mod refusals;

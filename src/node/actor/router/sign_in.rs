@@ -66,7 +66,10 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
         }
         SignIn::Welcome { mut session, effects } => {
             // If the phone has a monitor at a link already, the new session shares it.
-            if let Some(link) = node.links.of_phone(&session.appearance) {
+            if let Some(system) = node.links.system(session.appearance.system.as_deref())
+                && system.has_choice()
+                && let Some(link) = system.known_link(&rules.device_id(&session.appearance))
+            {
                 session.link.clone_from(&link.name);
             }
             if may_relay && let Some(other) = node_with_better_link(node, &session) {

@@ -6,6 +6,7 @@ use lyncpin_proto::machine::input::Input;
 use tracing::info;
 
 use super::SessionActor;
+use crate::actor::node::phone_links;
 use crate::actor::personal_phone;
 use crate::trace::masked;
 
@@ -32,7 +33,7 @@ impl SessionActor {
         let link = if appearance.system == present.system {
             self.session.link.clone()
         } else {
-            self.node.links.pick(appearance.system.as_deref())?.name.clone()
+            phone_links::link_of(&self.node, &appearance)?.name.clone()
         };
         Some((appearance, link))
     }
@@ -49,6 +50,8 @@ impl SessionActor {
         if self.session.link != former_link {
             self.unbind();
             self.bind(ctx);
+        } else {
+            self.note_link_in_use();
         }
     }
 }

@@ -3,7 +3,6 @@
 use actix::{ActorContext, Context, Handler, ResponseFuture};
 use lyncpin_proto::machine::input::{FlowId, Input};
 use tokio::sync::oneshot;
-use tracing::debug;
 
 use super::SessionActor;
 use super::mail::Mail;
@@ -26,20 +25,11 @@ impl SessionActor {
         match notice {
             SessionNotice::End(reason) => self.step(Input::Retire { why: reason }, ctx),
             SessionNotice::BindAgain { link } if *link == *self.session.link => self.bind(ctx),
-            SessionNotice::LeaveLink { link } if *link == *self.session.link => self.leave_link(ctx),
+            SessionNotice::LeaveLink { link } if *link == *self.session.link => self.is_move_due = true,
             SessionNotice::BindAgain { .. } | SessionNotice::LeaveLink { .. } => {}
             SessionNotice::PhoneChosen { key } => self.phone_chosen(key.as_deref(), ctx),
             SessionNotice::FlowClosed { flow, is_broken } => self.flow_closed(flow, is_broken, ctx),
         }
-    }
-
-    fn leave_link(&mut self, ctx: &mut Context<Self>) {
-        let Some(other) = self.node.links.replacement(&self.session.link, &self.session.appearance) else { return };
-        debug!(session = %self.session.id, was = %self.session.link, link = %other.name, "the session moves to another link of its phone system");
-        self.unbind();
-        // The record gets the new name when that link starts the monitor.
-        self.session.move_to(other.name.clone());
-        self.bind(ctx);
     }
 }
 

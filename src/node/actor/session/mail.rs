@@ -71,7 +71,7 @@ impl SessionActor {
                 self.step(input, ctx);
             } else if let Some(mail) = self.mail.pop_front() {
                 self.handle_mail(mail, ctx);
-            } else {
+            } else if !self.move_if_due(ctx) {
                 // A queue that was used once would keep its memory, 800 bytes per session.
                 self.inputs = VecDeque::new();
                 self.mail = VecDeque::new();
@@ -96,7 +96,7 @@ impl SessionActor {
     fn handle_mail(&mut self, mail: Mail, ctx: &mut Context<Self>) {
         match mail {
             Mail::Sip(inbound) => self.on_sip(inbound, ctx),
-            Mail::FromLink(input) => self.step(input, ctx),
+            Mail::FromLink(input) => self.on_link_input(input, ctx),
             Mail::Notice(notice) => self.on_notice(notice, ctx),
             Mail::Delivery(status) => self.on_delivery(status, ctx),
             Mail::Timer(fired_at) => {

@@ -19,6 +19,7 @@ mod chosen;
 mod counts;
 mod front_end;
 mod handlers;
+mod link_change;
 mod mail;
 mod sighting;
 mod start;
@@ -113,8 +114,10 @@ pub struct SessionActor {
     unreached: Option<Arc<tokio::time::Instant>>,
     /// A failover test waits for the answer to this session's next request.
     is_tester: bool,
-    /// See `Links::note_use`.
-    link_in_use: Option<LinkUse>,
+    /// `None`: its phone system has only one link.
+    link_in_use: Option<Arc<LinkUse>>,
+    /// Another link may be better now.
+    is_move_due: bool,
 }
 
 impl Drop for SessionActor {
@@ -167,6 +170,7 @@ impl SessionActor {
             unreached: None,
             is_tester: false,
             link_in_use: None,
+            is_move_due: false,
         }
     }
 
@@ -201,7 +205,7 @@ impl SessionActor {
         self.session.set_link_silent(is_silent);
         let rules = self.node.rules.load();
         let is_move_expected = self.node.links.expects_move(&self.session.link, rules.info_timeout_ms, self.now());
-        self.session.set_move_expected(is_move_expected);
+        self.session.set_move_expected(is_move_expected || self.is_between_links());
         let cx = lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() };
         self.batch.step(&mut self.session, cx, input, self.commit_ms);
         if self.batch.is_closed() {
@@ -412,7 +416,7 @@ impl SessionActor {
     }
 
     fn bind(&mut self, ctx: &mut Context<Self>) {
-        self.link_in_use = self.node.links.note_use(&self.session.appearance, &self.session.link);
+        self.note_link_in_use();
         self.link = self.node.links.by_name(&self.session.link).and_then(|entry| entry.mail());
         self.table = self.node.links.by_name(&self.session.link).and_then(|entry| entry.table());
         match &self.link {

@@ -6,13 +6,14 @@ use actix::AsyncContext;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::routing::SignInResult;
+use lyncpin_proto::machine::server_choice::Seeker;
 use lyncpin_proto::machine::session::{Context, Session};
 use tracing::{debug, error};
 
 use super::{SessionActor, Supervised};
 use crate::actor::messages::{SessionNotice, Unbind};
-use crate::actor::node::Node;
 use crate::actor::node::routes::{Entered, endpoint_key};
+use crate::actor::node::{Node, phone_links};
 use crate::actor::record;
 use crate::actor::router::{relay, sign_in};
 use crate::supervision::child::Starter;
@@ -48,7 +49,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
     let version = loaded.version;
     let node = node.clone();
     session.begin_as_recorded();
-    if let Some(other) = node.links.replacement(&session.link, &session.appearance) {
+    if let Some(other) = phone_links::replacement(&node, &session.appearance, &session.link, Seeker::Resumed) {
         debug!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
         // An earlier actor of this session may still be bound.
         unbind(&node, &session);

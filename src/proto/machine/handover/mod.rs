@@ -1,6 +1,6 @@
 //! Handover: when sessions leave a link, or a node, that cannot reach their phone system.
 //!
-//! One rule serves both: sessions leave what is lost, for what is steady and has answered since. They never move back by
+//! One rule serves both: sessions leave what is lost, for what has answered since. They never move back by
 //! themselves. Each node tracks the [`Reach`] of each link, and of each whole phone system. While a phone system is lost
 //! or unsteady, the node exchanges [`Report`]s with the other nodes.
 
@@ -20,8 +20,8 @@ const SILENT_MS: u64 = 1_500;
 /// A link whose sessions could move to another one sends a heartbeat after this time without a message. Together with
 /// [`SILENT_MS`] it is shorter than the first hold-down, so an idle link whose answers are all late never takes sessions.
 const IDLE_MS: u64 = 1_000;
-/// Hold-down: after a loss, a node takes sessions only when the phone system has been back for this time. It doubles
-/// with each further loss.
+/// Hold-down: after a loss, other links are preferred until this one has been back for this time. It doubles with each
+/// further loss.
 const HOLD: Backoff = Backoff { first_ms: 3_000, ceiling_ms: 60_000 };
 /// Former losses do not count after this time without one.
 const FORGOTTEN_MS: u64 = 120_000;
@@ -81,13 +81,13 @@ impl Reach {
 
     /// Whether sessions move from a node or link with this reach to one with the reach `to`.
     fn yields_to(self, to: Self) -> bool {
-        let (Self::Lost { for_ms: lost_ms }, Self::Served { for_ms, hold_ms, idle_ms }) = (self, to) else {
+        let (Self::Lost { for_ms: lost_ms }, Self::Served { for_ms, idle_ms, .. }) = (self, to) else {
             return false;
         };
         // If the phone system itself has failed, the other node may not have noticed yet.
         let has_answered_since = idle_ms < lost_ms;
-        // An unsteady link is better than one that stays down.
-        let is_better = to.is_steady() || (for_ms >= HOLD.first_ms && lost_ms >= hold_ms);
+        // An unsteady link that answers is better than none. The short wait keeps sessions from links that fail in turn.
+        let is_better = to.is_steady() || for_ms >= HOLD.first_ms;
         lost_ms >= GRACE_MS && has_answered_since && (is_better || mutant(Mutant::HoldDownIgnored))
     }
 }

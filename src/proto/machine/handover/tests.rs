@@ -56,7 +56,7 @@ fn sessions_move_only_to_a_node_that_is_known_to_serve() {
         ("the other node has received nothing since the loss", lost(2_000), served(60_000, 0, 2_000), false),
         ("it has received something since", lost(2_000), served(60_000, 0, 1_999), true),
         ("its link has come up for the first time", LOST, served(0, 0, 0), true),
-        ("it is in its hold-down", lost(5_999), served(5_999, 6_000, 0), false),
+        ("it has flapped, and is better than none", lost(1_000), served(3_000, 60_000, 0), true),
         ("its hold-down is over", lost(1_000), served(6_000, 6_000, 0), true),
         ("it flaps, but this link stays down", lost(60_000), served(3_000, 60_000, 0), true),
         ("it has only just returned", lost(60_000), served(2_999, 60_000, 0), false),

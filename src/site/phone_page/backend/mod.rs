@@ -305,7 +305,7 @@ impl PhonePage {
 
     async fn probe(&self, system: Option<&str>, devices: Vec<String>) -> Option<Registered> {
         let probe = move |id, link_handle, answer| PhoneProbe::new(id, link_handle, devices, answer);
-        ask_link(&self.node, &self.threads, system, probe).await
+        ask_link(&self.threads, self.node.links.pick(system)?, probe).await
     }
 
     /// The phones with the number of this entry. `None`: the phone system does not answer now.

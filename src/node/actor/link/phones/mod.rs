@@ -25,6 +25,7 @@ use lyncpin_cti::{LinkFailed, ServiceId};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Event, EventBody, Failure, Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::server_choice::Presence;
 use tokio::sync::mpsc;
 
 use self::audit::Audit;
@@ -33,7 +34,7 @@ use self::picture::{Part, Picture, Validity};
 pub use self::queue::Priority;
 use self::queue::{Job, Queue};
 use self::subscriber::{Expectation, Stage, Subscriber};
-use crate::actor::messages::{self, FromLink, PhoneState, Purpose, Synchronise};
+use crate::actor::messages::{self, FromLink, PhoneState, Purpose, Synchronise, TRIAL};
 
 /// The subscription of a session that does not run here ends after this time, unless it is repeated.
 pub const RETENTION_MS: u64 = 10_000;
@@ -83,6 +84,8 @@ pub enum Notice {
         is_served: bool,
     },
     StandbyRefused(Result<Outcome, LinkFailed>),
+    /// [`Phones::presence`] of this device has changed.
+    Presence(Arc<str>),
 }
 
 /// A service for the phone system.
@@ -131,6 +134,10 @@ pub struct Abilities {
     has_monitors_in_driver: bool,
     /// Cisco's connector grants a further monitor of an open line by itself.
     has_monitors_in_connector: bool,
+    /// No other server reports the calls of this one.
+    has_own_calls: bool,
+    /// Another server could serve a phone, so the node needs each [`Notice::Presence`].
+    has_siblings: bool,
     /// The settings that can be read.
     settings: Vec<Part>,
 }
@@ -168,9 +175,15 @@ impl Phones {
         let abilities = Abilities {
             has_monitors_in_driver: link.has_whole_calls() || link.address.system.facts().is_contact_centre,
             has_monitors_in_connector: link.address.socket.is_some(),
-            settings: Vec::new(),
+            has_own_calls: link.has_whole_calls(),
+            ..Abilities::default()
         };
         Self { abilities, ..Self::default() }
+    }
+
+    /// The phone system has further servers.
+    pub fn report_presence(&mut self) {
+        self.abilities.has_siblings = true;
     }
 
     /// `None`: the phone system does not list its features.
@@ -196,11 +209,9 @@ impl Phones {
         let phone = self.entry(&wanted.device);
         let subscriber = phone.subscribe(&wanted.session);
         let mut expected = Expectation {
-            purpose,
-            until,
             recorded_call: wanted.call,
-            call_events: Vec::new(),
             pending: Vec::from_iter(pending),
+            ..Expectation::new(purpose, until)
         };
 
         let is_repeated = subscriber.purpose() == Some(purpose) && expected.pending.is_empty();
@@ -350,15 +361,20 @@ impl Phones {
     pub fn release(&mut self, device: &str) -> Vec<SessionId> {
         let Some(phone) = self.all.get_mut(device) else { return Vec::new() };
         phone.is_released = true;
+        phone.subscribers.retain(|subscriber| subscriber.purpose() != Some(Purpose::Trial));
         self.sessions_of(device)
     }
 
-    pub fn state(&self, device: &str, now: Moment) -> Option<PhoneState> {
+    pub fn presence(&self, device: &str) -> Presence {
+        self.all.get(device).map_or(Presence::Unknown, |phone| phone.presence(&self.abilities))
+    }
+
+    pub fn state(&self, device: &str) -> Option<PhoneState> {
         let phone = self.all.get(device)?;
         let running = phone.subscribers.iter().filter(|subscriber| subscriber.purpose().is_none());
         Some(PhoneState {
             is_followed: phone.is_followed(),
-            is_refused: phone.retry_at > Some(now.after_ms(RETRY_MS)),
+            presence: phone.presence(&self.abilities),
             sessions: running.map(|subscriber| subscriber.session.clone()).collect(),
             has_calls: !phone.picture.calls.is_empty(),
         })
@@ -381,7 +397,8 @@ impl Phones {
 
     pub fn sessions_of(&self, device: &str) -> Vec<SessionId> {
         let Some(phone) = self.all.get(device) else { return Vec::new() };
-        phone.subscribers.iter().map(|subscriber| subscriber.session.clone()).collect()
+        let real = phone.subscribers.iter().filter(|subscriber| subscriber.purpose() != Some(Purpose::Trial));
+        real.map(|subscriber| subscriber.session.clone()).collect()
     }
 
     pub fn has_subscription(&self, session: &SessionId) -> bool {
@@ -582,6 +599,7 @@ impl Phones {
         }
         phone.trust = Trust::Trusted;
         phone.retry_at = None;
+        phone.without_monitor = Presence::Unknown;
         phone.is_served = None;
         phone.silent_since = now;
 
@@ -595,6 +613,11 @@ impl Phones {
 
     fn refused(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Moment) {
         let Some(phone) = self.all.get_mut(device) else { return };
+        if self.abilities.has_siblings && phone.requester().is_some() {
+            // The refusal must outlast the session's subscription, or the session would return here from the next server.
+            let until = now.after_ms(RETENTION_MS);
+            phone.subscribe(&SessionId::new(TRIAL)).stage = Stage::Expected(Expectation::new(Purpose::Trial, until));
+        }
         let retry_at = phone.refuse(result, now, &mut self.notices);
         if phone.xref.is_none() {
             phone.end_monitor(&mut self.notices);
@@ -881,7 +904,16 @@ impl Phones {
             }
         }
 
-        if phone.subscribers.is_empty() && phone.xref.is_none() && !phone.has_open_request {
+        let is_unused = phone.subscribers.is_empty() && phone.xref.is_none() && !phone.has_open_request;
+        let presence = if is_unused { Presence::Unknown } else { phone.presence(&self.abilities) };
+        if self.abilities.has_siblings && std::mem::replace(&mut phone.reported_presence, presence) != presence {
+            // A session that receives a refusal looks for another server at once. It must not leave at the end of a
+            // call before it has received that end.
+            let at = if presence < Presence::Unknown { 0 } else { self.notices.len() };
+            self.notices.insert(at, Notice::Presence(phone.device.clone()));
+        }
+
+        if is_unused {
             if let Some(replaced) = phone.replaced.take() {
                 self.stop_stray(replaced);
             }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::csta::{Event, EventBody, Failure, LocalState, Outcome};
 use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::server_choice::Presence;
 use lyncpin_proto::machine::session::SNAPSHOT_RETRY_MS;
 
 use super::picture::{Part, Picture, Validity};
@@ -67,12 +68,15 @@ pub struct Phone {
     pub is_released: bool,
     /// After a failure, only a session's own request starts a monitor before this time.
     pub retry_at: Option<Moment>,
+    /// The meaning of the last failed MonitorStart.
+    pub without_monitor: Presence,
     /// When the phone system last ended the monitor, and how often it has done so in quick succession.
     pub ended_at: Moment,
     pub quick_ends: u8,
     /// The values that the table has last published.
     pub is_counted: bool,
     pub is_served: Option<bool>,
+    pub reported_presence: Presence,
 }
 
 impl Phone {
@@ -106,6 +110,20 @@ impl Phone {
 
     pub fn is_followed(&self) -> bool {
         self.xref.is_some() && self.picture.validity(Part::Calls) != Validity::Unread
+    }
+
+    pub fn presence(&self, abilities: &Abilities) -> Presence {
+        if self.xref.is_none() {
+            self.without_monitor
+        } else if abilities.has_own_calls && !self.picture.calls.is_empty() {
+            Presence::InCall
+        } else if self.picture.out_of_service.is_some() {
+            Presence::Absent
+        } else if self.is_followed() {
+            Presence::Served
+        } else {
+            Presence::Unknown
+        }
     }
 
     pub fn is_unmonitored(&self, abilities: &Abilities) -> bool {
@@ -289,6 +307,11 @@ impl Phone {
         let is_for_standby = self.subscribers.iter().all(|subscriber| subscriber.purpose() == Some(Purpose::Standby));
         self.trust = Trust::Trusted;
         self.is_hurried = false;
+        self.without_monitor = match result {
+            Ok(Outcome::Failed(failure)) if *failure != Failure::device_out_of_service() => Presence::Refused,
+            Ok(_) | Err(LinkFailed::TimedOut) => Presence::Absent,
+            Err(_) => self.without_monitor,
+        };
         for subscriber in &mut self.subscribers {
             let session = subscriber.session.clone();
             match &mut subscriber.stage {
@@ -314,6 +337,11 @@ impl Phone {
         let is_given_up = is_lasting || (is_for_standby && *result == Err(LinkFailed::TimedOut));
         if is_given_up && is_for_standby && !self.subscribers.is_empty() {
             notices.push(Notice::StandbyRefused(result.clone()));
+        }
+        // A server that is at fault itself may recover soon, and a session may wait for that at another one.
+        let mut purposes = self.subscribers.iter().filter_map(Subscriber::purpose).peekable();
+        if purposes.peek().is_some() && purposes.all(|purpose| purpose == Purpose::Trial) {
+            return now.after_ms(if is_about_the_phone(result) { REFUSED_MS } else { RETENTION_MS });
         }
         now.after_ms(if is_given_up { REFUSED_MS } else { RETRY_MS })
     }
@@ -360,7 +388,8 @@ impl Phone {
                 stage => *stage = Stage::Interrupted,
             }
         }
-        *self = Self { device: self.device.clone(), subscribers, is_counted: self.is_counted, ..Self::default() };
+        let Self { is_counted, reported_presence, .. } = *self;
+        *self = Self { device: self.device.clone(), subscribers, is_counted, reported_presence, ..Self::default() };
     }
 }
 
@@ -369,6 +398,12 @@ fn is_lasting(result: &Result<Outcome, LinkFailed>) -> bool {
     let Ok(Outcome::Failed(failure)) = result else { return result.is_ok() };
     let limits = [Failure::object_monitor_limit_exceeded(), Failure::overall_monitor_limit_exceeded()];
     !failure.means_busy() || limits.contains(failure)
+}
+
+/// Whether a monitor was refused because the phone does not exist or is unplugged.
+fn is_about_the_phone(result: &Result<Outcome, LinkFailed>) -> bool {
+    let Ok(Outcome::Failed(failure)) = result else { return false };
+    failure.means_no_such_device() || *failure == Failure::device_out_of_service()
 }
 
 fn event_for(session: &SessionId, xref: &str, body: EventBody) -> Notice {

@@ -16,7 +16,7 @@ pub enum Priority {
     SignIn,
     /// An existing session without calls needs its monitor again, as after a failover or a lost link.
     Unmonitored,
-    /// A session is about to move to this node.
+    /// A session is about to move to this node, or may move to this server.
     Switchover,
     /// A monitor has no subscriber left.
     Stop,

@@ -71,6 +71,10 @@ pub struct Expectation {
 }
 
 impl Expectation {
+    pub fn new(purpose: Purpose, until: Moment) -> Self {
+        Self { purpose, until, recorded_call: None, call_events: Vec::new(), pending: Vec::new() }
+    }
+
     /// `calls`: those of the phone after the event.
     pub fn keep_call_event(&mut self, event: &EventBody, calls: &Calls) {
         let kept = self.call_events.iter().filter(|earlier| earlier.call() == event.call()).count();
@@ -131,7 +135,7 @@ impl Subscriber {
         match (&self.stage, self.purpose()) {
             (Stage::Served { .. } | Stage::Notified | Stage::Retrying { .. }, _) => None,
             (_, Some(Purpose::Standby)) => Some(Priority::Standby),
-            (_, Some(Purpose::Switchover)) => Some(Priority::Switchover),
+            (_, Some(Purpose::Switchover | Purpose::Trial)) => Some(Priority::Switchover),
             _ if self.has_calls => Some(Priority::Calls),
             _ if self.is_new => Some(Priority::SignIn),
             _ => Some(Priority::Unmonitored),
@@ -153,11 +157,12 @@ impl Subscriber {
         }
     }
 
-    /// Keeps an event about the phone itself. A standby keeps none, because the other node reports them.
+    /// Keeps an event about the phone itself. A standby and a trial keep none, because another monitor reports them.
     pub fn keep(&mut self, event: &EventBody) {
         self.undelivered.retain(|earlier| !is_of_same_state(earlier, event));
         let is_in_picture = matches!(event, EventBody::OutOfService { .. });
-        if !is_in_picture && self.purpose() != Some(Purpose::Standby) && self.undelivered.len() < UNDELIVERED_MAX {
+        let is_onlooker = matches!(self.purpose(), Some(Purpose::Standby | Purpose::Trial));
+        if !is_in_picture && !is_onlooker && self.undelivered.len() < UNDELIVERED_MAX {
             self.undelivered.reserve_exact(1);
             self.undelivered.push(event.clone());
         }

@@ -84,7 +84,14 @@ impl Site {
     }
 
     fn expect(&mut self, n: usize, purpose: Purpose) {
-        let phone = messages::Phone { session: session(n), link: 0, hash: 0, device: device(n).into(), call: None };
+        let phone = messages::Phone {
+            session: session(n),
+            link: 0,
+            hash: 0,
+            device: device(n).into(),
+            call: None,
+            is_declined: false,
+        };
         self.table.expect(phone, purpose, None, self.now);
     }
 

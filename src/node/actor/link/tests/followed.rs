@@ -34,6 +34,7 @@ async fn follow(rig: &Rig, purpose: Purpose, sessions: &[&str]) {
         hash: 0,
         device: name.into(),
         call: (name == "carol").then(|| "1".into()),
+        is_declined: false,
     };
     let phones = sessions.iter().copied().map(phone).collect();
     rig.link.send(Follow { purpose, phones, pending: None }).await.unwrap();
