@@ -7,11 +7,21 @@ use actix::{AsyncContext, Context, WrapFuture};
 use lyncpin_proto::csta::{EventBody, Outcome};
 use lyncpin_proto::machine::input::Input;
 use lyncpin_proto::machine::server_choice::Seeker;
+use lyncpin_proto::machine::session::{Session, outdate_message_lamp};
 use tracing::debug;
 
 use super::SessionActor;
 use crate::actor::messages::{SessionNotice, Unbind};
+use crate::actor::node::links::LinkEntry;
 use crate::actor::node::phone_links;
+
+pub(super) fn move_to(session: &mut Session, link: &LinkEntry) {
+    debug!(session = %session.id, was = %session.link, link = %link.name, "the session moves to another link of its phone system");
+    session.move_to(link.name.clone());
+    if link.is_separate_server() {
+        outdate_message_lamp(session);
+    }
+}
 
 impl SessionActor {
     /// Enters the session's phone and link in the node's table, which finds the sessions that must move.
@@ -55,23 +65,21 @@ impl SessionActor {
         self.is_move_due = false;
         let (phone, present) = (&self.session.appearance, &self.session.link);
         let Some(other) = phone_links::replacement(&self.node, phone, present, Seeker::Running) else { return false };
-        let other = other.name.clone();
-        debug!(session = %self.session.id, was = %present, link = %other, "the session moves to another link of its phone system");
 
         // Commands wait for the new link, as they do after a lost one. The record gets its name with the next step.
         if self.node.links.by_name(present).is_some_and(|link| !link.is_given_up()) {
             self.inputs.push_back(Input::LinkDown);
         }
-        self.session.move_to(other.clone());
+        move_to(&mut self.session, other);
         self.table = None;
         let unbound = self.link.take().map(|link| link.unbind.send(Unbind { session: self.session.id.clone() }));
-        let own_address = ctx.address();
+        let (own_address, link) = (ctx.address(), other.name.as_str().into());
         let binding = async move {
             if let Some(unbound) = unbound {
                 // Err: the link's actor has exited.
                 let _ = unbound.await;
             }
-            own_address.do_send(SessionNotice::BindAgain { link: other.into() });
+            own_address.do_send(SessionNotice::BindAgain { link });
         };
         ctx.spawn(binding.into_actor(self));
         true

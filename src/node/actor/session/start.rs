@@ -8,9 +8,9 @@ use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::routing::SignInResult;
 use lyncpin_proto::machine::server_choice::Seeker;
 use lyncpin_proto::machine::session::{Context, Session};
-use tracing::{debug, error};
+use tracing::error;
 
-use super::{SessionActor, Supervised};
+use super::{SessionActor, Supervised, link_change};
 use crate::actor::messages::{SessionNotice, Unbind};
 use crate::actor::node::routes::{Entered, endpoint_key};
 use crate::actor::node::{Node, phone_links};
@@ -50,10 +50,9 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
     let node = node.clone();
     session.begin_as_recorded();
     if let Some(other) = phone_links::replacement(&node, &session.appearance, &session.link, Seeker::Resumed) {
-        debug!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
         // An earlier actor of this session may still be bound.
         unbind(&node, &session);
-        session.move_to(other.name.clone());
+        link_change::move_to(&mut session, other);
     }
     let link = node.links.by_name(&session.link);
     session.is_offered(link.and_then(|link| link.features()));

@@ -38,7 +38,7 @@ use serde::{Deserialize, Serialize};
 pub use self::batch::Batch;
 pub use self::keepalive::UNRECORDED_MAX;
 pub(crate) use self::pbx::{Names, Parties, keep_names};
-pub use self::pbx::{Pbx, SILENCE_RETRY_MS, SNAPSHOT_RETRY_MS};
+pub use self::pbx::{Pbx, SILENCE_RETRY_MS, SNAPSHOT_RETRY_MS, outdate_message_lamp};
 pub use self::question::OpenQuestions;
 use self::question::Questions;
 pub(super) use self::request::{interval_too_short, record_routes, unknown_extension, warning};

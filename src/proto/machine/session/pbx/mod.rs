@@ -35,6 +35,7 @@ use self::events::{Early, Since};
 pub(crate) use self::origins::Names;
 pub(crate) use self::parties::keep_names;
 use self::settings::Reading;
+pub use self::settings::outdate_message_lamp;
 use super::{Context, MONITORS_MAX, Session};
 use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
@@ -110,6 +111,8 @@ pub struct Pbx {
     failed_readings: u8,
     /// The client has had a monitor while the PBX had none, so it may have missed a change of a setting.
     may_lack_settings: bool,
+    /// See [`outdate_message_lamp`].
+    has_outdated_lamp: bool,
     /// The session was resumed from its record, and has had no monitor since.
     pub(super) is_resumed: bool,
     last_service_id: u64,
@@ -194,7 +197,7 @@ impl Pbx {
     }
 
     fn is_reading(&self, ask: ServiceId) -> bool {
-        matches!(self.reading, Reading::DoNotDisturb(open) | Reading::Forwarding(open) if open == ask)
+        matches!(self.reading, Reading::DoNotDisturb(open) | Reading::Forwarding(open) | Reading::MessageLamp(open) if open == ask)
     }
 
     /// Whether the session has sent this service for itself, and not for its client.

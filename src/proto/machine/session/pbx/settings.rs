@@ -13,11 +13,11 @@ const READ_AGAIN_AFTER_MS: u64 = 5_000;
 /// A takeover is short, but moves all sessions at once. Their readings are spread over this time.
 const SPREAD_MS: u64 = 50_000;
 
-/// The progress of reading the phone's two settings.
+/// The progress of reading the phone's settings.
 ///
 /// ```text
-///   Idle ──new monitor──▶ Due ──▶ DoNotDisturb ──▶ Forwarding ──▶ Idle
-///                          ▲───────────┴── no answer ──┘
+///   Idle ──new monitor──▶ Due ──▶ DoNotDisturb ──▶ Forwarding ──▶ MessageLamp, at another server ──▶ Idle
+///                          ▲───────────┴── no answer ──┴───────────────┘
 /// ```
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum Reading {
@@ -26,6 +26,12 @@ pub(super) enum Reading {
     Due(Moment),
     DoNotDisturb(ServiceId),
     Forwarding(ServiceId),
+    MessageLamp(ServiceId),
+}
+
+/// The session has moved to a server with mailboxes of its own. No record has the message lamp, so it is read and reported.
+pub fn outdate_message_lamp(session: &mut Session) {
+    session.pbx.has_outdated_lamp = !session.is_watch();
 }
 
 impl Session {
@@ -78,11 +84,21 @@ impl Session {
             let service = Service::GetForwarding { device: cx.rules.device_id(&self.appearance) };
             self.pbx.reading = Reading::Forwarding(self.invoke(cx, service, effects));
         } else {
+            self.read_message_lamp(cx, effects);
+        }
+    }
+
+    fn read_message_lamp(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if self.pbx.has_outdated_lamp {
+            let service = Service::GetMessageWaitingIndicator { device: cx.rules.device_id(&self.appearance) };
+            self.pbx.reading = Reading::MessageLamp(self.invoke(cx, service, effects));
+        } else {
             self.end_reading();
         }
     }
 
     fn end_reading(&mut self) {
+        self.pbx.has_outdated_lamp = false;
         self.pbx.reading = Reading::Idle;
         self.has_unread_settings = false;
     }
@@ -94,6 +110,7 @@ impl Session {
             &Outcome::GetDoNotDisturb { on } if on != self.is_do_not_disturb => {
                 Some(EventBody::DoNotDisturb { device, on })
             }
+            &Outcome::GetMessageWaitingIndicator { on: Some(on) } => Some(EventBody::MessageWaiting { device, on }),
             Outcome::GetForwarding { list } => {
                 let forwarding_type = FORWARDING_TYPES[0].to_owned();
                 let active = list.iter().find(|item| item.on && item.forwarding_type == forwarding_type);
@@ -127,6 +144,7 @@ impl Session {
         self.note_setting(&answer);
         match self.pbx.reading {
             Reading::DoNotDisturb(_) => self.read_forwarding(cx, effects),
+            Reading::Forwarding(_) => self.read_message_lamp(cx, effects),
             _ => self.end_reading(),
         }
     }
