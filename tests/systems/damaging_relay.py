@@ -12,6 +12,9 @@ class DamagingRelay:
         self.replacements: dict[bytes, bytes] = {}
         self.address, self.double = (host, port), (host, port_of_double)
         self.sockets: list[socket.socket] = []
+        # While it is clear, the data of both directions wait.
+        self.passes_on = threading.Event()
+        self.passes_on.set()
         self.restart()
 
     def restart(self) -> None:
@@ -53,6 +56,7 @@ class DamagingRelay:
             while data := source.recv(65_536):
                 for old, new in list(replacements.items()):
                     data = data.replace(old, new)
+                self.passes_on.wait()
                 if not self.hangs:
                     target.sendall(data)
         if not self.hangs:

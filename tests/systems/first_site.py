@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import subprocess
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -40,6 +41,8 @@ from phone_systems import (
 from rig import PASSWORD, PROGRAM, until
 
 PIN = "2418"
+# A session that has lost an answer takes two snapshots, a second apart.
+SNAPSHOTS_TAKE_S = 2.0
 
 
 def link(office: Office, *arguments: str | Path) -> list[str | Path]:
@@ -248,6 +251,33 @@ def uncertain_result(office: Office) -> None:
     answers(office.lync[D])
     hangs_up(user)
     assert (counted := results_of(office, "MakeCall")) == [done, refused, unanswered + 1], counted
+
+
+def paused_server(office: Office) -> None:
+    """Two commands time out during a pause of the server, which may still carry them out. So neither is refused meanwhile."""
+    system, lync = office.system, office.lync
+    system.ring(A, next(office.callers))
+    call = answers(lync[A])
+    lync[A].was_refused_for_link = lync[E].was_refused_for_link = False
+    unanswered = results_of(office, "ClearConnection")[-1]
+    system.pause(True)
+    with ThreadPoolExecutor() as users:
+        commands = [users.submit(lync[A].do, "end", call=call)]
+        # Asterisk has not been asked to dial at that time, because the link reads the phone's settings first.
+        if not isinstance(system, RealAsterisk):
+            commands.append(users.submit(lync[E].do, "call", number=lync[D].line))
+        until("the commands time out", lambda: results_of(office, "ClearConnection")[-1] > unanswered)
+        time.sleep(SNAPSHOTS_TAKE_S)
+        refused = [phone for phone in (A, E) if lync[phone].was_refused_for_link]
+        system.pause(False)
+        errors = [str(error) for command in commands if (error := command.exception())]
+    assert not refused, f"the commands of {refused} were refused, although their result was unknown"
+    assert all("SIP/2.0 504" in error for error in errors), errors
+    # Lync repeats a command that is refused after the pause. If the server had carried it out, E would have two calls.
+    shows(lync[A])
+    if len(commands) > 1:
+        answers(lync[D])
+        hangs_up(lync[E])
 
 
 def held_call_at_avaya(office: Office) -> None:

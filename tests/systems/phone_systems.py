@@ -51,6 +51,10 @@ class System(ABC):
     def close_links(self) -> None:
         """The calls continue."""
 
+    @abstractmethod
+    def pause(self, is_paused: bool) -> None:
+        """The server keeps its connections, and carries out their requests after the pause."""
+
     def outside_answers(self) -> None:
         """At most systems, outside numbers answer by themselves."""
 
@@ -115,6 +119,9 @@ class RealAsterisk(System):
             ["ss", "--kill", "--tcp", "dport = :5040"], check=True, capture_output=True, text=True
         ).stdout
         assert "ESTAB" in closed, "this kernel cannot close the sockets of other processes"
+
+    def pause(self, is_paused: bool) -> None:
+        self.lab.ask("freeze" if is_paused else "continue")
 
     def forbid_two(self) -> set[str]:
         """The link checks the modules only at its log-in, so it sends both services. A missing right would refuse the log-in."""
@@ -199,6 +206,9 @@ class Cisco(TwoServers):
     def close_links(self) -> None:
         self.ask("stop-ctimanager")
 
+    def pause(self, is_paused: bool) -> None:
+        self.ask("pause" if is_paused else "continue")
+
     def forbid_two(self) -> set[str]:
         self.ask("forbid", "dtmf", "conference")
         return {"send digits", "conference"}
@@ -263,6 +273,9 @@ class Simulated(TwoServers):
     def close_links(self) -> None:
         self.ask("restart")
 
+    def pause(self, is_paused: bool) -> None:
+        self.ask("freeze", link=self.server, on=is_paused)
+
     def answer_slowly(self) -> None:
         self.ask("delay", link=self.server, ms=SLOW_MS)
 
@@ -318,6 +331,12 @@ class Genesys(Simulated):
 
     def close_links(self) -> None:
         self.switch_over()
+
+    def pause(self, is_paused: bool) -> None:
+        if is_paused:
+            self.primary.passes_on.clear()
+        else:
+            self.primary.passes_on.set()
 
     def fail_server(self, server: int, hangs: bool) -> None:
         """Always the primary, because the backup has no sessions. That takes over a second later."""

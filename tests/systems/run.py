@@ -43,6 +43,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "tests_need_no_login_at_cisco": first_site.tests_need_no_login_at_cisco,
     "one_monitor": first_site.one_monitor,
     "uncertain_result": first_site.uncertain_result,
+    "paused_server": first_site.paused_server,
     "held_call_at_avaya": first_site.held_call_at_avaya,
     "setting_changes_without_a_link": first_site.setting_changes_without_a_link,
     "refused_events": first_site.refused_events,
@@ -80,13 +81,14 @@ OWN = {
     "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events", "system_statuses"],
     "cisco": [
         "uncertain_result",
+        "paused_server",
         "pickup_and_hunt_at_cisco",
         "parked_at_cisco",
         "unparked_at_cisco",
         "unplugged_at_cisco",
         "tests_need_no_login_at_cisco",
     ],
-    "genesys": ["transferred_numbers", "conference_after_transfer", "uncertain_result"],
+    "genesys": ["transferred_numbers", "conference_after_transfer", "uncertain_result", "paused_server"],
 }
 OWN_LONG = {"asterisk": ["lost_end"], "csta": ["lost_end", "acceptance_outlasts_its_node"]}
 

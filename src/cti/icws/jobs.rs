@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::{SystemStatus, Ticket};
 use serde_json::Value;
 
 use super::phone::{Consultation, Phone, Stage};
@@ -12,7 +12,7 @@ use super::plan::{Finish, Plan, Planner, Step};
 use super::refusal::message_of;
 use super::status::Setting;
 use super::wire::{Arrival, Method};
-use super::{IcwsDriver, Output, Received, RequestKind};
+use super::{IcwsDriver, Output, Received, RequestKind, checked};
 
 /// One CSTA service in progress, with the ICWS requests that remain to be sent.
 #[derive(Debug)]
@@ -104,6 +104,35 @@ impl IcwsDriver {
             // The session's last messages show whether it may be opened again.
             outputs.push(self.keep_alive(&job.device));
         }
+    }
+
+    pub(super) fn abandon_job(&mut self, ticket: Ticket) {
+        if let Some(job) = self.jobs.remove(&ticket)
+            && let Some(phone) = self.phones.get_mut(&job.device)
+        {
+            phone.has_unanswered_request = true;
+        }
+    }
+
+    /// The request whose answer a snapshot must wait for. `None`: the driver's memory answers it at once.
+    ///
+    /// A session concludes from a snapshot that an unanswered command was not carried out. But a server that only pauses
+    /// still carries it out.
+    pub(super) fn confirm_snapshot(&mut self, ticket: Ticket, device: &str) -> Option<Output> {
+        let (device, _) = self.phone(device).filter(|(_, phone)| phone.has_unanswered_request)?;
+        let bytes = self.resource("", RequestKind::Snapshot(ticket, device), Method::Get, "/connection", Value::Null);
+        Some(Output::WriteFor { ticket, bytes })
+    }
+
+    /// Answers the snapshot if the server is in service. Otherwise it times out, and the session requests another one.
+    pub(super) fn snapshot_confirmed(&mut self, ticket: Ticket, device: &str, arrival: &Arrival) -> Option<Output> {
+        if checked(arrival)? != Output::Received(Received::Status(SystemStatus::Usable)) {
+            return None;
+        }
+        if let Some(phone) = self.phones.get_mut(device) {
+            phone.has_unanswered_request = false;
+        }
+        Some(Output::Received(Received::Answer { ticket, outcome: self.snapshot_device(device) }))
     }
 }
 

@@ -118,6 +118,8 @@ enum RequestKind {
     WatchQueue(Arc<str>),
     WatchUsers,
     Job(Ticket),
+    /// The snapshot of this phone waits for a sign that the server answers.
+    Snapshot(Ticket, Arc<str>),
     Accounts,
     Names,
     /// Sets the status of the person with this phone.
@@ -218,6 +220,9 @@ impl IcwsDriver {
             Some(RequestKind::WatchQueue(device)) => self.queue_watched(&device, &reply.arrival, now, outputs),
             Some(RequestKind::WatchUsers) => outputs.extend(self.users_watched(&reply.arrival, now)),
             Some(RequestKind::Job(ticket)) => self.job_answered(ticket, reply.arrival, outputs),
+            Some(RequestKind::Snapshot(ticket, device)) => {
+                outputs.extend(self.snapshot_confirmed(ticket, &device, &reply.arrival));
+            }
             Some(RequestKind::Accounts) => self.accounts_read(reply.arrival, outputs),
             Some(RequestKind::Names) => outputs.extend(names_read(reply.arrival)),
             Some(RequestKind::SetStatus(device, status)) => self.status_answered(device, status, &reply, now, outputs),
@@ -309,6 +314,13 @@ impl IcwsDriver {
     fn phone(&mut self, device: &str) -> Option<(Arc<str>, &mut Phone)> {
         let name = self.phones.get_key_value(device)?.0.clone();
         self.phones.get_mut(&name).map(|phone| (name, phone))
+    }
+
+    fn snapshot_device(&self, device: &str) -> Outcome {
+        match self.phones.get(device) {
+            Some(phone) if phone.queue.is_loaded => phone.snapshot(device),
+            _ => Outcome::Failed(Failure::invalid_device_id()),
+        }
     }
 
     fn snapshot_call(&self, call: &ConnectionId) -> Outcome {
@@ -417,10 +429,11 @@ impl Driver for IcwsDriver {
             Service::MonitorStop { xref } => self.monitor_stop(xref, now),
             Service::SnapshotDevice { device } => {
                 outputs.extend(self.check_calls(device, now));
-                match self.phones.get(&**device) {
-                    Some(phone) if phone.queue.is_loaded => phone.snapshot(device),
-                    _ => Outcome::Failed(Failure::invalid_device_id()),
+                if let Some(request) = self.confirm_snapshot(ticket, device) {
+                    outputs.push(request);
+                    return Ok(outputs);
                 }
+                self.snapshot_device(device)
             }
             Service::SnapshotCall { call } => self.snapshot_call(call),
             service => {
@@ -435,7 +448,7 @@ impl Driver for IcwsDriver {
 
     /// The last request may still take effect. The requests after it are dropped.
     fn abandon(&mut self, ticket: Ticket, _: Moment) {
-        self.jobs.remove(&ticket);
+        self.abandon_job(ticket);
         for phone in self.phones.values_mut() {
             phone.waiting.retain(|waiting| *waiting != ticket);
             phone.services.retain(|(waiting, _)| *waiting != ticket);

@@ -78,6 +78,8 @@ pub struct Phone {
     pub queue: Queue,
     /// When its calls were last checked for a snapshot, or when it began.
     pub checked_at: Moment,
+    /// A service has timed out, and no snapshot has shown since that the server answers.
+    pub has_unanswered_request: bool,
     pub status: UserStatus,
     /// The next action without a message: log in again, keep the session alive, or log out.
     pub due: Moment,
@@ -109,6 +111,7 @@ impl Phone {
             status: UserStatus::default(),
             due,
             checked_at: due,
+            has_unanswered_request: false,
             leaves_at: None,
             reported: Legs::new(),
             endings: Endings::new(),

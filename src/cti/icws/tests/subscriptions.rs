@@ -91,6 +91,25 @@ fn a_snapshot_of_a_long_call_requests_the_calls_again_and_so_ends_a_ghost() {
 }
 
 #[test]
+fn after_an_unanswered_command_a_snapshot_waits_for_an_answer_of_the_server() {
+    let (mut talk, _) = Talk::monitored(json!([]));
+    let snapshot = Service::SnapshotDevice { device: "5101".into() };
+    let no_calls = |ticket| answer(ticket, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None });
+    talk.requests.clear();
+    talk.send(2, &Service::SetDoNotDisturb { device: "5101".into(), on: true });
+    talk.driver.abandon(Ticket(2), talk.now);
+    talk.requests.clear();
+
+    assert_eq!(talk.send(3, &snapshot), []);
+    assert_eq!(talk.answer("", "GET /connection", 504, Value::Null), [], "a proxy does not answer for the server");
+    assert_eq!(talk.send(4, &snapshot), []);
+    assert_eq!(talk.answer("", "GET /connection", 200, json!({"connectionState": 1})), [no_calls(4)]);
+
+    assert_eq!(talk.send(5, &snapshot), [no_calls(5)]);
+    assert_eq!(talk.requests, []);
+}
+
+#[test]
 fn an_unreadable_message_is_reported_and_renews_the_subscriptions_at_a_bounded_rate() {
     let queue = |member: &str, value: Value| {
         let mut message = json!({"__type": "queueContentsMessage", "subscriptionId": "5101", "isDelta": true});
