@@ -1,6 +1,7 @@
 //! `chaos goals`: the goals for speed in one table, beside a released version. The builds take turns in each round.
 //! Clients, phone system and all voters share the machine's cores and its disk.
 
+mod asterisk;
 mod burst;
 mod busy;
 mod cost;
@@ -46,8 +47,8 @@ pub struct Goals {
     /// The build to compare it with, or `none` [default: 114f11a, which `.ci/released` builds]
     #[arg(long, env = "BESIDE", value_name = "FILE")]
     beside: Option<PathBuf>,
-    /// Users of `failover`, `capacity`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
-    /// [default: 10000, and 2000 for `capacity`]
+    /// Users of `failover`, `capacity`, `asterisk`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
+    /// [default: 10000, 2000 for `capacity`, and 1000 for `asterisk`]
     #[arg(long, value_parser = clap::value_parser!(u32).range(20..=10_000))]
     users: Option<u32>,
     #[command(flatten)]
@@ -108,6 +109,8 @@ enum Part {
     BlindAsterisk,
     /// The delay of ringing in a burst of events on a real Asterisk. Needs root.
     Burst,
+    /// Calls and dialling while phones move between a real Asterisk and its spare, and a node or the witness is killed. Needs root.
+    Asterisk,
 }
 
 impl Part {
@@ -183,7 +186,11 @@ impl Goals {
     async fn measure(&self, part: Part, builds: &[Build], table: &mut Table) -> Result<()> {
         let timeout = Duration::from_secs(self.drill_timeout_s);
         let drills = drills::Drills { builds, timeout, failures: Vec::new() };
-        let count = self.users.unwrap_or(if matches!(part, Part::Capacity) { 2_000 } else { 10_000 });
+        let count = self.users.unwrap_or(match part {
+            Part::Asterisk => 1_000,
+            Part::Capacity => 2_000,
+            _ => 10_000,
+        });
         let users = count as usize;
         match part {
             Part::Failover => failover::RECOMMENDED.measure(builds, users, self.rounds, table).await,
@@ -201,6 +208,7 @@ impl Goals {
             Part::BlindLarge => failover::IDLE.measure(builds, 10 * users, 1, table).await,
             Part::BlindAsterisk => failover::ASTERISK.measure(builds, 2_000, self.rounds, table).await,
             Part::Burst => burst::measure(builds, self.rounds, table).await,
+            Part::Asterisk => asterisk::measure(builds, users, table),
         }
     }
 
