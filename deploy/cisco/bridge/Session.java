@@ -1,6 +1,8 @@
 package lyncpin.cisco;
 
 import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -14,6 +16,8 @@ final class Session {
     private static final String APPLICATION = "http://www.ecma-international.org/standards/ecma-354/appl_session";
     /** The gateway waits longer for the answer to its log-in. */
     static final long LOGIN_MS = 3_000;
+    /** The gateway may have given up a command after this time. */
+    private static final long OVERDUE_MS = 1_000;
 
     private final Wire wire;
     private final Lines lines;
@@ -23,6 +27,8 @@ final class Session {
     private final ScheduledExecutorService timer;
     private final Login login;
     private final Runnable end;
+    /** When each command under way has begun, by its invoke id. The pool's threads limit their number. */
+    private final Map<Integer, Long> commandsBegun = new ConcurrentHashMap<>();
     private ScheduledFuture<?> expiry;
     private int lastRequest;
 
@@ -43,7 +49,7 @@ final class Session {
         for (Wire.Frame frame; (frame = wire.read()) != null;) {
             Element request = Xml.read(frame.document());
             int invoke = frame.invoke();
-            if (request.getLocalName().equals("RequestSystemStatus")) {
+            if (needsSignOfCucm(request.getLocalName())) {
                 heartbeat.send(() -> serve(invoke, request));
                 continue;
             }
@@ -53,6 +59,16 @@ final class Session {
                 answer(invoke, Refused.resource("internalResourceBusy").document());
             }
         }
+    }
+
+    /**
+     * A snapshot comes from the library's memory, and the gateway concludes from it that an unanswered command was not carried out. But a
+     * CTIManager that only pauses still carries it out.
+     */
+    private boolean needsSignOfCucm(String name) {
+        long now = System.nanoTime();
+        return name.equals("RequestSystemStatus")
+            || (name.equals("SnapshotDevice") && commandsBegun.values().stream().anyMatch(begun -> now - begun >= OVERDUE_MS * 1_000_000));
     }
 
     private void serve(int invoke, Element request) {
@@ -74,12 +90,17 @@ final class Session {
                 case "SystemStatusResponse", "CSTAErrorCode" -> { }
                 default -> {
                     if (wire.isHeld()) {
+                        if (!name.startsWith("Snapshot") && !name.startsWith("Get")) {
+                            commandsBegun.put(invoke, System.nanoTime());
+                        }
                         answer(invoke, Xml.element(name + "Response", services.serve(name, request)));
                     }
                 }
             }
         } catch (Exception why) {
             answer(invoke, Failures.refused(name, why).document());
+        } finally {
+            commandsBegun.remove(invoke);
         }
     }
 

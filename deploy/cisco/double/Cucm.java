@@ -85,6 +85,9 @@ public final class Cucm {
     /** How long CUCM waits for further digits, in seconds that nobody waits for. */
     private int diallingS;
     private int lastCall = 1000;
+    /** The requests of the logged-in programs wait, and are carried out afterwards. */
+    private boolean isPaused;
+    private int pausedRequests;
 
     /** Arguments: {@code SEP000000005101=5101,5103;Internal}, the lines in the order of their buttons. Prints its port. */
     public static void main(String[] arguments) throws IOException {
@@ -112,6 +115,7 @@ public final class Cucm {
             for (String line; (line = in.readLine()) != null;) {
                 String[] fields = line.split("\t", -1);
                 synchronized (this) {
+                    waitDuringPause(out);
                     String answer;
                     try {
                         answer = "ok\t" + carryOut(out, fields[1], Arrays.copyOfRange(fields, 2, fields.length));
@@ -122,13 +126,21 @@ public final class Cucm {
                     out.flush();
                 }
             }
-        } catch (IOException why) {
+        } catch (IOException | InterruptedException why) {
             // The program has ended.
         } finally {
             synchronized (this) {
                 clients.remove(out);
             }
         }
+    }
+
+    private synchronized void waitDuringPause(PrintWriter client) throws InterruptedException {
+        pausedRequests++;
+        while (isPaused && clients.contains(client)) {
+            wait();
+        }
+        pausedRequests--;
     }
 
     private String carryOut(PrintWriter client, String command, String... a) throws No {
@@ -156,6 +168,15 @@ public final class Cucm {
                 return phones.list();
             case "logins":
                 return String.valueOf(logins);
+            case "pause":
+            case "continue":
+                isPaused = command.equals("pause");
+                notifyAll();
+                return "";
+            case "paused-requests":
+                return String.valueOf(pausedRequests);
+            case "find-phone":
+                throw new No("InvalidArgumentException", 0, "there is no such phone");
             case "listing-takes":
                 listingS = number(a[0]);
                 return "";

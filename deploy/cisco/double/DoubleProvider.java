@@ -64,6 +64,8 @@ import javax.telephony.events.TermEv;
 public final class DoubleProvider implements CiscoProvider {
     /** A busy machine: the provider comes into service late, and a line's calls are reported long after the line. */
     static final boolean IS_SLOW = Boolean.getBoolean("cucm.isSlow");
+    /** The application user has the role for all devices, and no phone is associated with it. */
+    private static final boolean CONTROLS_ALL = Boolean.getBoolean("cucm.controlsAll");
     static final long SLOW_MS = 700;
     private static final long NEW_PHONE_MS = 100;
     private static final int NORMAL = 100;
@@ -135,6 +137,11 @@ public final class DoubleProvider implements CiscoProvider {
             }
         } catch (IOException why) {
             // As at its end.
+        }
+        if (state == OUT_OF_SERVICE) {
+            // A log-in fails with its connection.
+            String[] closed = {"", "no", "PlatformException", String.valueOf(0xDEADBEEF), "Unable to create provider -- Connection closed"};
+            answers.values().forEach(answer -> answer.complete(closed));
         }
         synchronized (this) {
             stopped();
@@ -399,9 +406,21 @@ public final class DoubleProvider implements CiscoProvider {
         return terminals.get(name);
     }
 
-    /** The application user lacks the role for all devices. */
     @Override
-    public Terminal createTerminal(String name) throws PrivilegeViolationException {
+    public synchronized Terminal[] getTerminals() {
+        return CONTROLS_ALL || terminals.isEmpty() ? null : terminals.values().toArray(Terminal[]::new);
+    }
+
+    /** The library has each phone of the double already. Only with the role for all devices does it ask CUCM for another one. */
+    @Override
+    public Terminal createTerminal(String name) throws InvalidArgumentException, PrivilegeViolationException {
+        if (CONTROLS_ALL) {
+            try {
+                ask("find-phone", name);
+            } catch (Exception why) {
+                throw (InvalidArgumentException) Refusals.of("InvalidArgumentException", 0, "Terminal " + name + " does not exist.");
+            }
+        }
         throw (PrivilegeViolationException) Refusals.of("PrivilegeViolationException", 0, " insufficient privileges for creating Terminal");
     }
 

@@ -5,6 +5,9 @@ import static lyncpin.cisco.tests.Tests.same;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 
 /** The operator's messages and the gateway's errors, when CUCM fails or refuses. */
 final class FailuresTest {
@@ -21,6 +24,85 @@ final class FailuresTest {
         gateway.skipTo(alice, "Established 5102 connected normal");
         gateway.skipTo(bob, "Established 5102 connected normal");
         return new String[] {call, alice, bob};
+    }
+
+    /** Sends a request while CUCM pauses. Fails if it is answered before CUCM has got a request. */
+    private static Future<String> reachesPausedCucm(Office office, Callable<String> request) throws Exception {
+        office.does("pause");
+        Future<String> answer = begin(request);
+        while (office.does("paused-requests").equals("0") && !answer.isDone()) {
+            Thread.sleep(10);
+        }
+        isUnanswered(answer);
+        return answer;
+    }
+
+    private static Future<String> begin(Callable<String> request) {
+        FutureTask<String> answer = new FutureTask<>(request);
+        new Thread(answer).start();
+        return answer;
+    }
+
+    private static void isUnanswered(Future<String> answer) throws Exception {
+        if (answer.isDone()) {
+            throw new AssertionError("the bridge has answered \"" + answer.get() + "\" while CUCM pauses");
+        }
+    }
+
+    private static void heartbeatWaitsForCucm(Office office, Gateway gateway) throws Exception {
+        Future<String> status = reachesPausedCucm(office, () -> gateway.does("RequestSystemStatus"));
+        office.does("continue");
+        same("normal", status.get());
+    }
+
+    void a_heartbeat_waits_for_cucm_also_if_no_line_is_monitored() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            office.does("unplug", "SEP000000005101");
+            heartbeatWaitsForCucm(office, gateway);
+            heartbeatWaitsForCucm(office, gateway);
+            // The heartbeat's line does not disturb the monitors of its phone.
+            office.does("plug", "SEP000000005101");
+            talk(office, gateway);
+            heartbeatWaitsForCucm(office, gateway);
+        }
+    }
+
+    void a_monitor_gets_the_call_that_the_line_of_a_heartbeat_has_seen_first() throws Exception {
+        try (Office office = new Office("SEP000000005101=5101"); Gateway gateway = office.gateway()) {
+            String call = office.does("call-from-outside", "9030555012", "+4930555012", "5101", "");
+            same("normal", gateway.does("RequestSystemStatus"));
+            String monitor = gateway.monitor("5101");
+            contains(gateway.does("SnapshotDevice", "snapshotObject", "5101"), "1-" + call + "5101alerting");
+            office.does("answer", call, "5101;", "SEP000000005101");
+            gateway.skipTo(monitor, "Established 5101 connected normal");
+        }
+    }
+
+    void a_heartbeat_waits_for_cucm_also_if_the_user_controls_all_phones_and_lists_none() throws Exception {
+        try (Office office = office()) {
+            office.bridge("-Dcucm.controlsAll=true");
+            try (Gateway gateway = new Gateway(office.socket())) {
+                gateway.logIn();
+                heartbeatWaitsForCucm(office, gateway);
+            }
+        }
+    }
+
+    void a_snapshot_after_an_unanswered_command_waits_for_cucm() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            gateway.monitor("5101");
+            same("", gateway.does("SnapshotDevice", "snapshotObject", "5101"));
+            Future<String> dialled = reachesPausedCucm(office, () -> gateway.dials("5101", "5102"));
+            // The gateway's time-out of the command.
+            Thread.sleep(1_000);
+            Future<String> snapshot = begin(() -> gateway.does("SnapshotDevice", "snapshotObject", "5101"));
+            Thread.sleep(1_000);
+            isUnanswered(snapshot);
+            office.does("continue");
+            snapshot.get();
+            String call = dialled.get();
+            contains(gateway.does("SnapshotDevice", "snapshotObject", "5101"), call);
+        }
     }
 
     void a_lost_ctimanager_ends_the_link_and_the_program_but_no_call() throws Exception {
