@@ -115,7 +115,17 @@ class Judge:
                 yield f"{phone} has answered_by {part['answered_by']}, and {call.talked} have talked"
 
     def open_call_backs(self, phone: str) -> list[Any]:
-        return [row for row in self.pages[phone].ask()["recent"] if row["is_pending"]]
+        """Without those that the person only shares as the front desk."""
+        return [row for row in self.pages[phone].ask()["recent"] if row["is_pending"] and not row["is_for_front_desk"]]
+
+    def front_desk_faults(self, phone: str) -> Iterator[str]:
+        """The front desk has the open call-back of each call to a group once, and none that nobody owes."""
+        numbers = [row["number"].removeprefix("tel:") for row in self.pages[phone].ask()["recent"] if row["is_pending"]]
+        owed = {customer for customer, call in self.calls.items() if call.owed_by()} - self.settled
+        for customer in self.calls.keys() | numbers:
+            is_of_group = self.stories.get(customer, "").endswith(" together, give_up")
+            if not (customer in owed and is_of_group) <= numbers.count(customer) <= (customer in owed):
+                yield f"{self.named(customer)}: the front desk has {numbers.count(customer)} call-backs"
 
     def call_back_faults(self) -> Iterator[str]:
         owing: dict[str, list[str]] = {customer: [] for customer in self.calls}

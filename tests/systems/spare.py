@@ -366,6 +366,18 @@ def one_by_one(state: str, site: Site) -> None:
     site.advance(is_served)
 
 
+def at_once(site: Site) -> None:
+    """The phones register as soon as the primary has started, while the links are still beginning their monitors."""
+    system = site.system
+    site.reach("primary_killed")
+    system.start_primary()
+    for phone in system.used:
+        system.move(phone, system.primary)
+    site.state = "both_run"
+    site.until_whole()
+    calls(site)
+
+
 def settings_follow(site: Site) -> None:
     """Only the spare has them, and the phone goes there and back while both servers run."""
     system, member = site.system, f"Local/{E}@from-internal/n"
@@ -448,6 +460,7 @@ def all_cases() -> dict[str, Callable[[Site], None]]:
         for suffix in ("", "_without_node"):
             for check in CHECKS:
                 cases[f"{state}{suffix}::{check.__name__}"] = partial(in_state, state, bool(suffix), check)
+    cases["phones_return::at_once"] = at_once
     return cases | {f"single_phone::{case.__name__}": case for case in (settings_follow, unplugged, baresip)}
 
 

@@ -83,10 +83,13 @@ class DayWithSpare(Day):
         self.move(PHONES, system.spare)
         self.shift()
         system.start_primary()
+        self.until_ready()
         self.move(self.teams[0].members, system.primary)
         self.shift(partial(self.kill, self.random.choice(NODES)))
         self.move([phone for team in self.teams[1:] for phone in team.members], system.primary)
         self.shift()
+        judge = self.judge()
+        judge.until_right(partial(judge.front_desk_faults, FRONT_DESK))
 
 
 def main() -> None:
