@@ -66,9 +66,9 @@ pub use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPhonesView
 pub use self::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
 pub use self::view::link_test::{FunctionView, LinkTestView, PhoneTestView, Trouble, Works};
 pub use self::view::phone::{
-    AppearanceView, CallFailure, CallRouteView, ColleagueView, FailedCallView, FrontDeskView, MissedCallView,
-    ParkedCallView, PeopleView, PhoneCallState, PhoneCallView, PhoneCommand, PhoneSignedInView, PhoneStatus, PhoneView,
-    QueueView, RecentCallView, RecentResult, WaitingCallerView,
+    AppearanceView, CallFailure, CallRouteView, ColleagueView, FailedCallView, FrontDeskView, MessageView,
+    MissedCallView, ParkedCallView, PeopleView, PhoneCallState, PhoneCallView, PhoneCommand, PhoneSignedInView,
+    PhoneStatus, PhoneView, QueueView, RecentCallView, RecentResult, WaitingCallerView,
 };
 pub use self::view::phone_book::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
 pub use self::view::phone_problem::PhoneProblem;

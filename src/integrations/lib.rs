@@ -1,4 +1,5 @@
-//! The features that report to other programs: [`webhooks`] for a CRM, "In a call" in [`teams`], and alerts by [`mail`].
+//! The features that report to other programs: [`webhooks`] for a CRM, "In a call" in [`teams`], and alerts and messages by
+//! [`mail`].
 //! [`watches`] follows the phones whose calls they report. No feature here imports another one.
 //!
 //! This crate is internal: programs use `lyncpin`. It may use `lyncpin-admin` and the crates below it.

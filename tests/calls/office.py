@@ -73,7 +73,7 @@ class Office(Asterisk):
         super().__init__(len(PHONES) + 1)
         self.program, self.pair, self.crm = PROGRAM, Gateway(work, has_tls=True), Crm()
         self.tokens: dict[str, str] = {}
-        self.rights = RIGHTS
+        self.rights, self.further_tables = RIGHTS, ""
         self.ask(f"phones {A} {len(PHONES) + 1}")
         for name, text in FILES.items():
             (work / name).write_text(text)
@@ -83,7 +83,8 @@ class Office(Asterisk):
             self.start(voter)
         self.pair.until_ready()
         for phone in PHONES:
-            self.add_person(phone, user="desk@contoso.com" if phone == F else "")
+            mail = f"{phone}@contoso.com" if phone in (A, C) else ""
+            self.add_person(phone, user="desk@contoso.com" if phone == F else "", mail=mail)
 
     def begin_case(self) -> None:
         """Forgets the earlier calls, as soon as the CRM has all their events."""
@@ -94,7 +95,9 @@ class Office(Asterisk):
     def start(self, voter: int, without_quorum: str = "stop") -> None:
         is_old = b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
         front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, self.rights, NEW_KEYS)
-        tables = NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys
+        tables = (
+            NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys + self.further_tables
+        )
         self.pair.write(voter, tables, cluster=f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"')
         self.pair.start(voter, program=self.program)
 

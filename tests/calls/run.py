@@ -1,6 +1,7 @@
 """Customers call a real Asterisk, and a pair reports their calls to a CRM and the phone page.
 
-The case upgrade runs only if it is named: it begins with LYNCPIN, and ends with LYNCPIN_NEXT.
+The case upgrade runs only if it is named: it begins with LYNCPIN, and ends with LYNCPIN_NEXT. So does
+rollback_keeps_a_message, which goes from LYNCPIN to LYNCPIN_PREVIOUS and back.
 """
 
 import tempfile
@@ -10,6 +11,7 @@ from pathlib import Path
 
 import call_backs
 import cases
+import messages
 from office import Office
 from suite import chosen, run_cases
 
@@ -17,8 +19,9 @@ USUAL: list[Callable[[Office], None]] = [
     *call_backs.CASES,
     *cases.CASES,
     call_backs.site_chooses_the_numbers_of_the_front_desk,
+    *messages.CASES,
 ]
-BY_NAME = {case.__name__: case for case in [*USUAL, cases.upgrade]}
+BY_NAME = {case.__name__: case for case in [*USUAL, cases.upgrade, messages.rollback_keeps_a_message]}
 
 
 def main() -> None:

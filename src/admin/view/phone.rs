@@ -81,7 +81,7 @@ pub struct PhoneCallView {
     pub name: String,
     /// Number of the other parties: more than one in a conference.
     pub others: usize,
-    /// When this node first saw the call, in milliseconds since 1970.
+    /// When the call was answered, or else when this node first saw it, in milliseconds since 1970.
     pub since_ms: u64,
     #[schema(required)]
     pub failure: Option<CallFailure>,
@@ -170,6 +170,23 @@ pub struct RecentCallView {
     pub is_estimated: bool,
     #[schema(required)]
     pub crm_url: Option<String>,
+    /// Null: it is no message that a person has taken for a colleague.
+    #[serde(default)]
+    #[schema(required)]
+    pub message: Option<MessageView>,
+}
+
+/// What a person has added to a call-back for a colleague.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct MessageView {
+    /// The name of the person who has taken it. Empty: not known.
+    pub sender: String,
+    /// The colleague who owes the call. Null: that is this person.
+    #[schema(required)]
+    pub recipient: Option<String>,
+    pub text: String,
+    /// The mail server has not accepted its mail yet.
+    pub is_mail_waiting: bool,
 }
 
 /// How a call in the call history has ended.

@@ -54,6 +54,7 @@ problems! {
     NotStored = "this cannot be stored now: {}",
     TooManyContacts = "you have named 200 numbers; remove a name first",
     NameTooLong = "a name has at most 64 characters",
+    TextTooLong = "the text of a message has at most 200 characters",
     TooManyFavourites = "the list of favourites is full; remove one first",
     Internal = "internal error; please report it to your administrator",
     WrongPassword = "name or password is wrong, or you have no phone here",

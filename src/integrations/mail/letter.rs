@@ -2,6 +2,8 @@
 
 use lyncpin_admin::Finding;
 use lyncpin_node::clock::utc;
+use lyncpin_proto::machine::call_back::CallBack;
+use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::text::plural::counted;
 
 use super::debounce::News;
@@ -11,6 +13,45 @@ const SUBJECT_CHARS_MAX: usize = 160;
 pub(super) struct Letter {
     pub subject: String,
     pub body: String,
+}
+
+impl Letter {
+    fn new(subject: &str, body: String) -> Self {
+        Self { subject: subject.replace(char::is_control, " ").chars().take(SUBJECT_CHARS_MAX).collect(), body }
+    }
+}
+
+/// A party as people write it: `+4930555012`, `5102`, or `+4930555012 ext. 12`.
+fn written(party: &str) -> String {
+    match Tel::parse(party) {
+        Ok(Tel { number, ext: Some(extension), .. }) => format!("{number} ext. {extension}"),
+        Ok(tel) => tel.number,
+        Err(_) => party.replace(char::is_control, " "),
+    }
+}
+
+/// A caller's message. Its text is not in the subject, which mail servers may log. `page_url`: that of the phone page.
+pub(super) fn message(call_back: &CallBack, page_url: Option<&str>) -> Letter {
+    let (call, message) = (&call_back.call, call_back.message.clone().unwrap_or_default());
+    let (name, number) = (call.name.replace(char::is_control, " "), written(&call.number));
+    let caller = match (name.is_empty(), number.is_empty()) {
+        (false, false) => format!("{name}, {number}"),
+        (false, true) => name,
+        (true, false) => number,
+        (true, true) => "a caller without a number".to_owned(),
+    };
+    let subject = format!("Please call back {caller}");
+
+    let mut paragraphs = vec![format!("{subject}."), message.text];
+    if Tel::parse(&call.number).is_ok() {
+        let link = call.number.replace('#', "%23");
+        paragraphs.extend(page_url.map(|page| format!("Call from your desk phone: {page}#dial={link}")));
+        paragraphs.push(format!("Call from this device: {link}"));
+    }
+    let sender = if message.sender_name.is_empty() { "A colleague".to_owned() } else { written(&message.sender_name) };
+    paragraphs.push(format!("{sender} took this message at {} UTC.", utc(call.started_ms)));
+    paragraphs.retain(|paragraph| !paragraph.is_empty());
+    Letter::new(&subject, paragraphs.join("\n\n") + "\n")
 }
 
 /// The node that writes.
@@ -47,11 +88,10 @@ impl Sender {
 
     fn letter(&self, subject: &str, text: &str, now_ms: u64) -> Letter {
         let Self { site, node } = self;
-        let subject = format!("[{site}] {subject}").replace(char::is_control, " ");
         let body = format!(
             "{text}\n\nSent by Lyncpin on {node}, {} UTC.\nThe admin page and `lyncpin ctl status` show the present state.\n",
             utc(now_ms)
         );
-        Letter { subject: subject.chars().take(SUBJECT_CHARS_MAX).collect(), body }
+        Letter::new(&format!("[{site}] {subject}"), body)
     }
 }

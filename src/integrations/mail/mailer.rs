@@ -19,9 +19,9 @@ use tracing::warn;
 use super::letter::{Letter, Sender};
 use super::smtp::{Delivery, MailError, Refused};
 
-const RETRY: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 120_000 };
+pub(super) const RETRY: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 120_000 };
 /// The pause after a 5xx reply. Faster attempts with a wrong password could lock the account.
-const REJECTED_PAUSE: Duration = Duration::from_secs(900);
+pub(super) const REJECTED_PAUSE: Duration = Duration::from_secs(900);
 /// A server that fails must show before the first alert needs it.
 const PROBE_INTERVAL: Duration = Duration::from_secs(3_600);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -114,7 +114,11 @@ impl Mailer {
     pub(super) async fn execute(&self, request: Request) -> Result<(), MailError> {
         let is_probe = matches!(request, Request::Probe);
         let is_test = matches!(request, Request::Test(_));
-        let result = timeout(REQUEST_TIMEOUT, self.on_thread(request)).await.unwrap_or(Err(MailError::TimedOut));
+        let letter = match request {
+            Request::Probe => None,
+            Request::Alert(letter) | Request::Test(letter) => Some(letter),
+        };
+        let result = self.deliver(self.settings.clone(), letter).await;
         let mut state = self.state.lock();
         match &result {
             Ok(refused) => {
@@ -135,15 +139,27 @@ impl Mailer {
         result.map(drop)
     }
 
+    /// Sends a mail to one person. It does not wait for the back-off of the alerts, and a refusal delays no alert.
+    pub(super) async fn send_to(&self, address: &str, letter: Letter) -> Result<(), MailError> {
+        let result = self.deliver(Mail { to: vec![address.to_owned()], ..self.settings.clone() }, Some(letter)).await;
+        let mut state = self.state.lock();
+        // A probe then sets or clears the trouble.
+        let has_failed = result.as_ref().is_err_and(|error| !matches!(error, MailError::Refused(_)));
+        if has_failed != (state.failures > 0) && !state.needs_mail {
+            state.next_attempt = Instant::now();
+        }
+        result.map(drop)
+    }
+
+    async fn deliver(&self, settings: Mail, letter: Option<Letter>) -> Result<Vec<Refused>, MailError> {
+        timeout(REQUEST_TIMEOUT, self.on_thread(settings, letter)).await.unwrap_or(Err(MailError::TimedOut))
+    }
+
     /// Not on the runtime's pool, which would wait for a silent server when the node stops.
-    async fn on_thread(&self, request: Request) -> Result<Vec<Refused>, MailError> {
+    async fn on_thread(&self, settings: Mail, letter: Option<Letter>) -> Result<Vec<Refused>, MailError> {
         let turn = self.turn.clone().lock_owned().await;
         let token = self.token().await?;
-        let delivery = Delivery { settings: self.settings.clone(), own_name: self.own_name.clone(), token };
-        let letter = match request {
-            Request::Probe => None,
-            Request::Alert(letter) | Request::Test(letter) => Some(letter),
-        };
+        let delivery = Delivery { settings, own_name: self.own_name.clone(), token };
         let (reply, result) = oneshot::channel();
         let work = move || {
             // Err: the caller no longer waits.

@@ -1,4 +1,5 @@
-//! Alerts by mail. Every node with a mail server follows the verdict, and one of them sends.
+//! Alerts by mail. Every node with a mail server follows the verdict, and one of them sends. [`messages`] uses the same
+//! server.
 //!
 //! A node without a quorum cannot know whether another one still runs, so it sends too. A mail is noted after the
 //! server has accepted it: a failure in between repeats the mail, and never loses it.
@@ -7,6 +8,7 @@ mod debounce;
 mod ledger;
 mod letter;
 pub(super) mod mailer;
+mod messages;
 pub mod routes;
 mod smtp;
 
@@ -41,18 +43,23 @@ const TICK: Duration = Duration::from_secs(1);
 /// A shorter time without a quorum is an election.
 const ELECTION_MAX: Duration = Duration::from_secs(3);
 
-/// The feature that mails the changes of the verdict to the administrators.
+/// The feature that mails the changes of the verdict to the administrators, and callers' messages to colleagues.
 pub struct Mail {
     pub mailer: Arc<Mailer>,
     node: Arc<Node>,
     backend: Weak<dyn Backend>,
     /// `None`: the node writes no files.
     ledger_file: Option<PathBuf>,
+    /// The address of the phone page. `None`: it is off.
+    page_url: Option<String>,
 }
 
 impl Feature for Mail {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
-        vec![ChildSpec::task("mail", self, Self::run)]
+        vec![
+            ChildSpec::task("mail", self.clone(), Self::run),
+            ChildSpec::task("message_mail", self, Self::send_messages),
+        ]
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
@@ -68,6 +75,7 @@ impl Mail {
             node: context.node.clone(),
             backend: context.backend.clone(),
             ledger_file: context.data_dir().map(|folder| folder.join(FILE)),
+            page_url: context.config.phone_page.url(context.config.sip.fqdn.as_str()),
         })
     }
 

@@ -32,6 +32,9 @@ const TLS_PORT: u16 = 465;
 pub(super) enum MailError {
     #[error(transparent)]
     Smtp(#[from] smtp::Error),
+    /// The server works, but has refused this mail or its recipients.
+    #[error(transparent)]
+    Refused(smtp::Error),
     #[error("the server has given the unexpected reply {}", .0.code())]
     Unexpected(Response),
     #[error(transparent)]
@@ -65,7 +68,7 @@ pub(super) enum MailError {
 impl MailError {
     /// Whether the server has answered 5xx: the same attempt would fail again.
     pub fn is_permanent(&self) -> bool {
-        matches!(self, Self::Smtp(error) | Self::NeedsToken(error) | Self::TokenRefused(error) if error.is_permanent())
+        matches!(self, Self::Smtp(error) | Self::Refused(error) | Self::NeedsToken(error) | Self::TokenRefused(error) if error.is_permanent())
     }
 }
 
@@ -88,7 +91,10 @@ impl Delivery {
         let message = letter.map(|letter| message(&self.settings, letter)).transpose()?;
         let mut connection = self.connect_to_any()?;
         let sent = self.log_in(&mut connection).and_then(|()| match &message {
-            Some(message) => send(&mut connection, message),
+            Some(message) => send(&mut connection, message).map_err(|error| match error {
+                MailError::Smtp(error) if error.status().is_some() => MailError::Refused(error),
+                other => other,
+            }),
             None => Ok(Vec::new()),
         });
         // It sends QUIT, too.

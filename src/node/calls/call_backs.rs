@@ -91,6 +91,7 @@ pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
     if feed.list() == CallRecords::Masked {
         call_back.settled_by = Some(String::new());
         call_back.settler = None;
+        call_back.message = None;
     }
     feed.privacy.keep(&mut call_back.call, now)
 }
@@ -205,7 +206,7 @@ impl CallFeed {
             if !keep_call_back(self, &mut tidy) || tidy != stored.value {
                 untidy.insert(stored.key, true);
             } else if tidy.is_pending() {
-                pending.push((Reverse(tidy.call.started_ms), stored.key, tidy.call.number, tidy.owed_by));
+                pending.push((Reverse(tidy.call.started_ms), stored.key, tidy.caller().to_owned(), tidy.owed_by));
             }
         }
 
@@ -325,13 +326,14 @@ mod tests {
         let now_ms = feed.clock.now().0;
         let mut call_back = feed.call_back(lost("tel:5102")).unwrap();
         call_back.call.started_ms = now_ms - 2 * CORRECTION_MS;
+        call_back.message = Some(Box::default());
         for (settled_ms, number) in
             [(None, "tel:5102"), (Some(now_ms), "tel:5102"), (Some(now_ms - CORRECTION_MS), "xx02")]
         {
             call_back.settled_ms = settled_ms;
             call_back.settled_by = settled_ms.map(|_| "Bob".to_owned());
             assert!(keep_call_back(&feed, &mut call_back));
-            assert_eq!(call_back.call.number, number);
+            assert_eq!((call_back.call.number.as_str(), call_back.message.is_some()), (number, number == "tel:5102"));
         }
     }
 

@@ -70,6 +70,7 @@ kinds! {
     CallBack = 94 at "site/calls/back/",
     EarlierCalls = 95 at "site/calls/earlier/",
     TestedSetting = 96 at "site/acceptance/setting",
+    MessageMailSeat = 100 at "site/mail/senders/",
 }
 
 /// Further records of [`RecordType::ContactBucket`], with the contacts that administrators have entered.

@@ -107,6 +107,11 @@ impl Mail {
     }
 }
 
+/// Whether a text is one mail address.
+pub fn is_mail_address(text: &str) -> bool {
+    text.parse::<Mailbox>().is_ok()
+}
+
 pub(super) fn check(mail: &Mail, found: &mut Vec<Problem>) {
     let Some(server) = &mail.server else {
         if !mail.to.is_empty() {
@@ -128,7 +133,7 @@ pub(super) fn check(mail: &Mail, found: &mut Vec<Problem>) {
     }
     let recipients = mail.to.iter().enumerate().map(|(n, address)| (format!("to[{n}]"), address));
     for (key, address) in mail.from.iter().map(|address| ("from".to_owned(), address)).chain(recipients) {
-        if address.parse::<Mailbox>().is_err() {
+        if !is_mail_address(address) {
             fault("form", &key, "this is not one mail address", example);
         }
     }

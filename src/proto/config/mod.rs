@@ -66,7 +66,7 @@ pub use http_url::HttpUrl;
 pub use last_good::{LastGood, create_private, write_private, write_private_with};
 pub use ldap_address::LdapAddress;
 pub use load::{CONFIG_BYTES_MAX, Checked, check, examine, examine_users, load, reference};
-pub use mail::{Mail, MailSecurity};
+pub use mail::{Mail, MailSecurity, is_mail_address};
 pub use pair_address::is_shareable;
 pub use pair_folder::{Machine, PairFile, PairFolder};
 pub use phone_page::PhonePage;

@@ -6,7 +6,8 @@
 //!                                           └──────────────Reopen───────────────┘
 //! ```
 //!
-//! Version 0.6 reads the same record. It could not decode a further variant of [`Owner`].
+//! Version 0.6 reads the same record. It could not decode a further variant of [`Owner`]. Version 0.8 shows a [`Message`]
+//! as a missed call, and preserves its member like every unknown one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +19,8 @@ use super::personal_phone::{MISSED_MAX, OPEN_CALL_BACKS_MAX};
 
 /// For this time, a settled call-back stays on the page with its whole number, so that a person can reopen it.
 pub const CORRECTION_MS: u64 = 3_600_000;
+/// The longest text of a [`Message`].
+pub const MESSAGE_CHARS_MAX: usize = 200;
 
 /// The record of one lost call. Times are milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +43,22 @@ pub struct CallBack {
     /// When a person last pressed Reopen.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reopened_ms: Option<u64>,
+    /// `Some`: a person has talked to the caller, and asks the owners to call back. The number may be empty then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<Box<Message>>,
+}
+
+/// What a person adds to a call-back for a colleague.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Message {
+    /// The person who has taken it. `None`: that person was removed.
+    pub sender: Option<PersonId>,
+    pub sender_name: String,
+    /// One line, which may be empty. It must not be logged.
+    pub text: String,
+    /// The mail addresses for which the mail server has not accepted it yet.
+    pub unsent_to: Vec<String>,
 }
 
 /// Who sees a call-back, and can settle it.
@@ -65,6 +84,16 @@ pub struct Settlement {
 impl CallBack {
     pub fn is_pending(&self) -> bool {
         self.settled_by.is_none()
+    }
+
+    /// The person who has taken the message.
+    pub fn sender(&self) -> Option<&PersonId> {
+        self.message.as_ref()?.sender.as_ref()
+    }
+
+    /// What a [`Shortlist`] counts as its caller. No later call replaces a message, so each has its own.
+    pub fn caller(&self) -> &str {
+        if self.message.is_some() { &self.call.key } else { &self.call.number }
     }
 
     /// When it was settled, or else when its call ended.
@@ -114,6 +143,12 @@ impl CallBack {
     pub fn remove_people(&mut self, is_removed: impl Fn(&PersonId) -> bool) {
         self.owed_by.retain(|owner| !matches!(owner, Owner::Person(person) if is_removed(person)));
         self.accounts.retain(|_, person| !is_removed(person));
+        if let Some(message) = &mut self.message
+            && message.sender.as_ref().is_some_and(&is_removed)
+        {
+            message.sender = None;
+            message.sender_name.clear();
+        }
         if self.settler.as_ref().is_some_and(is_removed) {
             self.settler = None;
             self.settled_by = Some(String::new());
@@ -161,6 +196,8 @@ mod tests {
         let anna = PersonId { first_address: Address::of("sip:anna@contoso.com"), generation: 0 };
         let mut call_back =
             CallBack { owed_by: vec![Owner::Person(anna.clone()), Owner::FrontDesk], ..CallBack::default() };
+        let message = Message { sender: Some(anna.clone()), sender_name: "anna".into(), ..Message::default() };
+        call_back.message = Some(Box::new(message));
         call_back.settle(&Settlement { name: "anna".into(), person: Some(anna.clone()), at_ms: 1 });
         call_back.remove_people(|person| *person == anna);
         assert!(!format!("{call_back:?}").contains("anna") && !call_back.is_pending());

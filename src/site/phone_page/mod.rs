@@ -153,6 +153,7 @@ pub struct PhonePage {
     crm_url: Option<CrmUrl>,
     /// Every phone has call events, also without a client here.
     watches_all: bool,
+    has_mail_server: bool,
     /// The first link of each phone system, for the dial plan and the codes of the front desk. `None`: the default one.
     systems: HashMap<Option<String>, Cti>,
     caller_rights: CallerRights,
@@ -229,6 +230,7 @@ impl PhonePage {
             states: users.states.clone(),
             crm_url: config.phone_page.crm_url.as_deref().and_then(|text| CrmUrl::parse(text).ok()),
             watches_all: config.calls.watch,
+            has_mail_server: config.mail.server.is_some(),
             systems: systems.collect(),
             caller_rights: CallerRights::from_config(&config.phone_page),
             call_backs: Mutex::new(CallBackIndex::read(&node.records)),

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use lyncpin_admin::{CallRouteView, MissedCallView, RecentCallView, RecentResult};
+use lyncpin_admin::{CallRouteView, MessageView, MissedCallView, RecentCallView, RecentResult};
 use lyncpin_node::calls::PhoneCall;
 use lyncpin_proto::machine::call_back::{CORRECTION_MS, CallBack, Owner};
 use lyncpin_proto::machine::call_journal::RECENT_MAX;
@@ -25,9 +25,15 @@ struct Row {
     is_settled: bool,
     settled_ms: Option<u64>,
     is_for_front_desk: bool,
+    message: Option<MessageView>,
 }
 
 impl Row {
+    /// Whether the person has taken this message for a colleague.
+    fn is_sent(&self) -> bool {
+        self.message.as_ref().is_some_and(|message| message.recipient.is_some())
+    }
+
     /// Whether this is a phone's unanswered part of that call. A converted call-back has the id of its part.
     fn is_part_of(&self, lost: &PhoneCall) -> bool {
         let is_unanswered =
@@ -48,7 +54,7 @@ impl Row {
         self.call.started_ms = self.call.started_ms.max(call_back.call.started_ms);
         let is_settled_by_only_owner =
             call_back.settler.is_some_and(|person| call_back.owed_by == [Owner::Person(person)]);
-        if !is_settled_by_only_owner {
+        if !is_settled_by_only_owner || self.is_sent() {
             self.call.answered_by = call_back.settled_by.unwrap_or_default();
         }
     }
@@ -89,7 +95,7 @@ impl PhonePage {
             }
             let is_lost = row.is_pending || row.is_settled || row.call.number.is_empty();
             let at_ms = row.call.last_ms();
-            let is_missed = may_be_missed(&row.call);
+            let is_missed = may_be_missed(&row.call) && !row.is_sent();
             let view = self.row_view(user, record, row);
             if is_lost && is_missed && missed.len() < MISSED_MAX {
                 missed.push(MissedCallView {
@@ -150,6 +156,7 @@ impl PhonePage {
                 rows.push(Row { call: call_back.call.clone(), ..Row::default() });
             }
             rows[at].is_for_front_desk = call_back.is_pending() && teams.owe_as_front_desk(&call_back);
+            rows[at].message = self.message_view(&call_back, teams.owe(&call_back));
             rows[at].add_call_back(call_back);
         }
         rows.sort_by_key(|row| Reverse(row.call.started_ms));
@@ -157,7 +164,8 @@ impl PhonePage {
     }
 
     fn row_view(&self, user: &str, record: &PersonalPhone, row: Row) -> RecentCallView {
-        let Row { call, is_pending, is_settled, settled_ms, is_for_front_desk } = row;
+        let is_sent = row.is_sent();
+        let Row { call, is_pending, is_settled, settled_ms, is_for_front_desk, message } = row;
         let result = match call.result() {
             CallResult::Answered => RecentResult::Answered,
             CallResult::Missed => RecentResult::Missed,
@@ -191,10 +199,10 @@ impl PhonePage {
             duration_s: call.answered_ms.map_or(0, |at_ms| call.last_ms().saturating_sub(at_ms) / 1_000),
             is_pending,
             // A masked number is no URI.
-            can_reopen: is_settled && call.number.contains(':'),
+            can_reopen: is_settled && (call.number.contains(':') || message.is_some()),
             settled_ms,
             is_for_front_desk,
-            is_new: (is_pending || is_missed_without_number) && call.last_ms() > record.marks.seen_ms,
+            is_new: !is_sent && (is_pending || is_missed_without_number) && call.last_ms() > record.marks.seen_ms,
             can_redial,
             redial_number: self.redial_number(user, record, &call),
             route: self.route_of(&call),
@@ -202,6 +210,7 @@ impl PhonePage {
             failure: call.failure,
             is_estimated: call.is_estimated,
             crm_url: self.crm_link(user, &call.number, &name),
+            message,
             id: call.id,
             number: call.number,
             name,

@@ -178,6 +178,15 @@ impl PhonePage {
         Some(target.shown)
     }
 
+    /// The party that a person means with a typed text, as a URI with its extension.
+    pub(super) fn typed_party(&self, user: &str, text: &str) -> Result<String, PhoneError> {
+        let reading = self.reading_view(user, text, Source::Person);
+        if !reading.choices.is_empty() {
+            return Err(PhoneProblem::AmbiguousNumber.refused());
+        }
+        reading.target.map(|target| target.shown).ok_or_else(|| PhoneProblem::InvalidNumber.refused())
+    }
+
     /// The command for the home node, which reads each number as that of a program.
     pub(super) async fn command_for_home(
         &self,

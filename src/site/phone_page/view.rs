@@ -48,7 +48,7 @@ fn other_party(call: &Call) -> &str {
 }
 
 /// Whether this entry of a journal is about the call with this id. Only whole calls have legs.
-fn is_entry_of(entry: &PhoneCall, id: &str) -> bool {
+pub(super) fn is_entry_of(entry: &PhoneCall, id: &str) -> bool {
     entry.leg == id || (entry.leg.is_empty() && entry.has_client_id(id))
 }
 
@@ -111,6 +111,7 @@ impl PhonePage {
                 call.crm_url = self.crm_link(user, &call.number, &call.name);
             }
             call.route = self.route_of(entry);
+            call.since_ms = entry.answered_ms.unwrap_or(call.since_ms);
         }
     }
 

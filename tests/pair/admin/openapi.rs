@@ -270,7 +270,7 @@ async fn every_response_of_the_phone_page_matches_the_document() {
         assert!(answer.status == 200 || is_missing, "{method} {path}: {}", answer.body);
         checked += usize::from(document.has(&format!("{method} {path}"), operation, &answer));
     }
-    assert_eq!(checked, 29, "answers were compared with their schema");
+    assert_eq!(checked, 30, "answers were compared with their schema");
 }
 
 #[tokio::test(flavor = "multi_thread")]

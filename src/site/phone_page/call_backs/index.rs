@@ -11,13 +11,18 @@ use lyncpin_proto::machine::personal_phone::MISSED_MAX;
 /// Whether a call-back is pending, its [last time](CallBack::last_ms), and the key of its record.
 type Place = (bool, u64, Arc<str>);
 
-/// Finds call-backs by their owners and by their callers.
+/// Finds call-backs by their owners, their senders and their callers.
 #[derive(Default)]
 pub(in crate::phone_page) struct CallBackIndex {
     by_key: BTreeMap<Arc<str>, Arc<CallBack>>,
     by_owner: BTreeMap<Owner, BTreeSet<Place>>,
     /// The caller's number and the key of each.
     by_caller: BTreeSet<(String, Arc<str>)>,
+}
+
+/// The owners whose lists have this call-back. The sender of a message is among them.
+fn viewers(call_back: &CallBack) -> impl Iterator<Item = Owner> {
+    call_back.owed_by.iter().cloned().chain(call_back.sender().cloned().map(Owner::Person))
 }
 
 impl CallBackIndex {
@@ -35,16 +40,16 @@ impl CallBackIndex {
         let mut concerned = BTreeSet::new();
         if let Some(before) = self.by_key.remove(key) {
             self.by_caller.remove(&(before.call.number.clone(), key.clone()));
-            for owner in &before.owed_by {
+            for owner in viewers(&before) {
                 self.by_owner.entry(owner.clone()).or_default().remove(&place(&before));
-                concerned.insert(owner.clone());
+                concerned.insert(owner);
             }
         }
         if let Some(next) = next {
             self.by_caller.insert((next.call.number.clone(), key.clone()));
-            for owner in &next.owed_by {
+            for owner in viewers(&next) {
                 self.by_owner.entry(owner.clone()).or_default().insert(place(&next));
-                concerned.insert(owner.clone());
+                concerned.insert(owner);
             }
             self.by_key.insert(key.clone(), Arc::new(next));
         }
@@ -58,9 +63,11 @@ impl CallBackIndex {
         let mut keys = BTreeSet::new();
         for owner in owners {
             let Some(places) = self.by_owner.get(owner) else { continue };
-            let mut pending = Shortlist::default();
+            let (mut owed, mut sent) = (Shortlist::default(), Shortlist::default());
             for (.., key) in places.range(&first_pending..).rev() {
-                if pending.admit(&self.by_key[key].call.number) {
+                let call_back = &self.by_key[key];
+                let list = if call_back.owed_by.contains(owner) { &mut owed } else { &mut sent };
+                if list.admit(call_back.caller()) {
                     keys.insert(key);
                 }
             }

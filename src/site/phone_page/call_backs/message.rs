@@ -1,51 +1,112 @@
-//! "Ask to call back": a person takes a caller's message, and a colleague gets an ordinary call-back.
+//! "Ask to call back": a person takes a caller's message, and a colleague gets a call-back that names its sender.
+//!
+//! The record also lists the addresses that get it by mail, so one commit stores the message and the duty to send it.
 
-use lyncpin_admin::{PhoneCallView, PhoneError, PhoneProblem};
+use lyncpin_admin::{AccountStore, MessageView, PhoneCallView, PhoneError, PhoneProblem};
+use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::{PhoneCall, call_back_key, keeps_call_backs};
-use lyncpin_proto::machine::call_back::{CallBack, Owner};
+use lyncpin_proto::config::is_mail_address;
+use lyncpin_proto::machine::call_back::{CallBack, MESSAGE_CHARS_MAX, Message, Owner};
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::number::Source;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::transaction::fingerprint;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
+use crate::phone_page::view::is_entry_of;
 use crate::phone_page::{PhonePage, edit};
 
+/// A caller's message for a colleague.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(in crate::phone_page) struct CallBackRequest {
+    /// The id of a call at the person's phone. With `caller`, that call may have ended.
+    call: String,
+    /// The colleague's number.
+    number: String,
+    /// The number to call back, as a person types it. Empty: there is none. Default: that of the call.
+    caller: Option<String>,
+    /// One line of at most 200 characters.
+    #[serde(default)]
+    text: String,
+}
+
+/// How a colleague learns of a message.
+#[derive(Serialize, ToSchema)]
+pub(in crate::phone_page) struct RecipientView {
+    /// The names of the phone's users, or else its number.
+    name: String,
+    /// The colleague has an account for the phone page, or has signed in there before.
+    has_page: bool,
+    /// The site has a mail server, and the colleague has a mail address.
+    gets_mail: bool,
+}
+
+/// The text of a message, without line breaks and control characters.
+fn one_line(text: &str) -> Result<String, PhoneError> {
+    let line = text.replace(char::is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ");
+    if line.chars().count() > MESSAGE_CHARS_MAX {
+        return Err(PhoneProblem::TextTooLong.refused());
+    }
+    Ok(line)
+}
+
 impl PhonePage {
-    /// Gives the people of a colleague's phone a call-back for the other party of the user's call.
+    /// How a message of `user` would reach the colleague with this number.
+    pub(in crate::phone_page) fn recipient_view(&self, user: &str, number: &str) -> Result<RecipientView, PhoneError> {
+        let colleagues = self.recipients(user, number)?;
+        let book = self.accounts.load()?;
+        let has_page = |colleague: &String| {
+            let record = self.record(colleague);
+            let mut with_account = book.accounts().iter().filter_map(|account| account.user.as_deref());
+            record.domain_holder().is_some()
+                || record.provided.is_some()
+                || with_account.any(|other| key(other) == key(colleague))
+        };
+        Ok(RecipientView {
+            name: self.names_of(&colleagues),
+            has_page: colleagues.iter().any(has_page),
+            gets_mail: !self.mail_addresses(&colleagues).is_empty(),
+        })
+    }
+
+    /// Gives the people of a colleague's phone a call-back. `calls`: those that the user's phone has now.
     pub(in crate::phone_page) async fn ask_to_call_back(
         &self,
         user: &str,
-        call: &PhoneCallView,
-        colleague_number: &str,
+        calls: &[PhoneCallView],
+        request: &CallBackRequest,
     ) -> Result<(), PhoneError> {
-        if !keeps_call_backs(&self.node.call_feed) || call.number.is_empty() {
-            return Err(PhoneProblem::NotSupported.refused());
-        }
-        let Some(colleagues) = self.users_at(user, colleague_number) else {
-            return Err(PhoneProblem::UnknownUser.refused());
-        };
+        let (number, name) = self.caller_of(user, calls, request)?;
+        let colleagues = self.recipients(user, &request.number)?;
+        let text = one_line(&request.text)?;
 
         // The key is not that of the whole call, whose end may store a call-back of its own. A repeated request has the
         // same key.
-        let request = format!("{user} {} {} {}", call.id, call.number, colleagues.join(" "));
-        let key = format!("{:016x}", fingerprint(request.as_bytes()));
-        // The name in the view may be one that only this user sees.
-        let entry = self.node.call_feed.open_of(user).into_iter().find(|entry| entry.number == call.number);
+        let content = format!("{user} {} {number} {} {text}", request.call, colleagues.join(" "));
+        let key = format!("{:016x}", fingerprint(content.as_bytes()));
         // Only a conversation that begins later settles it, so the present one does not.
         let now_ms = self.node.clock.now().0;
         let missed = PhoneCall {
             id: key.clone(),
             key,
-            number: call.number.clone(),
+            number,
             has_origin: true,
-            name: entry.map(|entry| entry.name).unwrap_or_default(),
+            name,
             started_ms: now_ms,
             ended_ms: Some(now_ms),
             result: Some(CallResult::Missed),
             ..PhoneCall::default()
         };
+        let message = Message {
+            sender: Some(self.people.register.person_at(&Address::of(user))),
+            sender_name: self.name_or_line(user),
+            text,
+            unsent_to: self.mail_addresses(&colleagues),
+        };
 
-        let mut call_back = CallBack { call: missed, ..CallBack::default() };
+        let mut call_back = CallBack { call: missed, message: Some(Box::new(message)), ..CallBack::default() };
         for colleague in &colleagues {
             let person = self.people.register.person_at(&Address::of(colleague));
             if let Some(account) = self.record(colleague).domain_holder() {
@@ -54,13 +115,48 @@ impl PhonePage {
             call_back.owed_by.push(Owner::Person(person));
         }
         let store = |stored: &mut CallBack| {
-            stored.clone_from(&call_back);
+            // A repeated request must not repeat the mail.
+            if stored.message.is_none() || !stored.is_pending() {
+                stored.clone_from(&call_back);
+            }
             Ok(())
         };
         edit(&self.node, &call_back_key(&call_back.call), &store).await
     }
 
-    /// The users of the phone that `user` reaches with this number. `None`: it is no colleague's phone.
+    /// The number and the name of the person to call back. The caller may hang up while the message is typed.
+    fn caller_of(
+        &self,
+        user: &str,
+        calls: &[PhoneCallView],
+        request: &CallBackRequest,
+    ) -> Result<(String, String), PhoneError> {
+        let shown = calls.iter().find(|call| call.id == request.call).map(|call| call.number.as_str());
+        // The name in the view may be one that only this user sees.
+        let feed = &self.node.call_feed;
+        let entry = match shown {
+            Some(number) => feed.open_of(user).into_iter().find(|entry| entry.number == number),
+            None => feed.open_of(user).into_iter().chain(feed.recent(user)).find(|one| is_entry_of(one, &request.call)),
+        };
+        let entry = entry.unwrap_or_default();
+        let number = match request.caller.as_deref().map(str::trim) {
+            None => shown.ok_or_else(|| PhoneProblem::CallEnded.refused())?.to_owned(),
+            Some(typed) if typed.is_empty() || typed == shown.unwrap_or(&entry.number) => typed.to_owned(),
+            Some(typed) => self.typed_party(user, typed)?,
+        };
+        let listed = self.name_of(&number);
+        Ok((number, if listed.is_empty() { entry.name } else { listed }))
+    }
+
+    /// The users of the phone that `user` reaches with this number.
+    fn recipients(&self, user: &str, number: &str) -> Result<Vec<String>, PhoneError> {
+        if !keeps_call_backs(&self.node.call_feed) {
+            return Err(PhoneProblem::NotSupported.refused());
+        }
+        self.users_at(user, number).ok_or_else(|| PhoneProblem::UnknownUser.refused())
+    }
+
+    /// `None`: it is no colleague's phone.
     fn users_at(&self, user: &str, number: &str) -> Option<Vec<String>> {
         let line = self.shown_number(user, number, Source::Person)?;
         let own_system = self.own_phone(user).ok()?.system;
@@ -69,9 +165,43 @@ impl PhonePage {
         for system in std::iter::once(&own_system).chain(self.systems.keys()) {
             if let Some(device) = users.device_of_number(&line, system.as_deref()) {
                 let entries = users.entries_of_device(device, system.as_deref());
-                return Some(entries.map(|entry| entry.sip.to_owned()).collect());
+                let mut found: Vec<String> = entries.map(|entry| entry.sip.to_owned()).collect();
+                found.sort();
+                found.dedup();
+                return Some(found);
             }
         }
         None
+    }
+
+    /// The addresses at which these users get a message by mail.
+    fn mail_addresses(&self, users: &[String]) -> Vec<String> {
+        let book = self.users.phone_book_at_hand();
+        let mut addresses: Vec<String> =
+            users.iter().filter_map(|user| Some(book.contact_of(user)?.person.mail)).collect();
+        addresses.retain(|address| self.has_mail_server && is_mail_address(address));
+        addresses.sort();
+        addresses.dedup();
+        addresses
+    }
+
+    fn names_of(&self, users: &[String]) -> String {
+        users.iter().map(|user| self.name_or_line(user)).collect::<Vec<_>>().join(", ")
+    }
+
+    /// The message of a call-back, if it has one. `is_owed`: the viewer owes the call, and is not only its sender.
+    pub(in crate::phone_page) fn message_view(&self, call_back: &CallBack, is_owed: bool) -> Option<MessageView> {
+        let message = call_back.message.as_ref()?;
+        let address_of = |owner: &Owner| match owner {
+            Owner::Person(person) => Some(self.people.register.address_of(person)?.sip()),
+            Owner::Queue { .. } | Owner::FrontDesk => None,
+        };
+        let recipient = || self.names_of(&Vec::from_iter(call_back.owed_by.iter().filter_map(address_of)));
+        Some(MessageView {
+            sender: message.sender_name.clone(),
+            recipient: (!is_owed).then(recipient),
+            text: message.text.clone(),
+            is_mail_waiting: !message.unsent_to.is_empty(),
+        })
     }
 }

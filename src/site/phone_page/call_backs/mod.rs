@@ -20,6 +20,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use tokio::time::sleep;
 
 pub(super) use self::index::CallBackIndex;
+pub(super) use self::message::{CallBackRequest, RecipientView};
 pub(super) use self::settle::Conversations;
 use super::PhonePage;
 use crate::people::older::calls::DisputedCalls;
@@ -43,8 +44,14 @@ pub(super) struct Teams {
 }
 
 impl Teams {
-    fn owe(&self, call_back: &CallBack) -> bool {
+    pub fn owe(&self, call_back: &CallBack) -> bool {
         call_back.owed_by.iter().any(|owner| self.owe_as(owner, call_back))
+    }
+
+    /// Whether the person owes this call-back, or has taken its message.
+    fn see(&self, call_back: &CallBack) -> bool {
+        let is_sender = |sender: &PersonId| self.owe_as(&Owner::Person(sender.clone()), call_back);
+        self.owe(call_back) || call_back.sender().is_some_and(is_sender)
     }
 
     /// Whether the person has this call-back only as the front desk.
@@ -76,6 +83,7 @@ fn naming_removed_people(register: &Register, mut call_backs: Vec<Arc<CallBack>>
 
 fn people_in(call_back: &CallBack) -> Vec<&PersonId> {
     let mut people = Vec::from_iter(&call_back.settler);
+    people.extend(call_back.sender());
     for owner in &call_back.owed_by {
         if let Owner::Person(person) = owner {
             people.push(person);
@@ -98,14 +106,14 @@ impl PhonePage {
         Teams { owners, own_since_ms, account: record.domain_holder().map(str::to_owned), disputed: holder.disputed }
     }
 
-    /// The open call-backs of these teams, and those that were settled after the list was cleared.
+    /// The open call-backs and messages of these teams, and those that were settled after the list was cleared.
     pub(super) fn listed_call_backs(&self, teams: &Teams, cleared_ms: u64) -> Vec<CallBack> {
         let newest = self.call_backs.lock().newest_of(&teams.owners);
         let mut listed = Vec::new();
         for stored in newest {
             let mut call_back = Arc::unwrap_or_clone(stored);
             let is_cleared = !call_back.is_pending() && call_back.last_ms() <= cleared_ms;
-            if !is_cleared && teams.owe(&call_back) && keep_call_back(&self.node.call_feed, &mut call_back) {
+            if !is_cleared && teams.see(&call_back) && keep_call_back(&self.node.call_feed, &mut call_back) {
                 listed.push(call_back);
             }
         }

@@ -155,7 +155,7 @@ impl PhonePage {
         found
     }
 
-    /// Done: settles the calls from this number that began until this time.
+    /// Done: settles the calls from this number that began until this time, or the message of this time.
     pub(in crate::phone_page) async fn settle_caller(
         &self,
         user: &str,
@@ -198,19 +198,25 @@ impl PhonePage {
         };
         let mut meant = self.call_backs_of_contact(number);
         meant.retain(|one| {
-            one.call.key == last.call.key || (one.settled_ms.is_some() && one.settled_ms == last.settled_ms)
+            one.call.key != last.call.key && one.settled_ms.is_some() && one.settled_ms == last.settled_ms
         });
+        meant.push(last);
         let now_ms = self.node.clock.now().0;
         self.change_call_backs(&meant, &|one| one.reopen(now_ms)).await
     }
 
-    /// The person's call-backs for this number that began until this time. The page may show the view of the other node,
-    /// which can be ahead, so this waits a moment if there is none.
+    /// The call-backs of one row of the page: the message of this time, or else the missed calls from this number that
+    /// began until then. The page may show the view of the other node, which can be ahead, so this waits a moment if there
+    /// is none.
     async fn shown_call_backs(&self, user: &str, number: &str, until_ms: u64) -> Vec<Arc<CallBack>> {
         for _ in 0..SEARCHES_MAX {
             let teams = self.teams_of(user);
             let mut found = self.call_backs.lock().of_caller(number);
-            found.retain(|one| teams.owe(one) && one.call.started_ms <= until_ms);
+            found.retain(|one| teams.see(one) && one.call.started_ms <= until_ms);
+            if let Some(message) = found.iter().find(|one| one.message.is_some() && one.call.started_ms == until_ms) {
+                return vec![message.clone()];
+            }
+            found.retain(|one| one.message.is_none());
             if !found.is_empty() {
                 return found;
             }
@@ -220,11 +226,14 @@ impl PhonePage {
     }
 
     fn settlement_by(&self, user: &str, at_ms: u64) -> Settlement {
-        let mut name = self.name_of(user);
-        if name.is_empty() {
-            name = self.own_phone(user).map(|phone| phone.line).unwrap_or_default();
-        }
-        Settlement { name, person: Some(self.people.register.person_at(&Address::of(user))), at_ms }
+        let person = Some(self.people.register.person_at(&Address::of(user)));
+        Settlement { name: self.name_or_line(user), person, at_ms }
+    }
+
+    /// The name by which colleagues recognise a user.
+    pub(super) fn name_or_line(&self, user: &str) -> String {
+        let name = self.name_of(user);
+        if name.is_empty() { self.own_phone(user).map(|phone| phone.line).unwrap_or_default() } else { name }
     }
 
     /// Changes the newest version of each record. One without an owner is deleted.

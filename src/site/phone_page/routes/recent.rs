@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
+use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
@@ -10,16 +10,18 @@ use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{Done, PhoneProblem, RecentCallView, Role};
+use lyncpin_admin::{Done, RecentCallView, Role};
 use serde::Deserialize;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
+use crate::phone_page::call_backs::{CallBackRequest, RecipientView};
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(week), Role::User, Audit::None);
+    table.add(routes!(recipient), Role::User, Audit::None);
     table.add(routes!(ask_call_back), Role::User, Audit::None);
     table.add(routes!(settle), Role::User, Audit::None);
     table.add(routes!(settle_all), Role::User, Audit::None);
@@ -39,21 +41,37 @@ async fn week(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> 
     }
 }
 
-/// A caller's message for a colleague.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct CallBackRequest {
-    /// The id of a call at the person's phone.
-    call: String,
+/// The colleague who would get a message.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Colleague {
     /// The colleague's number.
+    #[param(example = "5102")]
     number: String,
 }
 
-impl RequestBody for CallBackRequest {
-    const EXAMPLE: &str = r#"{"call": "1", "number": "5102"}"#;
+/// Show how a colleague would learn of a message.
+#[utoipa::path(
+    get, path = "/api/v1/phone/call-back", operation_id = "messageRecipient", tag = "Phone",
+    params(Colleague),
+    responses((status = 200, body = RecipientView, description = "Nothing is stored or sent."), Refused, Failed),
+)]
+async fn recipient(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    Query(Colleague { number }): Query<Colleague>,
+) -> Response {
+    match state.page().and_then(|page| page.recipient_view(&owner.user, &number)) {
+        Ok(view) => Json(view).into_response(),
+        Err(error) => answer(Err(error)),
+    }
 }
 
-/// Give a colleague a call-back for the other party of a call, which continues.
+impl RequestBody for CallBackRequest {
+    const EXAMPLE: &str = r#"{"call": "1", "number": "5102", "text": "About the offer"}"#;
+}
+
+/// Give a colleague a call-back for the other party of a call, which continues. The colleague may also get a mail.
 #[utoipa::path(
     post, path = "/api/v1/phone/call-back", operation_id = "askCallBack", tag = "Phone",
     request_body = CallBackRequest,
@@ -66,10 +84,7 @@ async fn ask_call_back(
 ) -> Response {
     let asked = async {
         let phone = state.watch(&owner.user)?.borrow().clone();
-        let Some(call) = phone.calls.iter().find(|call| call.id == request.call) else {
-            return Err(PhoneProblem::CallEnded.refused());
-        };
-        state.page()?.ask_to_call_back(&owner.user, call, &request.number).await
+        state.page()?.ask_to_call_back(&owner.user, &phone.calls, &request).await
     };
     answer(asked.await.map(|()| Done::new("done")))
 }
@@ -86,7 +101,7 @@ impl RequestBody for DoneRequest {
     const EXAMPLE: &str = r#"{"number": "tel:+4930555012", "at_ms": 1800000000000}"#;
 }
 
-/// Settle a missed call and the earlier ones of its caller, also for the person's teams.
+/// Settle a message, or a missed call and the earlier ones of its caller, also for the person's teams.
 #[utoipa::path(
     post, path = "/api/v1/phone/done", operation_id = "settleCallBack", tag = "Phone",
     request_body = DoneRequest,

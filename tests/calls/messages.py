@@ -1,0 +1,178 @@
+"""The front desk takes messages, which reach the colleagues by their pages and through a real mail server."""
+
+import os
+import signal
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
+from pathlib import Path
+from typing import Any
+
+from office import PAGE, A, B, C, F, Office
+from postfix import PORT, Postfix
+from rig import NODES, VOTERS, exchange, insist, until
+
+MAIL = f"""
+[mail]
+server = "127.0.0.1"
+port = {PORT}
+security = "plain"
+from = "lyncpin@contoso.com"
+to = ["telephony@contoso.com"]
+delay_s = 86400
+"""
+TEXT = "Grüße: <b>the offer</b> & its price"
+
+
+def restart(office: Office, voters: tuple[int, ...] = NODES) -> None:
+    for voter in voters:
+        until("the pair may lose a machine", office.pair.may_lose_node)
+        office.pair.stop(voter, signal.SIGTERM)
+        office.start(voter)
+        office.pair.until_ready()
+    office.begin_case()
+
+
+@contextmanager
+def mail_server(office: Office) -> Iterator[Postfix]:
+    """It is not started yet. C has a mailbox there, and the address of A is wrong."""
+    office.further_tables = MAIL
+    restart(office)
+    with closing(Postfix(C)) as postfix:
+        yield postfix
+
+
+def answers(office: Office, caller: str) -> str:
+    """Returns the id of the front desk's call."""
+    office.ask(f"outside:{caller} dial {F}")
+    office.picks_up(F)
+    return str(office.page_shows(F, "calls")["id"])
+
+
+def takes(office: Office, call: str, colleague: str, **members: str) -> None:
+    insist("POST", f"{PAGE}/api/v1/phone/call-back", {"call": call, "number": colleague} | members, office.tokens[F])
+
+
+def message(office: Office, phone: str, text: str, **members: object) -> Any:
+    """Waits for the row of the message with this text."""
+
+    def rows() -> list[Any]:
+        found = [row for row in office.page(phone)["recent"] if row["message"] and row["message"]["text"] == text]
+        return [row for row in found if members.items() <= (row | row["message"]).items()]
+
+    until(f"{phone} has the message {text!r} with {members}", rows)
+    [row] = rows()
+    return row
+
+
+def presses(office: Office, phone: str, path: str, row: Any) -> None:
+    office.page(phone, path, {"number": row["number"], "at_ms": row["at_ms"]})
+
+
+def each_message_is_settled_by_itself(office: Office) -> None:
+    office.ask(f"outside:0308010 dial {B}")
+    office.page_shows(B, "calls", state="incoming")
+    office.hang_up("outside:0308010")
+    missed = office.page_shows(B, "recent", number="tel:+49308010", is_pending=True, message=None)
+    call = answers(office, "0308010")
+    takes(office, call, B, text=" first\r\nline ")
+    for refused, code in [({"text": "ü" * 201}, "text_too_long"), ({"caller": "soon"}, "invalid_number")]:
+        answer = exchange(
+            "POST", f"{PAGE}/api/v1/phone/call-back", {"call": call, "number": B} | refused, office.tokens[F]
+        )
+        assert code in answer[1], answer
+    office.hang_up("outside:0308010")
+    office.page_shows(F, calls=[])
+    takes(office, call, B, caller="0171 8010", text="ü" * 200)
+    for text in ("no number", "none either"):
+        takes(office, call, B, caller="", text=text)
+
+    first = message(office, B, "first line", number="tel:+49308010", sender=f"Person {F}", recipient=None, is_new=True)
+    message(office, F, "first line", recipient=f"Person {B}", is_pending=True, is_new=False, is_mail_waiting=False)
+    assert "tel:+49308010" not in [row["number"] for row in office.page(F)["missed"]]
+    presses(office, B, "/done", first)
+    message(office, F, "first line", is_pending=False, answered_by=f"Person {B}")
+    office.page_shows(B, "recent", id=missed["id"], is_pending=True)
+    presses(office, B, "/done", missed)
+
+    presses(office, F, "/done", message(office, F, "none either", number=""))
+    settled = message(office, B, "none either", is_pending=False, can_reopen=True)
+    message(office, B, "no number", is_pending=True)
+    presses(office, B, "/not-reached", settled)
+    message(office, F, "none either", is_pending=True)
+
+    message(office, B, "ü" * 200, number="tel:+491718010", is_pending=True)
+    office.do(B, "call", number="01718010")
+    message(office, F, "ü" * 200, is_pending=False)
+    office.hang_up(B)
+    assert not any(row["message"] for row in office.page(C)["recent"])
+
+
+def mail_survives_a_stopped_server_and_a_killed_node(office: Office) -> None:
+    assert office.page(F, f"/call-back?number={C}") == {"name": f"Person {C}", "has_page": True, "gets_mail": False}
+    with mail_server(office) as postfix:
+        postfix.start()
+        assert [office.page(F, f"/call-back?number={phone}")["gets_mail"] for phone in (B, C)] == [False, True]
+        call = answers(office, "0308020")
+        takes(office, call, A, text="to a wrong address")
+        # These are more than the alerts' rate limit allows, and the first request is repeated.
+        for text in [TEXT, TEXT, *(f"number {n}" for n in range(8))]:
+            takes(office, call, C, text=text)
+        mail = postfix.gets(C, TEXT)
+        assert (mail["subject"], mail["to"]) == ("Please call back +49308020", f"{C}@contoso.com")
+        assert mail.get_content_type() == "text/plain"
+        for part in ("/#dial=tel:+49308020\n", f"Person {F} took this message"):
+            assert part in mail.get_content()
+        postfix.gets(C, "number 7")
+        message(office, F, "number 7", is_mail_waiting=False)
+        assert len(postfix.mails(C, TEXT)) == 1
+        message(office, F, "to a wrong address", is_mail_waiting=True)
+        office.hang_up("outside:0308020")
+
+        # The older node sends, so each one is killed once while it has that job.
+        for node in NODES:
+            postfix.stop()
+            text = f"before the end of node {node}"
+            takes(office, call, C, caller="0308030", text=text)
+            message(office, F, text, is_mail_waiting=True)
+            until("the alert is raised", lambda: f"cannot be sent through 127.0.0.1:{PORT}" in str(status(office)))
+            until("the pair may lose a node", office.pair.may_lose_node)
+            office.pair.stop(node)
+            postfix.start()
+            postfix.gets(C, text)
+            office.start(node)
+            office.pair.until_ready()
+            message(office, F, text, is_mail_waiting=False)
+    for voter in VOTERS:
+        log = (office.pair.folder / f"voter{voter}.log").read_text()
+        assert not any(words in log for words in ("the offer", "wrong address", "before the end"))
+
+
+def status(office: Office) -> list[Any]:
+    return [office.pair.admin("GET", "node", node=node) for node in NODES]
+
+
+def rollback_keeps_a_message(office: Office) -> None:
+    """Back to LYNCPIN_PREVIOUS, which changes the record twice, and forward again. The mail is sent only then."""
+    text = "from before the rollback"
+    with mail_server(office) as postfix:
+        takes(office, answers(office, "0308040"), C, text=text)
+        office.hang_up("outside:0308040")
+        present, office.program = office.program, Path(os.environ["LYNCPIN_PREVIOUS"])
+        restart(office, VOTERS)
+        office.presses_done(C, "+49308040")
+        row = office.page_shows(C, "recent", number="tel:+49308040", can_reopen=True)
+        assert "message" not in row
+        presses(office, C, "/not-reached", row)
+        office.owes("+49308040", C)
+        postfix.start()
+        office.program = present
+        restart(office, VOTERS)
+        message(office, C, text, sender=f"Person {F}", is_pending=True)
+        message(office, F, text, recipient=f"Person {C}")
+        postfix.gets(C, text)
+
+
+CASES: list[Callable[[Office], None]] = [
+    each_message_is_settled_by_itself,
+    mail_survives_a_stopped_server_and_a_killed_node,
+]
