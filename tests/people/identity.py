@@ -119,7 +119,7 @@ def invitations(site: Site) -> None:
     browser = new_browser()
     browser.open(rows["5101"]["link"])
     browser.type("#invitation-password", PASSWORD + "\n")
-    browser.sees("#phone-sign-in-problem", "Your name for signing in is 5101")
+    browser.sees("#phone-sign-in-note.success", "Your name for signing in is 5101")
     browser.click("#phone-enter")
     browser.sees("#own-name", "=Anna")
 

@@ -477,12 +477,16 @@ class Steps:
         office, page = self.office, self.page
         self.clear_recent()
         anna = self.answer_customer("Anna Sommer")
+        self.begin_message("hafen")
+        page.shows("#calls-part", "Only a colleague")
         # The second request for Olive adds no call-back.
-        for colleague, answer in [("hafen", "Only a colleague"), ("olive", "Olive Stone is asked to call back")] * 2:
-            page.use("[data-do=transfer]", ALT + "t")
-            page.paste(colleague)
-            page.use("[value=ask_call_back]")
-            page.shows("#calls-part", answer)
+        for _ in range(2):
+            self.begin_message("olive")
+            page.shows("#message-way", "Olive Stone sees it on the phone page.")
+            page.paste(MARKUP, ENTER)
+            page.lacks("#message-dialog")
+            page.shows("#calls-part", "Olive Stone is asked to call back")
+        page.has_texts("#sent-call-backs .message", MARKUP)
         page.check("message")
         office.phone_is(anna, "up")
         self.hang_up(anna)
@@ -490,7 +494,8 @@ class Steps:
         # Another conversation with the front desk does not settle it either.
         self.hang_up(self.answer_customer("Anna Sommer"))
         page.has_texts("#recent-calls b", "Anna Sommer", "Anna Sommer")
-        page.lacks(CALL_BACK)
+        page.shows("#sent-call-backs [data-pending]", "for Olive Stone")
+        page.has_texts("#call-backs .badge", "")
 
         def owed() -> list[str]:
             return [call["name"] for call in self.as_olive("")["recent"] if call["is_pending"]]
@@ -498,7 +503,83 @@ class Steps:
         until("Olive owes Anna one call", lambda: owed() == ["Anna Sommer"])
         office.ask(f"{WITHOUT_REMOTE_CONTROL} dial {CUSTOMERS['Anna Sommer']}")
         until("her call settles it", lambda: not owed())
+        page.lacks(CALL_BACK)
         self.hang_up(WITHOUT_REMOTE_CONTROL)
+
+    def begin_message(self, colleague: str) -> None:
+        self.page.use("[data-do=transfer]", ALT + "t")
+        self.page.paste(colleague)
+        self.page.use("[value=ask_call_back]")
+
+    def message_of_a_withheld_caller(self) -> None:
+        """The caller hangs up while Grace types. Then Olive takes a message for Grace."""
+        office, page, caller = self.office, self.page, "outside:0307777"
+        self.clear_recent()
+        office.ask(f"{caller} mode withheld")
+        office.ask(f"{caller} dial {GRACE}")
+        page.use("[data-do=answer]", ALT + "a")
+        page.shows("[data-state=talking]", "Unknown number")
+        self.begin_message("sato")
+        page.shows("#message-way", "Kenji Sato has no phone page and gets no mail.")
+        self.hang_up(caller)
+        page.paste("soon", TAB, *"Offer", ENTER)
+        page.shows("#message-problem", "cannot be called")
+        page.check("message-dialog")
+        page.run("document.getElementById('message-number').select()")
+        page.paste("0172 5550", ENTER)
+        page.shows("#sent-call-backs [data-pending]", "Eve Lang")
+
+        text = "She asks whether the delivery of the twelve pallets can be moved to Thursday morning."
+        request = {"call": "ended", "number": GRACE, "caller": "", "text": text}
+        until("Olive's page is ready", lambda: self.as_olive("")["status"] == "ready")
+        assert exchange("POST", f"{PAGE}/api/v1/phone/call-back", request, self.olives_token)[0] == 200
+        page.shows("#own-call-backs", f"taken by Olive Stone\n{text}")
+        page.check("messages")
+        for part in ("#own-call-backs", "#sent-call-backs"):
+            page.has(f"document.querySelector('{part} [data-pending] [data-do=done]').click() ?? true")
+            page.lacks(f"{part} [data-pending]")
+
+    def search_finds_the_calls_of_a_contact(self) -> None:
+        page = self.page
+        self.clear_recent()
+        self.miss("02115550")
+        self.office.ask("outside:0308880 name José Muñoz")
+        self.miss("0308880")
+        for text, name in [("werft", "Ida Berg"), ("munoz jose", "José Muñoz")]:
+            page.run("document.getElementById('dial-text').select()")
+            page.paste(text)
+            page.has_texts("#recent-calls b", name)
+        page.run("document.getElementById('dial-text').select()")
+        page.press(BACKSPACE)
+        self.clear_recent()
+
+    def rows_name_the_team(self) -> None:
+        for group, name, shows_number, words in [
+            ("Sales", "", True, "for Sales"),
+            ("Sales", "Sales · VIP", True, "for Sales · VIP"),
+            ("602", "Support", True, "for Support"),
+            ("602", "", True, "through 602"),
+            ("", "", True, "for +1 212 555 0110"),
+            ("", "", False, ""),
+        ]:
+            route = {"called": "tel:+12125550110", "called_name": name, "group": group}
+            script = "return (await import('/page/phone_people.js')).route_text(...arguments)"
+            assert self.page.run(script, route, shows_number) == words
+
+    def parked_caller_returns(self) -> None:
+        office, page = self.office, self.page
+        office.ask("cli dialplan add extension 798,1,Park(,t(6)) into from-internal-xfer")
+        anna = self.answer_customer("Anna Sommer")
+        page.use("[data-do=transfer]", ALT + "t")
+        page.paste("798")
+        page.use("[value=transfer_now]")
+        page.shows("[data-state=incoming]", "is back from parking")
+        page.check("back-from-parking")
+        [ringing] = page.run("return (await import('/page/phone_actions.js')).shown.phone.calls")
+        page.use("[data-do=answer]", ALT + "a")
+        # A page that is loaded now counts from the answer.
+        page.has(f"(await import('/page/phone_actions.js')).shown.phone.calls[0].since_ms > {ringing['since_ms']}")
+        self.hang_up(anna)
 
     def idle_front_desk(self) -> None:
         """It has 22 colleagues, six call-backs and recent calls."""
@@ -589,7 +670,7 @@ class Steps:
         office.ask(f"cli database put DND {SPARE} YES")
         office.ask(f"cli database put CF {SECOND_SPARE} {KENJI}")
         office.list_users((SPARE, "Quinn Quiet"), (SECOND_SPARE, "Finn Fort"), ("5999", "Nora Nowhere"))
-        page.shows("#colleagues", f"{SECOND_SPARE} · to {KENJI}")
+        page.shows("#colleagues", f"Finn Fort\nto {KENJI}")
         page.shows("#colleagues", f"{SPARE} · do not disturb")
         until(
             "her phone is refused",
@@ -710,8 +791,9 @@ class Steps:
         """Only the front desk sees them."""
         office, page = self.office, self.page
         page.choose_list("people")
-        office.ask(f"cli queue add member PJSIP/{ZOE} to 600")
         ben = office.customer_dials("Ben Winter", "600")
+        page.shows("#queued", "Ben Winter")
+        office.ask(f"cli queue add member PJSIP/{ZOE} to 600")
         page.has("document.getElementById('queues-says').textContent.endsWith('1 waiting')")
         page.unfold_queues()
         page.shows("#queues", "1 waiting · You are logged out")
@@ -728,9 +810,9 @@ class Steps:
         assert not any(one["forwarded_to"] for one in self.as_olive("/people")["colleagues"])
         page.use("#forward")
         office.stores("CF", None)
-        for number, words in [(KENJI, f" · to {KENJI}"), ("01715550", " · to 01715550"), (None, "")]:
+        for number, words in [(KENJI, f"to {KENJI}"), ("01715550", "to 01715550"), (None, WITHOUT_REMOTE_CONTROL)]:
             exchange("POST", f"{PAGE}/api/v1/phone/command", {"do": "forward", "number": number}, self.olives_token)
-            page.has_texts(olive, WITHOUT_REMOTE_CONTROL + words)
+            page.has_texts(olive, words)
         page.unfold_queues(False)
         page.choose_list("recent")
 
@@ -1109,8 +1191,11 @@ DAILY = [
     Steps.all_done,
     Steps.take_a_message,
     Steps.queues_and_forwardings_of_others,
+    Steps.message_of_a_withheld_caller,
+    Steps.search_finds_the_calls_of_a_contact,
+    Steps.parked_caller_returns,
 ]
-CHEAP = [Steps.numbers_in_links, Steps.no_text_is_missing]
+CHEAP = [Steps.numbers_in_links, Steps.rows_name_the_team, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]
 # These change the office permanently.
 LAST = [Steps.idle_front_desk, Steps.five_hundred_colleagues, Steps.lost_phone_system]

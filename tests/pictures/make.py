@@ -15,6 +15,12 @@ sys.path.append(str(Path(__file__).parents[1] / "support"))
 from browser import Browser, ask, start_driver
 from rig import PROGRAM, TESTS, NotYet, Processes, control, until
 
+CUT_OFF = """
+    return [...document.querySelectorAll("body *")]
+        .filter((one) => getComputedStyle(one).textOverflow === "ellipsis" && one.scrollWidth > one.clientWidth)
+        .map((one) => one.innerText);
+"""
+
 
 def close(browser: Browser) -> None:
     with suppress(NotYet):  # The browser may exit before it answers.
@@ -40,6 +46,7 @@ def sign_in(cleanup: ExitStack, printed: str, page: str, id_prefix: str, height:
 def save(browser: Browser, name: str) -> None:
     browser.run("document.activeElement.blur()")
     browser.devtools("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)
+    assert browser.run(CUT_OFF) == [], browser.run(CUT_OFF)
     (TESTS.parent / "docs" / name).write_bytes(base64.b64decode(browser.devtools("Page.captureScreenshot")["data"]))
 
 

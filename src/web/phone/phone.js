@@ -39,6 +39,7 @@ function found_row(person) {
 }
 
 const search = new Search(by("dial-text"), by("dial-found"), found_row);
+search.on_found = recent.show_calls_of;
 /** Aborted when the person is signed out, or leaves the page. */
 const ended = new AbortController();
 /** False from the start of a rest until the next event. */

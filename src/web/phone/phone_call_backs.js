@@ -12,6 +12,8 @@ import {
   caller_line,
   crm_link,
   dotted,
+  message_line,
+  message_origin,
   name_or_number,
   number_to_redial,
   route_text,
@@ -19,30 +21,38 @@ import {
   who,
 } from "./phone_people.js";
 
-/** A caller's last missed call, and the count of all. @typedef {Api.RecentCallView & { count: number }} CallBack */
+/** A caller's last missed call, and the count of all, or one message. @typedef {Api.RecentCallView & { count: number }} CallBack */
 
 /** A settled row stays this long after its last use. The recent calls offer Reopen after that. */
 const SETTLED_SHOWN_MS = 15000;
 
 /** The rows, newest first. @type {CallBack[]} */
 let listed = [];
-/** When each settled row was last in use, by number. @type {Map<string, number>} */
+/** When each settled row was last in use, by its key. @type {Map<string, number>} */
 const used_ms = new Map();
 /** The time of the newest call that the open question would settle. A later caller is not affected. */
 let offered_until_ms = 0;
 
 const recent = () => shown.phone?.recent ?? [];
 
-export const listed_numbers = () => listed.map(({ number }) => number);
+/** The missed calls of one caller share a row. Each message has its own. @param {Api.RecentCallView} call */
+export const key_of = ({ id, number, message }) => (message ? id : number);
 
-/** One for each caller who waits. */
-export function pending() {
+/** Whether the person has taken this message for a colleague. @param {Api.RecentCallView} call */
+const is_sent = ({ message }) => typeof message?.recipient === "string";
+
+export const listed_keys = () => listed.map(key_of);
+
+/** The rows of the callers whom this person owes a call. */
+export const pending = () => open_rows().filter((call) => !is_sent(call));
+
+function open_rows() {
   /** @type {Map<string, CallBack>} */
   const callers = new Map();
   for (const call of recent().filter(({ is_pending }) => is_pending)) {
-    const last = callers.get(call.number);
+    const last = callers.get(key_of(call));
     const is_for_front_desk = call.is_for_front_desk && (last?.is_for_front_desk ?? true);
-    callers.set(call.number, { ...(last ?? call), is_for_front_desk, count: (last?.count ?? 0) + 1 });
+    callers.set(key_of(call), { ...(last ?? call), is_for_front_desk, count: (last?.count ?? 0) + 1 });
   }
   return [...callers.values()];
 }
@@ -60,11 +70,16 @@ export function result_button(call) {
 }
 
 /** @param {CallBack} call */
-function about({ at_ms, count, route, result, is_pending, answered_by }) {
+function about({ at_ms, count, route, result, is_pending, is_for_front_desk, answered_by, message }) {
   if (!is_pending) return dotted(t("call_back_done"), name_or_number(answered_by));
   const day = day_text(at_ms) !== day_text(Date.now()) && day_text(at_ms);
+  if (message) {
+    const mail = message.recipient !== null && message.is_mail_waiting && t("message_mail_waiting");
+    return dotted(day, time_text(at_ms), message_origin(message), mail);
+  }
   const doubt = result === "unknown" && t("possibly_missed");
-  return dotted(day, time_text(at_ms), doubt, count > 1 && t("call_back_count", { count }), route_text(route));
+  const calls = count > 1 && t("call_back_count", { count });
+  return dotted(day, time_text(at_ms), doubt, calls, route_text(route, is_for_front_desk));
 }
 
 /** @param {CallBack} call */
@@ -75,8 +90,14 @@ function row(call) {
     "li",
     { "data-key": id, "data-pending": is_pending },
     callable(number_to_redial(call), [
-      el(is_pending ? "span.call-button" : "span.soft-button", {}, t("do_call")),
-      el("span.lines", {}, caller_line(call), el("span.quiet", { title: about(call) }, about(call))),
+      el(is_pending && !is_sent(call) ? "span.call-button" : "span.soft-button", {}, t("do_call")),
+      el(
+        "span.lines",
+        {},
+        caller_line(call),
+        el("span.quiet", { title: about(call) }, about(call)),
+        message_line(call),
+      ),
     ]),
     crm_link(call),
     is_pending && can_redial && !is_colleague ? name_button(call) : null,
@@ -90,47 +111,50 @@ function row(call) {
  */
 function show_rows(list, calls) {
   // A caller keeps the row, and with it the focus, after a further call.
-  const callers = calls.map((call) => ({ ...call, id: call.number }));
+  const callers = calls.map((call) => ({ ...call, id: key_of(call) }));
   const today = new Date().getDate();
   const rows = changed_rows(list, callers, row, (call) => [can("call"), star_of(call), today]);
   update(list, rows);
 }
 
 export function show() {
-  const waiting = pending();
-  const numbers = new Set(waiting.map(({ number }) => number));
+  const waiting = open_rows();
+  const keys = new Set(waiting.map(key_of));
   const settled = [];
-  for (const number of numbers) used_ms.delete(number);
-  for (const { id, number, count, is_for_front_desk } of listed) {
-    if (numbers.has(number)) continue;
+  for (const key of keys) used_ms.delete(key);
+  for (const { id, count, is_for_front_desk } of listed) {
     const call = recent().find((one) => one.id === id);
-    if (!call) continue;
+    if (!call || keys.has(key_of(call))) continue;
     settled.push({ ...call, count, is_for_front_desk });
-    if (!used_ms.has(number)) used_ms.set(number, performance.now());
+    if (!used_ms.has(key_of(call))) used_ms.set(key_of(call), performance.now());
   }
   listed = [...waiting, ...settled].sort((one, other) => other.at_ms - one.at_ms || one.id.localeCompare(other.id));
 
   const for_desk = listed.filter((call) => call.is_for_front_desk);
-  const own = listed.filter((call) => !call.is_for_front_desk);
+  const own = listed.filter((call) => !call.is_for_front_desk && !is_sent(call));
+  const sent = listed.filter(is_sent);
   show_rows(by("own-call-backs"), own);
   show_rows(by("desk-call-backs"), for_desk);
+  show_rows(by("sent-call-backs"), sent);
+  by("sent-title").hidden = sent.length === 0;
   by("call-backs").hidden = listed.length === 0;
   by("desk-title").hidden = for_desk.length === 0;
   by("all-done").disabled = !for_desk.some((call) => call.is_pending);
-  for (const badge of document.querySelectorAll(".badge")) set_text(badge, String(waiting.length || ""));
+  for (const badge of document.querySelectorAll(".badge")) set_text(badge, String(pending().length || ""));
 }
 
 /** Returns whether a row has expired. It is in use under the pointer or the focus, and in a call with its caller. */
 export function remove_expired() {
   const count = listed.length;
-  for (const [number, last_ms] of used_ms) {
-    const element = by("call-backs").querySelector(`li[data-key="${CSS.escape(number)}"]`);
+  for (const [key, last_ms] of used_ms) {
+    const element = by("call-backs").querySelector(`li[data-key="${CSS.escape(key)}"]`);
+    const number = listed.find((call) => key_of(call) === key)?.number;
     const is_in_call = shown.phone?.calls.some((call) => call.number === number);
     if (is_in_call || element?.matches(":hover, :has(:focus-visible)")) {
-      used_ms.set(number, performance.now());
+      used_ms.set(key, performance.now());
     } else if (performance.now() - last_ms > SETTLED_SHOWN_MS) {
-      used_ms.delete(number);
-      listed = listed.filter((call) => call.number !== number);
+      used_ms.delete(key);
+      listed = listed.filter((call) => key_of(call) !== key);
     }
   }
   return listed.length < count;
@@ -140,7 +164,7 @@ export function remove_expired() {
 const post = (path, body) => void send("POST", path, body).catch((error) => report(explain(error)));
 
 on_button(by("call-backs"), act_on_row);
-on_button(by("recent-part"), ({ do: what, id: number, at }) => {
+on_button(by("recent-part"), ({ do: what, id: number = "", at }) => {
   if (what === "done") post("/api/v1/phone/done", { number, at_ms: Number(at) });
   if (what === "reopen") post("/api/v1/phone/not-reached", { number, at_ms: Number(at) });
 });

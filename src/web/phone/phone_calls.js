@@ -2,15 +2,16 @@
 
 import { by, el, set_text } from "./dom.js";
 import { icon } from "./icons.js";
-import { can, execute, in_progress, report, shown } from "./phone_actions.js";
-import { send } from "./phone_api.js";
+import { can, execute, in_progress, shown } from "./phone_actions.js";
 import { clock } from "./phone_clock.js";
 import { now_ms } from "./phone_events.js";
+import { is_back_from_parking } from "./phone_front_desk.js";
 import { follow_calls, shortcut_of } from "./phone_keyboard.js";
 import { open_keypad } from "./phone_keypad.js";
-import { explain, t } from "./phone_language.js";
+import { t } from "./phone_language.js";
 import { redraw, reveal } from "./phone_layout.js";
 import { on_button, update } from "./phone_lists.js";
+import { take_message } from "./phone_message.js";
 import { read } from "./phone_number.js";
 import { act_on_row, crm_link, dotted, face, number_label, route_text, who } from "./phone_people.js";
 import { prompt_number } from "./phone_prompt.js";
@@ -97,19 +98,13 @@ const is_at_hand = ({ state }) => state !== "held" || (can("resume") && !in_prog
 const second_call = (call) => (number) =>
   execute(can("consult") ? { do: "consult", call, number } : { do: "call", number });
 
-/** @type {(call: string, number: string) => Promise<void>} */
-async function ask_call_back(call, number) {
-  set_text(by("phone-outcome"), "");
-  try {
-    await send("POST", "/api/v1/phone/call-back", { call, number });
-  } catch (error) {
-    return report(explain(error));
-  }
-  const { target } = await read(number);
-  const known = seen.get(call);
-  if (known) known.note = t("call_back_asked", { who: who(target ?? { name: "", number }) });
-  redraw(show);
-}
+/** @type {(call: Api.PhoneCallView) => Way["run"]} */
+const ask_call_back = (call) => (number) =>
+  take_message(call, number, (note) => {
+    const known = seen.get(call.id);
+    if (known) known.note = note;
+    redraw(show);
+  });
 
 /** @param {Api.PhoneCallView} call */
 function ways_to_transfer(call) {
@@ -123,8 +118,7 @@ function ways_to_transfer(call) {
     ways.push({ label: "transfer_now", run: (number) => execute({ do: "transfer", call: id, number }) });
   if (ways.length && can("to_mailbox"))
     ways.push({ label: "do_to_mailbox", run: (number) => execute({ do: "to_mailbox", call: id, number }) });
-  if (ways.length && can_ask && call.number && can("ask_call_back"))
-    ways.push({ label: "ask_call_back", run: (number) => ask_call_back(id, number) });
+  if (ways.length && can_ask && can("ask_call_back")) ways.push({ label: "ask_call_back", run: ask_call_back(call) });
   return ways;
 }
 
@@ -173,12 +167,18 @@ function buttons_of(call) {
 }
 
 /** @param {Api.PhoneCallView} call */
+function state_text(call) {
+  if (call.failure) return t(`failure_${call.failure}`);
+  return t(is_back_from_parking(call) ? "call_returned" : `call_${call.state}`);
+}
+
+/** @param {Api.PhoneCallView} call */
 function card(call) {
-  const { id, name, number, state, failure, others } = call;
+  const { id, name, number, state, others } = call;
   const is_conference = others > 1 && ["talking", "held"].includes(state);
   const company = companies.get(number) === name ? "" : (companies.get(number) ?? "");
   const has_number_as_title = !name && !is_conference;
-  const about = el("p", {}, t(failure ? `failure_${failure}` : `call_${state}`));
+  const about = el("p", {}, state_text(call));
   if (number && !has_number_as_title) about.append(" · ", number_label(number));
   const detail = is_conference ? name : company;
   const { since_ms = call.since_ms, held_ms, note } = seen.get(id) ?? {};
@@ -243,7 +243,7 @@ export function show() {
   update(by("calls"), sorted.map(card));
   follow_calls();
   update(by("call-failed"), failed && calls.every(({ state }) => state === "held") ? failure_note(failed) : []);
-  set_text(by("calls-spoken"), sorted.map((call) => `${who(call)} ${t(`call_${call.state}`)}`).join(", "));
+  set_text(by("calls-spoken"), sorted.map((call) => `${who(call)} ${state_text(call)}`).join(", "));
 }
 
 /** Scrolls to a new call if it is out of sight, because a ringing call cannot wait. */

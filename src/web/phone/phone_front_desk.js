@@ -4,9 +4,33 @@ import { by, el, set_text } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { clock } from "./phone_clock.js";
+import { now_ms } from "./phone_events.js";
 import { t } from "./phone_language.js";
 import { on_button, update } from "./phone_lists.js";
 import { act_on_row, callable, caller_line, dotted, face } from "./phone_people.js";
+
+/** The callers who are listed for a queue to which the person is not logged in. */
+const QUEUED_OF_OTHERS_MAX = 2;
+/** A call that begins within this time of its caller's leaving the parking lot is the same one. */
+const RETURN_MS = 3000;
+
+/** The parked callers at the last look. @type {Api.ParkedCallView[]} */
+let were_parked = [];
+/** The callers who have left the parking lot, and when. @type {Array<{ number: string, at_ms: number }>} */
+let unparked = [];
+
+/** Whether a ringing call is one whose parking time has run out. @param {Api.PhoneCallView} call */
+export const is_back_from_parking = (call) =>
+  call.state === "incoming" &&
+  unparked.some(({ number, at_ms }) => number === call.number && Math.abs(at_ms - call.since_ms) < RETURN_MS);
+
+/** @param {Api.ParkedCallView[]} parked */
+function note_unparked(parked) {
+  const gone = were_parked.filter((former) => !parked.some(({ space }) => space === former.space));
+  if (!shown.phone?.calls.length) unparked = unparked.filter(({ at_ms }) => now_ms() - at_ms < RETURN_MS);
+  for (const { caller } of gone) unparked.push({ number: caller.number, at_ms: now_ms() });
+  were_parked = parked;
+}
 
 /**
  * @param {Api.WaitingCallerView} caller
@@ -56,21 +80,32 @@ function queue_row({ name, is_logged_in, is_paused, log_in_number, pause_number,
 }
 
 /** @param {Api.QueueView} queue */
-const queued_rows = ({ name, callers }) =>
-  callers.map((caller) => el("li", {}, callable("", portrait(caller, t("queued_in", { queue: name })))));
+function queued_rows({ name, is_logged_in, callers }) {
+  // A caller who rings at a colleague's phone has a row already.
+  const ringing = [...shown.people.favourites, ...shown.people.colleagues].flatMap(
+    (one) => (one.ringing_call && one.caller?.number) || [],
+  );
+  const others = callers.filter(({ number }) => !ringing.includes(number));
+  const listed = is_logged_in ? others : others.slice(0, QUEUED_OF_OTHERS_MAX);
+  const place = dotted(t("queued_in", { queue: name }), listed.length < others.length && length_text(callers));
+  return listed.map((caller) => el("li", {}, callable("", portrait(caller, place))));
+}
 
 export function show() {
   const { parked, queues, own_mailbox_number } = shown.people.front_desk;
+  note_unparked(parked);
   update(by("parked"), parked.map(parked_row));
   const own = queues.filter(({ is_logged_in }) => is_logged_in);
-  update(by("queued"), own.flatMap(queued_rows));
+  update(by("queued"), queues.flatMap(queued_rows));
   update(by("queues"), queues.map(queue_row));
   const is_paused = own.some((queue) => queue.is_paused);
   const lengths = queues.map(({ name, callers }) => callers.length > 0 && `${name}: ${length_text(callers)}`);
   by("show-queues").hidden = queues.length === 0;
   by("show-queues").toggleAttribute("data-on", is_paused);
-  set_text(by("queues-count"), `${own.length}/${queues.length}`);
-  set_text(by("queues-says"), dotted(is_paused && t("queue_paused"), ...lengths));
+  const membership = own.length
+    ? t("queues_logged_in", { count: own.length, total: queues.length })
+    : t("queue_logged_out");
+  set_text(by("queues-says"), dotted(is_paused ? t("queue_paused") : membership, ...lengths));
   by("mailbox-part").hidden = !own_mailbox_number || !can("call");
   by("voicemail").disabled = !own_mailbox_number || !can("call");
 }

@@ -114,7 +114,7 @@ function press_button(event) {
   const buttons = buttons_of(letter);
   if (!buttons.length || event.repeat || is_orphaned(letter) || by("which-dialog").open) return;
   // An open dialog belongs to one call, so no shortcut may open it for another one.
-  if (letter !== "A" && by("number-dialog").open) return;
+  if (letter !== "A" && (by("number-dialog").open || by("message-dialog").open)) return;
   const ends_waiting_call = letter === "X" && buttons[0].closest('[data-state="incoming"], [data-state="held"]');
   if (buttons.length > 1 || ends_waiting_call) ask_which(buttons);
   else buttons[0].click();

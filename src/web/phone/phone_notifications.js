@@ -4,7 +4,7 @@ import { by, set_text } from "./dom.js";
 import { sleep } from "./http.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { t } from "./phone_language.js";
-import { dotted, plain_number, route_text, who } from "./phone_people.js";
+import { dotted, message_origin, plain_number, route_text, who } from "./phone_people.js";
 import { is_leading } from "./phone_tabs.js";
 
 /** @typedef {{ user?: string, page: string, call?: string, crm_url?: string | null }} NotificationData */
@@ -138,9 +138,14 @@ export async function show_missed(missed) {
   if (!registration || Notification.permission !== "granted" || !is_leading() || missed.length === before) return;
   const tag = `${shown.phone?.user} missed`;
   if (missed.length > before) {
-    const options = { tag, body: route_text(missed[0].route), data: { page: location.pathname } };
-    const title = missed[0].result === "unknown" ? "possibly_missed_call" : "missed_call";
-    display(t(title, { who: who(missed[0]) }), options);
+    const { message, route, result } = missed[0];
+    const body = message ? dotted(message_origin(message), message.text) : route_text(route);
+    const title = result === "unknown" ? "possibly_missed_call" : "missed_call";
+    display(t(message ? "message_notification" : title, { who: who(missed[0]) }), {
+      tag,
+      body,
+      data: { page: location.pathname },
+    });
   }
   if (missed_count === 0) for (const one of await listed(registration, { tag })) one.close();
 }

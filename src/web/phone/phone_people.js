@@ -64,14 +64,29 @@ export function caller_line(party) {
 export const dotted = (...parts) => parts.filter(Boolean).join(" · ");
 
 /**
- * For whom a call is: "for Sales · queue or group 600".
+ * For whom a call is: "for Sales". The name of a team or of the called number replaces all numbers.
  * @param {Api.CallRouteView | null | undefined} route
+ * @param {boolean} shows_number false: a number that rings only this phone is left out
  */
-export function route_text(route) {
-  const called = route?.called_name || plain_number(route?.called ?? "");
-  const group = route?.group !== called && route?.group;
-  return dotted(called && t("call_for", { who: called }), group && t("call_group", { group }));
+export function route_text(route, shows_number = true) {
+  if (!route) return "";
+  const { called, called_name, group } = route;
+  if (!group && called === shown.phone?.line && called_name === shown.phone.name) return "";
+  const names = new Set([/\p{L}/u.test(group) && group, ...called_name.split(" · ")]);
+  const team = dotted(...names);
+  if (team) return t("call_for", { who: team });
+  if (group) return t("call_group", { group });
+  return called && shows_number ? t("call_for", { who: plain_number(called) }) : "";
 }
+
+/** Who has taken a message, or for whom this person has taken it. @param {Api.MessageView} message */
+export function message_origin({ sender, recipient }) {
+  if (recipient !== null) return t("message_for", { who: name_or_number(recipient) });
+  return sender ? t("message_from", { who: name_or_number(sender) }) : t("message");
+}
+
+/** The text of a message, which the page never cuts off. @param {Api.RecentCallView} call */
+export const message_line = ({ message }) => (message?.text ? el("span.message", { dir: "auto" }, message.text) : null);
 
 /**
  * A circle with the initials. Its colour follows from the name.
@@ -144,9 +159,11 @@ export function portrait(person) {
   const { name, number, state, department, presence } = person;
   const in_lync = presence && (presence.text || t(`presence_${presence.availability}`));
   const written = person.id.includes("@") ? plain_number(number) : whole_number(number);
+  // A row has no room for two numbers, or for a number and a name.
+  const is_state_long = Boolean(person.caller?.name || person.forwarded_to);
   const { title, about } = person.typed ?? {
     title: name || written || who(person),
-    about: dotted(department, name && written, state_text(person), in_lync),
+    about: dotted(department, name && !is_state_long && written, state_text(person), in_lync),
   };
   return [face(name, state), el("span.lines", {}, el("b", {}, title), el("span.quiet", { title: about }, about))];
 }

@@ -4,7 +4,7 @@ import { by, el, set_text } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, report, shown } from "./phone_actions.js";
 import { fetch_json } from "./phone_api.js";
-import { listed_numbers, result_button } from "./phone_call_backs.js";
+import { key_of, listed_keys, result_button } from "./phone_call_backs.js";
 import { day_text, duration_text, explain, t, time_text } from "./phone_language.js";
 import { redraw } from "./phone_layout.js";
 import { changed_rows, update, with_headings } from "./phone_lists.js";
@@ -14,6 +14,8 @@ import {
   caller_line,
   crm_link,
   dotted,
+  message_line,
+  message_origin,
   name_or_number,
   number_to_redial,
   route_text,
@@ -26,6 +28,9 @@ const RECENT_MAX = 50;
 
 /** The calls of the last week, and the recent ones at the time of that request. Null: they are not wanted. */
 let week = /** @type {{ calls: Api.RecentCallView[], basis: string } | null} */ (null);
+
+/** The contacts that the search field has found, and its text at that time. */
+let found = { text: "", people: /** @type {import("./phone_people.js").Person[]} */ ([]) };
 
 const recent = () => shown.phone?.recent ?? [];
 const is_searching = () => by("dial-text").value.trim() !== "" || by("recent-missed").checked;
@@ -55,7 +60,12 @@ export const unseen_calls = () => recent().filter(({ is_new }) => is_new);
 const unseen = () => unseen_calls().length;
 
 /** @param {Api.RecentCallView} call */
-function outcome_text({ result, duration_s, answered_by, failure, is_estimated, is_outgoing }) {
+function outcome_text({ result, duration_s, answered_by, failure, is_estimated, is_outgoing, message }) {
+  if (message)
+    return dotted(
+      message_origin(message),
+      answered_by && t("message_settled_by", { who: name_or_number(answered_by) }),
+    );
   const duration = duration_text(duration_s ?? 0);
   if (result === "answered") return is_estimated ? t("duration_estimated", { duration }) : duration;
   if (answered_by)
@@ -66,26 +76,53 @@ function outcome_text({ result, duration_s, answered_by, failure, is_estimated, 
   return t(failure ? `failure_${failure}` : `result_${result}`);
 }
 
-/** @param {Api.RecentCallView} call */
-function is_wanted({ name, number, result, route, is_pending, is_outgoing }) {
-  const text = by("dial-text").value.normalize("NFKC").trim().toLocaleLowerCase();
+/** A text in lower case, and without accents. @param {string} text */
+const folded = (text) =>
+  text
+    .normalize("NFKD")
+    .replace(/[\u0300-\u036f]/g, "")
+    .toLowerCase();
+
+/**
+ * Only a colleague's call has an extension.
+ * @param {import("./phone_people.js").Person} person
+ * @param {string} number
+ */
+const has_number = (person, number) =>
+  person.id.includes("@") ? person.number === number : person.number.split(";")[0] === number.split(";")[0];
+
+/**
+ * Whether the search field means this call: by a contact that it has found, or by the words and digits of the row.
+ * @param {Api.RecentCallView} call
+ */
+function is_found({ name, number, route, message }) {
+  const typed = by("dial-text").value.trim();
+  if (found.text === typed && found.people.some((person) => has_number(person, number))) return true;
+  const text = folded(typed);
   const digits = /^[\d\s+()./-]+$/.test(text) && text.replace(/\D/g, "").replace(/^0+/, "");
-  const has_text = digits ? number.includes(digits) : `${name} ${route_text(route)}`.toLocaleLowerCase().includes(text);
+  if (digits) return number.includes(digits);
+  const words = folded(dotted(name, route_text(route), message && message_origin(message), message?.text));
+  return text.split(/\s+/).every((word) => words.includes(word));
+}
+
+/** @param {Api.RecentCallView} call */
+function is_wanted(call) {
+  const { result, is_pending, is_outgoing } = call;
   const may_be_missed = result === "missed" || (result === "unknown" && !is_outgoing);
-  return has_text && (may_be_missed || is_pending || !by("recent-missed").checked);
+  return is_found(call) && (may_be_missed || is_pending || !by("recent-missed").checked);
 }
 
 /** @param {Api.RecentCallView} call */
 function row(call) {
   const { name, number, result, can_redial } = call;
   const direction = call.is_outgoing ? "outgoing" : "incoming";
-  const about = dotted(time_text(call.at_ms), outcome_text(call), route_text(call.route));
+  const about = dotted(time_text(call.at_ms), outcome_text(call), route_text(call.route, false));
   return el(
     "li",
     { "data-key": call.id, "data-result": result },
     callable(number_to_redial(call), [
       el("span.face", { role: "img", "aria-label": t(direction) }, icon(result === "missed" ? result : direction)),
-      el("span.lines", {}, caller_line(call), el("span.quiet", {}, about)),
+      el("span.lines", {}, caller_line(call), el("span.quiet", {}, about), message_line(call)),
     ]),
     call.can_reopen ? result_button(call) : null,
     crm_link(call),
@@ -101,11 +138,11 @@ export function show() {
   const headings = calls.map(({ at_ms }) => day_text(at_ms));
   const today = new Date().getDate();
   // Each caller has one Reopen: among the call-backs, or else at the newest settled call.
-  const offered = new Set(listed_numbers());
+  const offered = new Set(listed_keys());
   const items = [];
   for (const call of calls) {
-    items.push({ ...call, can_reopen: call.can_reopen && !offered.has(call.number) });
-    if (call.can_reopen) offered.add(call.number);
+    items.push({ ...call, can_reopen: call.can_reopen && !offered.has(key_of(call)) });
+    if (call.can_reopen) offered.add(key_of(call));
   }
   const rows = changed_rows(by("recent-calls"), items, row, ({ name, number }) => [
     can("call"),
@@ -119,6 +156,12 @@ export function show() {
   by("recent-clear").hidden = recent().length === 0;
   const kept = shown.phone?.recent_list;
   set_text(by("recent-privacy"), kept === "off" || kept === "masked" ? t(`recent_${kept}`) : "");
+}
+
+/** @param {typeof found} contacts */
+export function show_calls_of(contacts) {
+  found = contacts;
+  redraw(show);
 }
 
 export function follow_search() {

@@ -85,6 +85,8 @@ async function look_up(text) {
 export class Search {
   /** The answer for one text. @type {Found} */
   #found = { text: "", people: [], note: "", is_number: false };
+  /** Gets each new answer. @type {((found: Found) => void) | undefined} */
+  on_found;
 
   /**
    * @param {HTMLInputElement} field
@@ -127,6 +129,7 @@ export class Search {
     if (text !== this.#text) return;
     this.#found = found;
     this.show();
+    this.on_found?.(found);
   }
 
   /** Repeats a search that has failed. Otherwise it changes only the states, so that no row moves. */

@@ -38,6 +38,7 @@ function show_form(reason) {
   for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   by("phone-main").hidden = true;
   by("phone-sign-in").hidden = false;
+  set_text(by("phone-sign-in-note"), "");
   set_text(by("phone-sign-in-problem"), reason);
   by(by("phone-account").value ? "phone-password" : "phone-account").focus();
   void show_ways();
@@ -152,7 +153,7 @@ by("invitation-form").addEventListener("submit", async (event) => {
     by("invitation-password").value = "";
     by("invitation-form").hidden = true;
     by("phone-sign-in-form").hidden = false;
-    set_text(by("phone-sign-in-problem"), t("invitation_accepted", { name }));
+    set_text(by("phone-sign-in-note"), t("invitation_accepted", { name }));
     by("phone-enter").focus();
   } catch (error) {
     set_text(by("invitation-problem"), explain(error));
