@@ -405,16 +405,21 @@ def unplugged(site: Site) -> None:
         wanted = system.actions("kinds")["Ping"] + HEARTBEATS
         until("the links send heartbeats", lambda: system.actions("kinds")["Ping"] >= wanted)
 
+    def has_lamp_of_spare() -> bool:
+        return any(event.tag.endswith("MessageWaitingEvent") for event in client.documents[before_last_move:])
+
     def problems() -> list[Any]:
         return [problem["says"] for problem in site.admin("GET", "health")["problems"]]
 
     site.reach("both_run")
     for server in system.servers:
+        before_last_move = len(client.documents)
         system.plug_in(UNPLUGGED, server)
         site.miss(UNPLUGGED, server)
         site.dial(UNPLUGGED, client)
         system.unplug(UNPLUGGED)
         site.page_has(UNPLUGGED, "that it is unplugged", "status", "out_of_service")
+    until("the move to the spare has ended with the reading of its message lamp", has_lamp_of_spare)
     wait_for_heartbeats()
     before = traces()
     wait_for_heartbeats()
