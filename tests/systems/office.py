@@ -140,7 +140,7 @@ class Office:
                 self.admin("POST", "people", person | ({"password": PASSWORD} if phone in with_password else {}))
         self.lync = {
             user["device"]: Client(self.front_end, user["user"], user["line"])
-            for user in self.admin("GET", "users")["users"]
+            for user in self.admin("GET", f"users?max={len(self.system.phones)}")["users"]
         }
         self.page = Page(self.front_end, A)
 
