@@ -99,7 +99,7 @@ pub struct ImportChangeView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub person: Option<String>,
-    /// "tel:5101 at 5101", and for a change the differences: "device: 5101 → 5102".
+    /// "tel:5101 at 5101" with a new user's mail address, and for a change the differences: "device: 5101 → 5102".
     pub details: Vec<String>,
 }
 

@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable
 
 from cases import FOR_SALES, GIVES_UP_AFTER_S, calls_back
-from office import RIGHTS, A, B, C, D, F, Office
+from office import RIGHTS, A, B, C, D, E, F, Office
 from rig import NODES, until
 
 
@@ -168,6 +168,105 @@ def transfer_to_a_group_that_rings_no_phone(office: Office) -> None:
     office.owes("+49307250")
 
 
+def group_that_rings_no_phone(office: Office) -> None:
+    for phone in (B, C):
+        office.ask(f"cli database put DND {phone} YES")
+    # Terminate Call, a greeting, a closed queue, and Follow Me, which is no group.
+    for caller, number, team in [
+        ("0307270", "0891235", F),
+        ("0307280", "0891236", F),
+        ("0307290", "0891237", F),
+        ("0307300", "0891232", B),
+    ]:
+        office.ask(f"outside:{caller} dial {number}")
+        if number == "0891236":
+            office.phone_is(f"outside:{caller}", "up")
+            office.hang_up(f"outside:{caller}")
+        office.owes(f"+49{caller[1:]}", team)
+    office.crm.gets("completed", number="+49307290", group="600")
+    for phone in (B, C):
+        office.ask(f"cli database del DND {phone}")
+
+
+def customer_hangs_up_on_hold(office: Office) -> None:
+    def calls(caller: str, number: str = A) -> str:
+        office.ask(f"outside:{caller} dial {number}")
+        office.picks_up(A)
+        return str(office.page_shows(A, "calls", state="talking")["id"])
+
+    def gives_up(caller: str, *team: str) -> None:
+        office.ask(f"outside:{caller} hangup")
+        office.crm.gets("ended", A, number=f"+49{caller[1:]}", result="answered")
+        office.hang_up(*(phone for phone in (A, B) if office.ask(f"{phone} state")["calls"]))
+        office.crm.gets("completed", number=f"+49{caller[1:]}", joined=None)
+        office.owes(f"+49{caller[1:]}", *team)
+        office.page_shows(A, calls=[])
+
+    def consults(caller: str) -> dict[str, str]:
+        held = calls(caller)
+        office.do(A, "consult", call=held, number=B)
+        office.picks_up(B)
+        return {"held": held, "active": office.page_shows(A, "calls", state="talking", is_outgoing=True)["id"]}
+
+    # These two have reached their person. The later call-backs show that theirs would have been stored by now.
+    office.do(A, "hold", call=(call := calls("0307310")))
+    office.do(A, "resume", call=office.page_shows(A, "calls", id=call, state="held")["id"])
+    office.page_shows(A, "calls", state="talking")
+    gives_up("0307310")
+    office.do(A, "connect", **consults("0307320"))
+    office.page_shows(A, calls=[])
+    gives_up("0307320")
+
+    consults("0307330")
+    gives_up("0307330", A)
+    calls("0307340", f"62{A}")
+    office.ask(f"{A} hold")
+    office.page_shows(A, "calls", state="held")
+    gives_up("0307340", A, F)
+    # Asterisk holds the call of a phone that does not obey.
+    office.ask(f"{A} mode plain")
+    office.do(A, "hold", call=calls("0307350"))
+    office.page_shows(A, "calls", state="held")
+    gives_up("0307350", A)
+    office.ask(f"{A} mode")
+    office.owes("+49307310")
+    office.owes("+49307320")
+    office.owes("+49307330", A)
+
+
+def ringing_call_of_a_group_is_passed_on(office: Office) -> None:
+    office.ask("outside:0307360 dial 0891235")
+    office.page_shows(C, "calls", state="incoming")
+    office.do(B, "transfer", call=office.page_shows(B, "calls", state="incoming")["id"], number=D)
+    office.page_shows(C, calls=[])
+    office.picks_up(D)
+    office.hang_up("outside:0307360")
+    # The group's bar on mailboxes has ended.
+    office.ask("outside:0307370 dial 0891235")
+    office.do(B, "transfer", call=office.page_shows(B, "calls", state="incoming")["id"], number=f"*{D}")
+    leaves_message(office, "0307370")
+    office.owes("+49307360")
+
+
+def ringing_call_of_a_queue_has_no_transfer(office: Office) -> None:
+    def offers_transfer() -> bool:
+        return "deflect" in office.page(E)["can"]
+
+    office.ask(f"outside:0307380 dial 63{E}")
+    call = office.page_shows(E, "calls", state="incoming")["id"]
+    until("the button is gone", lambda: not offers_transfer())
+    office.refuses("Allowed side effects", E, "transfer", call=call, number=D)
+    office.hang_up("outside:0307380")
+    office.page_shows(E, calls=[])
+    office.ask(f"cli queue remove member PJSIP/{E} from q{E}")
+    # Over a Local channel, the caller stays in the queue.
+    office.ask(f"outside:0307390 dial 62{E}")
+    until("the page has the queue", lambda: office.page_shows(E, "calls", state="incoming")["route"])
+    assert offers_transfer()
+    office.hang_up("outside:0307390")
+    office.ask(f"cli queue remove member Local/{E}@from-queue/n from q{E}")
+
+
 def busy_phones(office: Office) -> None:
     office.ask(f"{B} mode busy")
     # Asterisk can name the group, which the front desk needs, only while the call lasts.
@@ -232,6 +331,10 @@ CASES: list[Callable[[Office], None]] = [
     direct_number_without_channelvars,
     agent_asks_in_vain_and_passes_the_customer_on,
     transfer_to_a_group_that_rings_no_phone,
+    group_that_rings_no_phone,
+    customer_hangs_up_on_hold,
+    ringing_call_of_a_group_is_passed_on,
+    ringing_call_of_a_queue_has_no_transfer,
     customer_is_not_reached,
     colleague_answers_the_next_call,
     busy_phones,

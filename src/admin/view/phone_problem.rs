@@ -45,6 +45,8 @@ problems! {
     CallEnded = "this call has ended",
     NotSupported = "your phone system cannot do this",
     Refused = "the phone system refuses this now",
+    SideEffectForbidden = "the setting \"Allowed side effects\" forbids this; please ask your administrator",
+    ForwardingForbidden = "the setting \"Contexts that may forward to outside numbers\" forbids this; please ask your administrator",
     TryAgain = "this could not be done now; try again",
     NoResponse = "the phone system did not answer; look at your phone",
     MaybeDialled = "this number may have been dialled; look at your phone",

@@ -16,8 +16,9 @@ use super::dial_plan::{local_channel, local_pair};
 use super::modules::Module;
 use super::originated::check_id;
 use super::plan::{Planned, Planner};
-use super::refusal::WHO_MAY_FORWARD;
+use super::refusal::{Forbidden, WHO_MAY_FORWARD};
 use super::watch::UNANSWERED;
+use super::whole_calls::TRACES;
 
 /// The events that the test call causes and that the driver needs.
 const EVENTS: [&str; 8] =
@@ -25,14 +26,14 @@ const EVENTS: [&str; 8] =
 /// Time-out of the test call, which takes 200 ms.
 const CALL_TIMEOUT_MS: u64 = 3_000;
 
-const SIDE_EFFECTS: &str = "\"Allowed side effects\" (side_effects)";
+const SIDE_EFFECTS: &str = Forbidden::SideEffects.setting();
 const RING_TIME_IS_BILLED: &str = "the record of a call from a client counts its ring time as billed time. Set \
     dial_channel = \"local\", unless your dial plan identifies a phone by its channel or by set_var";
 const CHANNEL_IS_HIDDEN: &str = "check whether your dial plan bars calls by a phone's channel or by its set_var. A call \
     from a client runs on a Local channel, and would pass such a bar. If it does, set \"Channel for calls from \
     clients\" (dial_channel) to \"phone\"";
-const NO_PRESENTATIONS: &str = "a caller who hangs up while the link is slow may be listed without a number, and get no \
-    call-back. In manager.conf, add channelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres),EXTTOCALL to [general]";
+const NO_VARIABLES: &str = "a caller may get no call-back if the link is slow, or if FreePBX rings no phone. In \
+    manager.conf, add channelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres),EXTTOCALL,QUEUENUM,BLKVM_CHANNEL to [general]";
 
 /// One result of the check, for the administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,8 +85,8 @@ impl Examination {
             && missing.is_empty()
         {
             *until = now;
-            if !block.get("Uniqueid").is_empty() && !has_presentations(block) {
-                self.report(Finding::Advice(NO_PRESENTATIONS.to_owned()));
+            if !block.get("Uniqueid").is_empty() && !has_variables(block) {
+                self.report(Finding::Advice(NO_VARIABLES.to_owned()));
             }
             self.tick(now);
         }
@@ -155,6 +156,12 @@ impl Examination {
     }
 }
 
+/// Whether `channelvars` names all that the driver reads from events. `event`: any event of a channel.
+fn has_variables(event: &Block) -> bool {
+    let has = |name| event.fields().any(|(key, text)| key == "ChanVariable" && text.split('=').next() == Some(name));
+    has_presentations(event) && TRACES.into_iter().all(has)
+}
+
 /// Describes a function's side effect if the site has accepted it, else what clients cannot do.
 fn describe(side_effect: SideEffect, accepted: &[SideEffect]) -> String {
     let keyword = side_effect.keyword();
@@ -164,7 +171,7 @@ fn describe(side_effect: SideEffect, accepted: &[SideEffect]) -> String {
     let refused = match side_effect {
         SideEffect::Answer => "answer on a phone without remote control",
         SideEffect::Resume => "resume a call that a phone without remote control holds itself",
-        SideEffect::Redirect => "redirect a call that rings for a group, or for a queue without Local channels",
+        SideEffect::Redirect => "redirect a call from a queue without Local channels",
         SideEffect::Transfer => "consult in a call from a queue without Local channels",
     };
     format!("clients cannot {refused}. To allow it, add \"{keyword}\" to {SIDE_EFFECTS}")
@@ -180,7 +187,7 @@ pub fn effect(side_effect: SideEffect) -> &'static str {
             "resuming a call that such a phone holds itself splits the call record, and ends a recording or a queue \
              log's entry that belongs to the phone's channel"
         }
-        SideEffect::Redirect => "a redirect takes the caller from the whole group, and a queue logs it as ABANDON",
+        SideEffect::Redirect => "a queue without Local channels logs a redirected call as ABANDON",
         SideEffect::Transfer => {
             "a queue without Local channels logs a transfer after consultation or a conference as a completed call, \
              and a conference can end a recording on the phone's held channel"

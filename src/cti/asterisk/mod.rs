@@ -34,9 +34,9 @@ mod parking_lots;
 mod party;
 mod phones;
 mod plan;
-mod queue_list;
 mod refusal;
 mod report;
+mod requested_list;
 mod route;
 mod snapshot;
 mod stand_in;
@@ -74,7 +74,9 @@ use self::monitors::Monitors;
 use self::originated::{Purpose, original};
 use self::phones::Phones;
 use self::plan::Planner;
-use self::queue_list::{QUEUE_LIST, QueueList};
+pub use self::refusal::Forbidden;
+pub use self::requested_list::ListOf;
+use self::requested_list::{REQUESTED_LIST, RequestedList};
 use self::route::USER_BUSY;
 use self::stand_in::StandIns;
 use self::survey::{SURVEY, Survey};
@@ -113,7 +115,7 @@ pub struct AsteriskDriver {
     dial_context: DialContext,
     jobs: BTreeMap<Ticket, Job>,
     examination: Option<Examination>,
-    queue_list: Option<QueueList>,
+    list: Option<RequestedList>,
     /// `None`: only monitored phones are followed.
     whole_calls: Option<WholeCalls>,
     /// See [`Driver::mark_parties`].
@@ -138,7 +140,7 @@ impl AsteriskDriver {
             dial_context: DialContext::new(link.context_for_all()),
             jobs: BTreeMap::new(),
             examination: None,
-            queue_list: None,
+            list: None,
             whole_calls: None,
             marks_parties: false,
         }
@@ -157,10 +159,10 @@ impl AsteriskDriver {
         self
     }
 
-    /// The driver sends the names of all queues after its log-in.
+    /// The driver sends the rows of this list after its log-in.
     #[doc(hidden)]
-    pub fn listing_queues(self, reply: mpsc::Sender<Vec<String>>) -> Self {
-        Self { queue_list: Some(QueueList::new(reply)), ..self }
+    pub fn listing_rows(self, of: ListOf, reply: mpsc::Sender<Vec<(String, String)>>) -> Self {
+        Self { list: Some(RequestedList::new(of, reply)), ..self }
     }
 
     /// Reads recorded events, with a monitor on each endpoint that opens a channel.
@@ -198,7 +200,7 @@ impl AsteriskDriver {
         }
         match event {
             _ if id == DIAL_CONTEXT => self.context_checked(block, now),
-            _ if id == QUEUE_LIST => self.queue_list = self.queue_list.take().and_then(|list| list.received(block)),
+            _ if id == REQUESTED_LIST => self.list = self.list.take().and_then(|list| list.received(block)),
             _ if id == parking_lots::PARKING_LOTS => self.channels.parking_lots.received(block),
             _ if id == FRONT_DESK => {
                 if let Some(whole_calls) = &mut self.whole_calls {
@@ -221,6 +223,11 @@ impl AsteriskDriver {
                     calls.transferred(block, now);
                 }
                 self.channel_event(event, block, now, outputs);
+            }
+            "HangupRequest" => {
+                if let Some(calls) = &mut self.whole_calls {
+                    calls.hangs_up(block.get("Uniqueid"), &self.channels);
+                }
             }
             "MessageWaiting" => self.monitors.messages(block.get("Mailbox"), block.get("New"), outputs),
             _ => self.channel_event(event, block, now, outputs),
@@ -468,9 +475,7 @@ impl AsteriskDriver {
         outputs.extend(self.login.answered(id, block, now));
         if id == login::MODULES_CHECKED {
             outputs.extend(self.dial_context.ask());
-            if self.queue_list.is_some() {
-                outputs.push(QueueList::question());
-            }
+            outputs.extend(self.list.as_ref().map(RequestedList::question));
             if let Some(examination) = &mut self.examination {
                 outputs.push(examination.begin(&self.login.missing_modules, now));
             }

@@ -1,12 +1,42 @@
 //! Why the driver refuses a service: the failure for the client, and what the administrator can do about it.
 
-use lyncpin_proto::config::SideEffect;
+use lyncpin_proto::config::{Cti, SideEffect};
 use lyncpin_proto::csta::Failure;
+
+use super::SYSTEM;
 
 pub const WHO_MAY_FORWARD: &str = "decide who may forward calls to outside numbers. Asterisk does not check a phone's \
     rights when it forwards, so a barred phone could reach any number that way. Until you decide, clients can forward \
     only to colleagues, unless their phone is in FreePBX's context from-internal. Under \"Contexts that may forward to \
     outside numbers\" (forward_outside), enter the contexts whose phones may call every number, or \"all\", or \"none\"";
+
+/// A setting of the link that forbids a service which Asterisk itself would carry out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Forbidden {
+    SideEffects,
+    ForwardOutside,
+}
+
+impl Forbidden {
+    /// The setting that has caused this failure at this link. The driver uses each of these failures for nothing else.
+    pub fn from_failure(link: &Cti, failure: &Failure) -> Option<Self> {
+        if link.address.system != SYSTEM {
+            None
+        } else if *failure == Failure::privilege_violation_specified_device() {
+            Some(Self::SideEffects)
+        } else {
+            (*failure == Failure::privilege_violation_called_device()).then_some(Self::ForwardOutside)
+        }
+    }
+
+    /// Its label on the admin page, and its key.
+    pub const fn setting(self) -> &'static str {
+        match self {
+            Self::SideEffects => "\"Allowed side effects\" (side_effects)",
+            Self::ForwardOutside => "\"Contexts that may forward to outside numbers\" (forward_outside)",
+        }
+    }
+}
 
 #[derive(Clone, Debug)]
 pub struct Refusal {
@@ -40,31 +70,27 @@ impl Refusal {
 
     /// The site has not accepted what this function changes.
     pub fn of_side_effect(side_effect: SideEffect) -> Self {
-        let (failure, advice) = match side_effect {
-            SideEffect::Answer => (
-                Failure::request_incompatible_with_device(),
+        let advice = match side_effect {
+            SideEffect::Answer => {
                 "a client could not answer, because its phone did not obey remote control. Switch that on at the \
                  phone, or add \"answer\" to side_effects; \
-                 docs/reference/asterisk.md#functions-with-side-effects lists what that changes",
-            ),
-            SideEffect::Resume => (
-                Failure::request_incompatible_with_device(),
+                 docs/reference/asterisk.md#functions-with-side-effects lists what that changes"
+            }
+            SideEffect::Resume => {
                 "a client could not resume a call that its phone holds, because the phone did not obey remote \
                  control. Switch that on at the phone, or add \"resume\" to side_effects; \
-                 docs/reference/asterisk.md#functions-with-side-effects lists what that changes",
-            ),
-            SideEffect::Redirect => (
-                Failure::request_incompatible_with_connection(),
-                "a client could not redirect a call, because that takes the caller from a group or a queue. To allow \
-                 it, add \"redirect\" to side_effects",
-            ),
-            SideEffect::Transfer => (
-                Failure::request_incompatible_with_connection(),
+                 docs/reference/asterisk.md#functions-with-side-effects lists what that changes"
+            }
+            SideEffect::Redirect => {
+                "a client could not redirect a call, because that takes the caller from a queue. To allow it, add \
+                 \"redirect\" to side_effects"
+            }
+            SideEffect::Transfer => {
                 "a client could not join two calls, because that ends the queue log's entry or the recording of one \
-                 of them. To allow it, add \"transfer\" to side_effects",
-            ),
+                 of them. To allow it, add \"transfer\" to side_effects"
+            }
         };
-        Self { failure, advice: Some(advice) }
+        Self { failure: Failure::privilege_violation_specified_device(), advice: Some(advice) }
     }
 
     pub fn no_auto_answer() -> Self {
@@ -81,7 +107,7 @@ impl Refusal {
 
     /// `is_undecided`: the site has not set `forward_outside`.
     pub fn outside_forwarding(is_undecided: bool) -> Self {
-        Self { failure: Failure::invalid_forwarding_destination(), advice: is_undecided.then_some(WHO_MAY_FORWARD) }
+        Self { failure: Failure::privilege_violation_called_device(), advice: is_undecided.then_some(WHO_MAY_FORWARD) }
     }
 
     pub fn lent_phone() -> Self {

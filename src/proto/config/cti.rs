@@ -49,7 +49,7 @@ choice! {
         Answer = "answer",
         /// Resume a call that such a phone holds itself, by a second call to it.
         Resume = "resume",
-        /// Redirect a call that rings for a group or a queue.
+        /// Redirect a call from a queue that calls the phone directly.
         Redirect = "redirect",
         /// Join a call whose queue entry or recording ends with the user's own channel.
         Transfer = "transfer",

@@ -123,7 +123,8 @@ pub struct WholeCall {
     /// It has ended, and no person has answered since the caller was sent to this number or to its mailbox. A parked
     /// caller waits for the device that has answered last.
     pub sent_to: String,
-    /// It has ended, and the caller has reached no person, menu or conference room since this device has transferred it.
+    /// It has ended, and the caller has reached no person, menu or conference room since this device has transferred it, or
+    /// has put it on hold.
     pub sent_by: String,
     /// It has ended, and these devices were called since the last answer. A busy one may have had no part.
     pub unanswered_at: BTreeSet<String>,
@@ -156,6 +157,8 @@ pub struct Part {
     pub leg: String,
     pub device: String,
     pub is_outgoing: bool,
+    /// A queue rings the phone directly, so a redirect would take the caller out of that queue.
+    pub is_rung_by_queue: bool,
     pub other: NamedParty,
     /// How often `other`, the direction or the whole call has changed.
     pub changes: u32,

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use actix::{Actor, Addr, Context, Handler};
 pub use lyncpin_admin::Trouble;
+use lyncpin_cti::asterisk::Forbidden;
 use lyncpin_cti::icws::Refusal;
 use lyncpin_cti::{Driver, LinkFailed, ServiceId, dmcc, driver};
 use lyncpin_node::actor::link::LinkActor;
@@ -242,6 +243,10 @@ impl Conversation {
 
 /// The cause of a refusal at this link, and its remedy.
 pub(super) fn refusal_at(link: &Cti, failure: &Failure, phone: &str) -> Trouble {
+    if let Some(forbidden) = Forbidden::from_failure(link, failure) {
+        let cause = format!("the link's setting {} forbids this", forbidden.setting());
+        return Trouble::new(cause, "change it if you accept the effects that docs/reference/asterisk.md describes");
+    }
     let mut trouble = NotDone::Refused(failure.clone()).trouble(phone);
     if link.address.system == dmcc::SYSTEM
         && let Some(remedy) = dmcc::station_remedy(failure)

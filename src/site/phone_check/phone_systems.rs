@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::{Done, NotDone, Trouble};
-use lyncpin_cti::asterisk::{self, AsteriskDriver};
+use lyncpin_cti::asterisk::{self, AsteriskDriver, ListOf};
 use lyncpin_cti::icws;
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::runtime::spawn_blocking;
@@ -23,6 +23,8 @@ use crate::phone_page::target;
 
 /// Asterisk needs one request for each phone.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(45);
+/// At a larger site, the list of mailboxes would keep callers waiting: see [`ListOf::Mailboxes`].
+const PHONES_WITH_MAIL_MAX: usize = 2_000;
 const IMPORT_INSTEAD: &str = "export its extensions as a table, and import that file";
 
 impl PhoneCheck {
@@ -39,7 +41,8 @@ impl PhoneCheck {
     /// The phones that the phone system has now, in the order of their numbers.
     pub async fn extensions(&self, link: String) -> Result<Vec<ExtensionView>, NotDone> {
         let (link, system) = self.link_tests.link(&link)?;
-        let mut phones = self.link_tests.exclusively(move || list_phones(link)).await?.map_err(refused)?;
+        let (mut phones, mails) =
+            self.link_tests.exclusively(move || list_phones_and_mails(link)).await?.map_err(refused)?;
         phones.sort_by(|one, other| (one.number.len(), &one.number).cmp(&(other.number.len(), &other.number)));
         // The names of people who were just added are not in the phone book yet.
         let users = self.users.clone();
@@ -49,7 +52,8 @@ impl PhoneCheck {
         let view = |NamedPhone { device, name, number }| {
             let user = in_use.directory.entries_of_device(&device, system.as_deref()).next();
             let used_by = user.map(|user| book.name_of(user.sip).unwrap_or(user.sip).to_owned());
-            ExtensionView { device, number, name, used_by }
+            let mail = mails.get(&number).cloned().unwrap_or_default();
+            ExtensionView { device, number, name, mail, used_by }
         };
         Ok(phones.into_iter().map(view).collect())
     }
@@ -94,6 +98,41 @@ pub(super) fn refused(trouble: Trouble) -> NotDone {
     NotDone::refused(TestRefusal::AtPhoneSystem(trouble))
 }
 
+/// The phones, and the mail address of each extension. People can be added without one, so a failure to read those is none.
+async fn list_phones_and_mails(link: Cti) -> Result<(Vec<NamedPhone>, BTreeMap<String, String>), Trouble> {
+    let phones = list_phones(link.clone()).await?;
+    let mut mailboxes = Vec::new();
+    if link.address.system == asterisk::SYSTEM && phones.len() <= PHONES_WITH_MAIL_MAX {
+        mailboxes = list_rows(&link, ListOf::Mailboxes).await.ok().flatten().unwrap_or_default();
+    }
+    Ok((phones, personal_mails(&mailboxes)))
+}
+
+/// The mail address of each mailbox that can only mean one person, by the mailbox's number. It gives access by single
+/// sign-on, so a doubtful one is left out: one of several, one that mailboxes share, and one of a number in two contexts.
+fn personal_mails(mailboxes: &[(String, String)]) -> BTreeMap<String, String> {
+    let addresses = |text: &str| -> Vec<String> {
+        text.split(['|', ',', ';', ' ']).filter(|one| !one.is_empty()).map(str::to_lowercase).collect()
+    };
+    let mut uses: BTreeMap<String, usize> = BTreeMap::new();
+    for (number, text) in mailboxes {
+        for key in addresses(text).into_iter().chain([number.clone()]) {
+            *uses.entry(key).or_default() += 1;
+        }
+    }
+    let mut mails = BTreeMap::new();
+    for (number, text) in mailboxes {
+        if let [mail] = &addresses(text)[..]
+            && mail.contains('@')
+            && uses[mail] == 1
+            && uses[number] == 1
+        {
+            mails.insert(number.clone(), mail.clone());
+        }
+    }
+    mails
+}
+
 async fn list_phones(link: Cti) -> Result<Vec<NamedPhone>, Trouble> {
     let mut conversation = if link.address.system == asterisk::SYSTEM {
         Conversation::begin_with(&link, |password| Box::new(AsteriskDriver::new(&link, password).listing())).await?
@@ -121,18 +160,23 @@ async fn list_queues(link: Cti) -> Result<Vec<String>, Trouble> {
         let cause = format!("{} cannot list its queues", link.name);
         return Err(Trouble::new(cause, "only Asterisk's queues are shown on the phone page"));
     }
-    let (reply, mut listed) = mpsc::channel(1);
-    let conversation = Conversation::begin_with(&link, |password| {
-        Box::new(AsteriskDriver::new(&link, password).listing_queues(reply))
-    })
-    .await?;
-    let queues = timeout(Duration::from_millis(link.request_timeout_ms), listed.recv()).await;
-    conversation.end().await;
-    let Ok(Some(queues)) = queues else {
+    let Some(rows) = list_rows(&link, ListOf::Queues).await? else {
         let cause = format!("{} has not listed its queues in time", link.name);
         return Err(Trouble::new(cause, "try again, or enter their names"));
     };
-    Ok(queues)
+    Ok(rows.into_iter().map(|(name, _)| name).collect())
+}
+
+/// Reads a list of Asterisk, on a connection of its own. `None`: it has not arrived in time.
+async fn list_rows(link: &Cti, of: ListOf) -> Result<Option<Vec<(String, String)>>, Trouble> {
+    let (reply, mut listed) = mpsc::channel(1);
+    let conversation = Conversation::begin_with(link, |password| {
+        Box::new(AsteriskDriver::new(link, password).listing_rows(of, reply))
+    })
+    .await?;
+    let rows = timeout(Duration::from_millis(link.request_timeout_ms), listed.recv()).await;
+    conversation.end().await;
+    Ok(rows.ok().flatten())
 }
 
 async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, called: String) -> Result<(), Trouble> {
@@ -158,4 +202,27 @@ async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, ca
     let placed = placing.await;
     conversation.end().await;
     placed
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mailbox_brings_its_address_only_if_that_means_one_person() {
+        let mailboxes = [
+            ("101", "Anna@x"),
+            ("102", "team@x"),
+            ("600", "Team@x"),
+            ("103", "bert@x|carl@x"),
+            ("104", "carl@x"),
+            ("105", "dora@x"),
+            ("105", ""),
+            ("106", "root"),
+            ("107", " eve@x "),
+        ];
+        let mails = personal_mails(&mailboxes.map(|(number, mail)| (number.to_owned(), mail.to_owned())));
+        let expected = [("101", "anna@x"), ("107", "eve@x")].map(|(number, mail)| (number.to_owned(), mail.to_owned()));
+        assert_eq!(mails, BTreeMap::from(expected));
+    }
 }

@@ -29,6 +29,8 @@ pub struct ExtensionView {
     pub number: String,
     /// Empty: the phone system has none.
     pub name: String,
+    /// The mail address of its mailbox at Asterisk. Empty: there is none, or several mailboxes share it.
+    pub mail: String,
     /// The name or address of a user who has this phone already.
     #[schema(required)]
     pub used_by: Option<String>,

@@ -528,6 +528,9 @@ impl PhoneClient {
             ..phones.stored_view(&self.user, &record)
         };
         self.add_session_view(&phones, state, &record, &mut view);
+        if state.controlled.as_ref().is_some_and(|phone| phones.forbids_redirect(phone, &view)) {
+            view.can.retain(|command| command != "deflect");
+        }
         if self.publish(view) {
             phones.mirror.changed(key(&self.user));
         }

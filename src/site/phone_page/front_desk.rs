@@ -46,7 +46,7 @@ impl PhonePage {
     }
 
     /// The settings of a phone's system.
-    fn link_of(&self, phone: &Appearance) -> Option<&Cti> {
+    pub(super) fn link_of(&self, phone: &Appearance) -> Option<&Cti> {
         self.systems.get(&phone.system)
     }
 

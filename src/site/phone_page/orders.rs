@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use lyncpin_admin::{Done, NodeTime, OrderError, PhoneAction, PhoneCommand, PhoneError, PhoneOrder, PhoneProblem};
+use lyncpin_cti::asterisk::Forbidden;
 use lyncpin_node::client::{Phase, RccUser, Reply, Unanswered};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::config::Cti;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::number::Source;
 use lyncpin_proto::machine::personal_phone::{Consultation, PersonalPhone};
@@ -172,7 +174,8 @@ impl PhonePage {
                 Ok(reply) if !reply.is_done() && left(0).is_zero() => break,
                 reply => {
                     let begun = reply.as_ref().ok().and_then(Reply::call).map(|call| call.call.clone());
-                    outcome(reply)?;
+                    let phone = self.own_phone(&client.user).ok();
+                    outcome(reply, phone.and_then(|phone| self.link_of(&phone)))?;
                     if let (PhoneCommand::Consult { call: held, .. }, Some(id)) = (command, &begun) {
                         let consultation = Consultation { id: id.clone(), held: held.clone() };
                         self.change_soon(&client.user, move |phone| phone.add_consultation(consultation.clone()));
@@ -202,13 +205,18 @@ impl PhonePage {
 }
 
 /// The result of a command, for the person.
-fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), PhoneError> {
+fn outcome(reply: Result<Reply, Unanswered>, link: Option<&Cti>) -> Result<(), PhoneError> {
     let reply = match reply {
         Ok(reply) => reply,
         Err(error) if error.is_definite() => return Err(PhoneProblem::TryAgain.failed()),
         Err(_) => return Err(PhoneProblem::NoResponse.failed()),
     };
     let Some(failure) = reply.refusal() else { return Ok(()) };
+    match link.and_then(|link| Forbidden::from_failure(link, failure)) {
+        Some(Forbidden::SideEffects) => return Err(PhoneProblem::SideEffectForbidden.refused()),
+        Some(Forbidden::ForwardOutside) => return Err(PhoneProblem::ForwardingForbidden.refused()),
+        None => {}
+    }
     let problem = match failure.value().unwrap_or_default() {
         reason if reason.contains("Called") || reason.contains("estination") => PhoneProblem::InvalidNumber,
         reason if reason.contains("OutOfService") => PhoneProblem::PhoneNotConnected,

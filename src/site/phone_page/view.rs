@@ -2,8 +2,10 @@
 
 use lyncpin_admin::{CallFailure, FailedCallView, PhoneCallState, PhoneCallView, PhoneView};
 use lyncpin_node::client::{Call, Phase};
+use lyncpin_proto::config::SideEffect;
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::device::is_address;
+use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::Source;
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::tel::Tel;
@@ -113,6 +115,16 @@ impl PhonePage {
             call.route = self.route_of(entry);
             call.since_ms = entry.answered_ms.unwrap_or(call.since_ms);
         }
+    }
+
+    /// Whether a queue rings this phone directly, and the site does not let a client take a caller from its queue.
+    pub(super) fn forbids_redirect(&self, phone: &Appearance, view: &PhoneView) -> bool {
+        let mut ringing = view.calls.iter().filter(|call| call.state == PhoneCallState::Incoming);
+        let is_rung_by_queue = ringing.any(|call| {
+            let in_journal = self.node.call_feed.open_of(&view.user);
+            in_journal.iter().any(|entry| entry.is_rung_by_queue && is_entry_of(entry, &call.id))
+        });
+        is_rung_by_queue && self.link_of(phone).is_some_and(|link| !link.side_effects.contains(&SideEffect::Redirect))
     }
 
     pub(super) fn failed_view(&self, user: &str, call: &Call, typed: Option<String>) -> FailedCallView {

@@ -54,11 +54,11 @@ function show_counts() {
 
 /** @param {Api.ExtensionView} extension */
 function row(extension) {
-  const { name, number, used_by } = extension;
+  const { name, number, mail, used_by } = extension;
   const box = el("input", { type: "checkbox", checked: chosen.has(extension), disabled: !is_free(extension) });
   box.addEventListener("change", () => choose([extension], !chosen.has(extension)));
-  const user = used_by === null ? null : el("span.quiet", {}, `used by ${address(used_by)}`);
-  return el("li", {}, el("label", {}, box, el("b", {}, number), el("span", {}, name || "No name"), user));
+  const more = el("span.quiet", {}, used_by === null ? mail : `used by ${address(used_by)}`);
+  return el("li", {}, el("label", {}, box, el("b", {}, number), el("span", {}, name || "No name"), more));
 }
 
 function show() {
@@ -94,9 +94,15 @@ async function read() {
 
 function table() {
   const system = systems.find(({ links }) => links.includes(by("extensions-link").value))?.system ?? "";
-  const rows = [...chosen].map(({ name, device, number }) => [name || `Phone ${number}`, device, number, system]);
+  const rows = [...chosen].map(({ name, device, number, mail }) => [
+    name || `Phone ${number}`,
+    device,
+    number,
+    system,
+    mail,
+  ]);
   const lines = rows.map((cells) => `${cells.map((cell) => `"${cell.replaceAll('"', '""')}"`).join(",")}\n`);
-  return new File(["name,device,line,system\n", ...lines], "extensions.csv");
+  return new File(["name,device,line,system,mail\n", ...lines], "extensions.csv");
 }
 
 /** Resolves when the last dialog is closed. */

@@ -275,6 +275,10 @@ export const de = {
   problem_call_ended: "Dieses Gespräch ist beendet.",
   problem_not_supported: "Das kann Ihr Telefon von hier aus nicht.",
   problem_refused: "Die Telefonanlage hat das abgelehnt.",
+  problem_side_effect_forbidden:
+    "Die Einstellung „Allowed side effects“ verbietet das. Bitte fragen Sie Ihren Administrator.",
+  problem_forwarding_forbidden:
+    "Die Einstellung „Contexts that may forward to outside numbers“ verbietet das. Bitte fragen Sie Ihren Administrator.",
   problem_try_again: "Das geht gerade nicht. Versuchen Sie es erneut.",
   problem_no_response: "Die Telefonanlage antwortet nicht. Prüfen Sie Ihr Telefon.",
   problem_maybe_dialled: "Die Nummer wurde vielleicht gewählt. Prüfen Sie Ihr Telefon.",

@@ -275,6 +275,9 @@ export const en = {
   problem_call_ended: "This call has ended.",
   problem_not_supported: "Your phone cannot do this from here.",
   problem_refused: "The phone system has refused this.",
+  problem_side_effect_forbidden: "The setting “Allowed side effects” forbids this. Please ask your administrator.",
+  problem_forwarding_forbidden:
+    "The setting “Contexts that may forward to outside numbers” forbids this. Please ask your administrator.",
   problem_try_again: "This is not possible now. Try again.",
   problem_no_response: "The phone system does not answer. Check your phone.",
   problem_maybe_dialled: "The number may have been dialled. Check your phone.",

@@ -275,6 +275,9 @@ export const ja = {
   problem_call_ended: "この通話は終了しています。",
   problem_not_supported: "この電話機では、ここからこの操作はできません。",
   problem_refused: "電話システムが操作を拒否しました。",
+  problem_side_effect_forbidden: "設定「Allowed side effects」で禁止されています。管理者にお問い合わせください。",
+  problem_forwarding_forbidden:
+    "設定「Contexts that may forward to outside numbers」で禁止されています。管理者にお問い合わせください。",
   problem_try_again: "現在は実行できません。もう一度お試しください。",
   problem_no_response: "電話システムが応答しません。電話機を確認してください。",
   problem_maybe_dialled: "発信された可能性があります。電話機を確認してください。",

@@ -16,7 +16,7 @@ fn the_answer_is_refused_if_the_site_does_not_accept_its_call_records() {
     with_all(Wanted { cti: "side_effects = []", ..accepted("plain") }, async |_, [ann]| {
         let customer = ann.customer();
         customer.dial(&ann.phone);
-        assert_eq!(refused(ann.answer(&ann.shows_one(Alerting).await).await), "requestIncompatibleWithDevice");
+        assert_eq!(refused(ann.answer(&ann.shows_one(Alerting).await).await), "privilegeViolationSpecifiedDevice");
         assert_eq!((ann.desk().calls("state"), ann.desk().count("rings")), (vec!["ringing".to_owned()], 1));
         customer.act("hangup");
     });

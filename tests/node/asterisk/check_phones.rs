@@ -29,9 +29,9 @@ fn a_test_call_checks_each_function_of_a_phone() {
     let (works, report) = check(lab, Wanted::default(), phones.start, &format!("--ring-from {}", phones.start + 1));
     let proven = "see calls, make calls, answer calls, end calls, hold calls, resume calls";
     assert!(works && report.lines().any(|line| line.contains("works") && line.contains(proven)), "{report}");
-    let limits =
-        ["clients cannot redirect a call that rings for a group", "clients cannot consult in a call from a queue"];
+    let limits = ["clients cannot redirect a call from a queue", "clients cannot consult in a call from a queue"];
     assert!(limits.iter().all(|limit| report.contains(limit)) && !report.contains("billed"), "{report}");
+    assert!(report.find(proven) < report.find("advice"), "the result comes first: {report}");
     let is_free = |phone: usize| lab.calls_of(&phone.to_string()).unwrap().is_empty();
     block_on(until("nothing is left of the call", || phones.clone().all(is_free)));
 }

@@ -145,7 +145,7 @@ fn a_call_that_the_phone_holds_is_resumed_by_a_second_call_if_the_site_accepts_i
             ann.at_phone("hold");
             ann.shows_one(Held).await;
             if !cti.is_empty() {
-                assert_eq!(refused(ann.retrieve(&call).await), "requestIncompatibleWithDevice");
+                assert_eq!(refused(ann.retrieve(&call).await), "privilegeViolationSpecifiedDevice");
             } else {
                 done(ann.retrieve(&call).await);
                 assert_eq!(ann.talks_to_numbers(&[&customer.number]).await, call);
@@ -168,7 +168,7 @@ fn a_consultation_is_not_ended_if_the_held_call_may_not_be_resumed() {
         bob.phone_has(&["ringing"]).await;
         bob.at_phone("answer");
         let active = ann.shows(&[Held, Talking]).await.remove(1);
-        assert_eq!(refused(ann.reconnect(&active, &held).await), "requestIncompatibleWithDevice");
+        assert_eq!(refused(ann.reconnect(&active, &held).await), "privilegeViolationSpecifiedDevice");
         bob.phone_has(&["up"]).await;
         bob.at_phone("hangup");
         customer.act("hangup");

@@ -28,7 +28,7 @@ fn a_phone_that_may_only_call_inside_reaches_the_provider_in_no_way() {
             done(ann.blind_transfer(&call, &barred).await);
             customer.has(&[]).await;
             assert_eq!(site.dialled(&number), 0);
-            assert_eq!(refused(ann.forward(Some(&barred)).await), "invalidForwardingDestination");
+            assert_eq!(refused(ann.forward(Some(&barred)).await), "privilegeViolationCalledDevice");
             done(ann.forward(Some(&bob.line())).await);
         });
     }

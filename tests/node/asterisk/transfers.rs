@@ -236,7 +236,7 @@ fn a_queue_without_local_channels_is_only_transferred_if_the_site_accepts_its_lo
         with_all(Wanted { cti, ..Wanted::default() }, async |_, [ann, bob]| {
             let (customer, held) = ann.takes_call("63").await;
             let active = if cti.is_empty() {
-                assert_eq!(refused(ann.consult(&held, &bob.line()).await), "requestIncompatibleWithConnection");
+                assert_eq!(refused(ann.consult(&held, &bob.line()).await), "privilegeViolationSpecifiedDevice");
                 done(ann.hold(&held).await);
                 done(ann.make_call(&bob.line()).await)
             } else {
@@ -245,7 +245,7 @@ fn a_queue_without_local_channels_is_only_transferred_if_the_site_accepts_its_lo
             done(bob.answer(&bob.shows_one(Alerting).await).await);
             ann.shows(&[Held, Talking]).await;
             if cti.is_empty() {
-                assert_eq!(refused(ann.transfer(&held, &active).await), "requestIncompatibleWithConnection");
+                assert_eq!(refused(ann.transfer(&held, &active).await), "privilegeViolationSpecifiedDevice");
                 done(ann.hang_up(&active).await);
             } else {
                 done(ann.transfer(&held, &active).await);
@@ -320,16 +320,15 @@ fn the_last_guest_of_a_conference_hears_music_and_is_transferred() {
 
 #[test]
 #[ignore = "needs Asterisk and root"]
-fn a_redirect_takes_no_caller_from_a_group_unless_the_site_accepts_it() {
+fn a_redirect_takes_no_caller_from_a_queue_unless_the_site_accepts_it() {
     for cti in ["", "side_effects = [\"redirect\"]"] {
-        with_all(Wanted { cti, ..Wanted::default() }, async |_, [ann, bob, carol]| {
+        with_all(Wanted { cti, ..Wanted::default() }, async |_, [ann, carol]| {
             let customer = ann.customer();
-            customer.dial(&format!("*1{}", ann.phone));
+            customer.dial(&format!("63{}", ann.phone));
             let call = ann.shows_one(Alerting).await;
-            bob.shows_one(Alerting).await;
             if cti.is_empty() {
-                assert_eq!(refused(ann.deflect(&call, &carol.line()).await), "requestIncompatibleWithConnection");
-                bob.phone_has(&["ringing"]).await;
+                assert_eq!(refused(ann.deflect(&call, &carol.line()).await), "privilegeViolationSpecifiedDevice");
+                ann.phone_has(&["ringing"]).await;
             } else {
                 done(ann.deflect(&call, &carol.line()).await);
                 carol.shows_one(Alerting).await;

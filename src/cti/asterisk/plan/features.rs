@@ -12,7 +12,7 @@ use crate::asterisk::monitors::Endpoint;
 use crate::asterisk::refusal::Refusal;
 
 /// The context in which FreePBX forwards, and its code for a forwarding with a number behind it.
-const FREEPBX_CONTEXT: &str = "from-internal";
+pub(super) const FREEPBX_CONTEXT: &str = "from-internal";
 const FREEPBX_FORWARDING: &str = "*720123456789";
 /// In `forward_outside`.
 const ALL_CONTEXTS: &str = "all";

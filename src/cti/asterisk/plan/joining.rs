@@ -9,6 +9,7 @@ use lyncpin_proto::machine::dial_plan::Origin;
 
 use super::calls::end;
 use super::codecs::no_translator;
+use super::features::FREEPBX_CONTEXT;
 use super::{Finish, Goal, Plan, Planned, Planner, Step, Steps, setting};
 use crate::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, read_on, set_on};
 use crate::asterisk::block::Action;
@@ -22,6 +23,7 @@ use crate::asterisk::party::marked;
 use crate::asterisk::report::rows;
 use crate::asterisk::route::ANSWERED_ELSEWHERE;
 use crate::asterisk::view::Leg;
+use crate::asterisk::whole_calls::GROUP_CHANNEL;
 
 /// An application that answers a longer number may be the announcement or the PIN prompt of an outside route.
 const INSIDE_KEYS_MAX: usize = 6;
@@ -174,24 +176,29 @@ impl<'a> Planner<'a> {
             return Err(Failure::invalid_connection_state().into());
         };
 
-        // A redirect would also take the caller from the other members of a group or queue.
-        let [application] = self.ask([read_on(&caller.id, "CHANNEL(appname)")])?;
-        let mut is_for_others = application.eq_ignore_ascii_case("Queue");
-        for called in self.channels.called_by(caller).filter(|called| called.dial_is(DialState::Pending)) {
-            is_for_others = is_for_others || !self.are_of_one_user(channel, called)?;
-        }
-        if is_for_others {
+        let [application, group_channel] =
+            self.ask([read_on(&caller.id, "CHANNEL(appname)"), read_on(&caller.id, GROUP_CHANNEL)])?;
+        // A queue logs the caller as lost. In a ring group, the other phones only stop ringing.
+        if application.eq_ignore_ascii_case("Queue") {
             self.allowed(SideEffect::Redirect)?;
         }
 
-        let context = self.context_of_call(channel, "FORWARD_CONTEXT")?;
+        // A group of FreePBX bars mailboxes, and may bar forwarding, until a member answers. This call leaves the group,
+        // so it is sent on as after an answer (`macro-auto-blkvm`).
+        let leaves_group = *group_channel == *caller.name;
+        let mut actions = Vec::new();
+        if leaves_group {
+            let lifted = [("SHARED(BLKVM)", ""), ("CFIGNORE", ""), ("FORWARD_CONTEXT", FREEPBX_CONTEXT)];
+            actions.extend(lifted.map(|(variable, value)| set_on(&caller.id, variable, value)));
+        }
+        let context =
+            self.context_of_call(channel, if leaves_group { "TRANSFER_CONTEXT" } else { "FORWARD_CONTEXT" })?;
         if !self.takes_caller(context, to, caller)? {
             return Err(Failure::invalid_destination().into());
         }
 
         let redirect = Action::new("Redirect").with("Channel", &caller.id).with("Context", context).with("Exten", to);
         let sent = Step::Sent(call.call.clone(), to.to_owned());
-        let mut actions = Vec::new();
         // As after the phone's own forwarding. A provider and a mailbox identify the user by it.
         if let Some(user) = self.extension(&call.device)? {
             actions.push(set_on(&caller.id, "CALLERID(rdnis)", &user));

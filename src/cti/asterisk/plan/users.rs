@@ -3,10 +3,9 @@
 
 use lyncpin_proto::config::AstDb;
 
-use super::{Planned, Planner, is_plain, setting};
+use super::{Planned, Planner, setting};
 use crate::asterisk::actions::{read, read_database};
 use crate::asterisk::block::Action;
-use crate::asterisk::channel::Channel;
 use crate::asterisk::number::{caller_id, is_extension};
 
 /// The question for the user who is logged in at a device of FreePBX. The answer is `none` after a log-out.
@@ -114,18 +113,5 @@ impl<'a> Planner<'a> {
         let presented = caller_id(configured_id).1.filter(|number| is_extension(number));
         let presented = presented.filter(|number| !is_extension(device) || device.ends_with(number));
         Ok(presented.or(Some(device).filter(|device| is_extension(device))).map(str::to_owned))
-    }
-
-    /// Whether both channels lead to phones of one user, such as a desk phone and an app.
-    pub(super) fn are_of_one_user(&self, one: &Channel, other: &Channel) -> Planned<bool> {
-        let (Some(device), Some(other_device)) = (one.device(), other.device()) else { return Ok(false) };
-        if device == other_device {
-            return Ok(true);
-        }
-        if !is_plain(device) || !is_plain(other_device) || other.is_called_line() {
-            return Ok(false);
-        }
-        let extension = self.present_extension(device)?;
-        Ok(extension.is_some() && extension == self.present_extension(other_device)?)
     }
 }

@@ -50,6 +50,12 @@ pub(super) struct CallTracker {
     pub extension: String,
     /// The group is a queue.
     pub has_queue: bool,
+    /// The step of the dial plan at which the caller's own channel runs that queue. Empty: it has dialled at another since.
+    pub queue_step: String,
+    /// The last queue to which FreePBX has sent the caller. It may have refused the caller at once.
+    pub last_queue: String,
+    /// The caller has passed a ring group or a queue of FreePBX, which may have rung no phone.
+    pub has_passed_group: bool,
     /// That question was about the caller, and no person has answered since.
     pub is_waiting: bool,
     /// See [`WholeCall::sent_to`], which is only reported with the end.
@@ -169,6 +175,9 @@ impl CallTracker {
             is_asked: false,
             extension: String::new(),
             has_queue: false,
+            queue_step: String::new(),
+            last_queue: String::new(),
+            has_passed_group: false,
             is_waiting: false,
             sent_to: String::new(),
             sent_by: String::new(),
@@ -227,6 +236,19 @@ impl CallTracker {
     pub fn set_called_extension(&mut self, extension: &str) {
         if self.call.answer.is_none() && !extension.is_empty() {
             extension.clone_into(&mut self.call.called_extension);
+        }
+    }
+
+    /// The caller hangs up. If it is on hold and has no other party to talk to, it has waited for the phone that holds it.
+    pub fn caller_hangs_up(&mut self, caller: &Channel, channels: &Channels) {
+        let reach = channels.reach(caller);
+        if reach.has_room || reach.parties().any(|party| !channels.is_holding(party)) {
+            return;
+        }
+        let mut own = self.channels.iter().filter_map(|id| channels.get(id));
+        if let Some(holder) = own.find(|channel| channel.call != caller.call && channels.is_holding(channel)) {
+            device_of(holder).clone_into(&mut self.sent_to);
+            device_of(holder).clone_into(&mut self.sent_by);
         }
     }
 
@@ -390,7 +412,22 @@ impl CallTracker {
         again_at
     }
 
+    /// Names the queue or ring group of an unanswered call if it has rung no phone, and the caller has left it at once.
+    fn name_passed_group(&mut self) {
+        if self.call.answer.is_some() || self.has_group() {
+            return;
+        }
+        if !self.last_queue.is_empty() {
+            self.set_queue(&self.last_queue.clone());
+            self.is_waiting = true;
+        } else if self.has_passed_group && self.call.called_extension.is_empty() {
+            // FreePBX has erased the group's own number. Follow Me is no group, and has named its extension.
+            self.call.group.clone_from(&self.call.called);
+        }
+    }
+
     fn end(&mut self) {
+        self.name_passed_group();
         self.call.is_abandoned = self.has_queue && self.is_waiting;
         self.call.sent_to = std::mem::take(&mut self.sent_to);
         self.call.sent_by = std::mem::take(&mut self.sent_by);
@@ -494,8 +531,12 @@ impl CallTracker {
     fn follow_leg(&mut self, channel: &Channel, leg: &Leg, member: &Member, channels: &Channels, now: Moment) {
         let is_outgoing = channel.dialled.is_some() && !member.has_fetched;
         let own = self.parts_of(channel, is_outgoing, now);
+        let is_rung_by_queue = leg.call.local == LocalState::Alerting
+            && !self.queue_step.is_empty()
+            && channels.caller_of(channel).is_some_and(|caller| self.is_caller(&caller.id));
         for at in own.iter().copied() {
             let open = &mut self.parts[at];
+            open.part.is_rung_by_queue = is_rung_by_queue;
             // The call that seemed outgoing has picked up an incoming one.
             if open.part.is_outgoing && member.has_fetched && own.len() == 1 && open.remote.is_none() {
                 open.part.is_outgoing = false;

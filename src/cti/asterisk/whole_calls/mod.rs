@@ -25,6 +25,7 @@ use self::caller_name::party;
 pub use self::front_desk::FRONT_DESK;
 use self::front_desk::{DeskReader, caller_at};
 use self::questions::Lending;
+pub use self::questions::{GROUP_CHANNEL, TRACES};
 use super::Output;
 use super::block::Block;
 use super::channel::{Channel, ChannelId, Presentation};
@@ -121,6 +122,15 @@ impl WholeCalls {
         }
     }
 
+    /// This channel's own party hangs up. Its bridge still stands.
+    pub fn hangs_up(&mut self, id: &str, channels: &Channels) {
+        if let Some(channel) = channels.get(id)
+            && let Some(tracker) = self.tracker_of_caller(id)
+        {
+            tracker.caller_hangs_up(channel, channels);
+        }
+    }
+
     /// A phone has joined two of its calls. If the second one still rings or waits, no bridge shows that.
     pub fn transferred(&mut self, block: &Block, now: Moment) {
         let Some(held) = self.by_link.get(block.get("OrigTransfererLinkedid")).cloned() else { return };
@@ -150,8 +160,14 @@ impl WholeCalls {
             }
             "Newstate" | "Hangup" => {
                 let tracker = self.tracker_of_caller(block.get("Uniqueid"))?;
-                tracker.set_called_extension(block.variable(questions::CALLED_EXTENSION));
+                questions::read_traces(tracker, block);
                 return questions::ask_for_place(tracker, channels);
+            }
+            "DialBegin" => {
+                let tracker = self.tracker_of_caller(block.get("Uniqueid"))?;
+                if tracker.queue_step != questions::step(block) {
+                    tracker.queue_step.clear();
+                }
             }
             _ => {}
         }

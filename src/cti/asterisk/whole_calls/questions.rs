@@ -24,10 +24,15 @@ const QUEUE: &str = "queue";
 const PLACE: &str = "place";
 const TRUST: &str = "trust";
 
-/// The variable in which FreePBX has the extension that it calls. Events have it if `channelvars` names it.
-pub(super) const CALLED_EXTENSION: &str = "EXTTOCALL";
-/// That one, and the variables that [`ring_group`] reads.
-const VARIABLES: &str = "EXTTOCALL,RingGroupMethod,NODEST,FMGRP";
+/// The variables that FreePBX leaves on a caller's channel. Events have them if `channelvars` names them.
+pub const TRACES: [&str; 3] = [CALLED_EXTENSION, LAST_QUEUE, GROUP_CHANNEL];
+/// The extension that FreePBX calls.
+const CALLED_EXTENSION: &str = "EXTTOCALL";
+const LAST_QUEUE: &str = "QUEUENUM";
+/// The name of the channel that has entered a ring group, a queue or Follow Me.
+pub const GROUP_CHANNEL: &str = "BLKVM_CHANNEL";
+/// Those, and the variables that [`ring_group`] reads.
+const VARIABLES: &str = "EXTTOCALL,QUEUENUM,BLKVM_CHANNEL,RingGroupMethod,NODEST,FMGRP";
 /// No event shows that an answered caller moves on, as from a menu to a mailbox.
 pub(super) const SEARCH_EVERY_MS: u64 = 500;
 
@@ -87,6 +92,20 @@ fn ring_group(status: &Block) -> Option<&str> {
     Some(group)
 }
 
+/// Reads the [`TRACES`] from an event or a `Status`.
+pub(super) fn read_traces(tracker: &mut CallTracker, block: &Block) {
+    tracker.set_called_extension(block.variable(CALLED_EXTENSION));
+    if let Some(queue) = number(block.variable(LAST_QUEUE)) {
+        queue.clone_into(&mut tracker.last_queue);
+    }
+    tracker.has_passed_group |= !block.variable(GROUP_CHANNEL).is_empty();
+}
+
+/// Where a channel is in the dial plan, from an event or a `Status`.
+pub(super) fn step(block: &Block) -> String {
+    ["Context", "Exten", "Priority"].map(|key| block.get(key)).join(",")
+}
+
 pub(super) fn ask_for_place(tracker: &CallTracker, channels: &Channels) -> Option<Output> {
     let (caller, end) = tracker.unattended_caller(channels)?;
     Some(ask(Action::new("Status").with("Channel", &end.name).with("Variables", VARIABLES), PLACE, &caller.id))
@@ -94,12 +113,19 @@ pub(super) fn ask_for_place(tracker: &CallTracker, channels: &Channels) -> Optio
 
 /// Reads the answer to [`ask_for_place`].
 fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, now: Moment) {
-    tracker.set_called_extension(status.variable(CALLED_EXTENSION));
+    read_traces(tracker, status);
+    if let Some(group) = ring_group(status) {
+        tracker.set_ring_group(group);
+    }
     let Some((_, end)) = tracker.unattended_caller(channels) else { return };
     let argument = status.get("Data").split([',', '@', '&']).next().unwrap_or_default();
     // A caller whose agent has just hung up is still in the application.
     let has_settled = end.moved_at.is_none_or(|at| at.after_ms(SEARCH_EVERY_MS) <= now);
-    match status.get("Application").to_ascii_lowercase().as_str() {
+    let application = status.get("Application").to_ascii_lowercase();
+    if application == "queue" {
+        tracker.queue_step = step(status);
+    }
+    match application.as_str() {
         "voicemail" => argument.clone_into(&mut tracker.sent_to),
         "background" | "waitexten" | "read" | "confbridge" | "meetme" => tracker.sent_by.clear(),
         "queue" if has_settled && status.get("BridgeID").is_empty() => {
@@ -153,6 +179,7 @@ impl WholeCalls {
                 tracker.set_called_extension(block.variable(CALLED_EXTENSION));
                 if block.get("Application").eq_ignore_ascii_case("Queue") {
                     tracker.set_queue(block.get("Data").split(',').next().unwrap_or_default());
+                    tracker.queue_step = step(block);
                 } else if let Some(group) = ring_group(block) {
                     tracker.set_ring_group(group);
                 }

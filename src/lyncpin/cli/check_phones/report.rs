@@ -37,9 +37,6 @@ impl fmt::Display for Report {
                 (Some(problem), _) => writeln!(f, "  FAILED   log in: {problem}")?,
                 (None, took) => writeln!(f, "  works    log in, in {} ms", took.unwrap_or_default())?,
             }
-            for advice in link.advice.iter().flat_map(|advice| advice.lines()) {
-                writeln!(f, "  advice   {advice}")?;
-            }
             for phone in &link.phones {
                 writeln!(f, "  phone {}", phone.phone)?;
                 for (works, label) in [(Works::Yes, "works"), (Works::Offered, "offered"), (Works::Unknown, "untried")]
@@ -55,6 +52,9 @@ impl fmt::Display for Report {
                     let problem = function.trouble.as_ref().map(ToString::to_string).unwrap_or_default();
                     writeln!(f, "    {label:<8} {}: {problem}", function.name)?;
                 }
+            }
+            for advice in link.advice.iter().flat_map(|advice| advice.lines()) {
+                writeln!(f, "  advice   {advice}")?;
             }
         }
         for phone in &self.phones_unknown {

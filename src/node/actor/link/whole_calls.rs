@@ -357,6 +357,7 @@ impl Entries<'_> {
             id: self.hash("part", &part.id),
             leg: part.leg.clone(),
             is_outgoing: part.is_outgoing,
+            is_rung_by_queue: part.is_rung_by_queue,
             started_ms: part.started_at.0,
             answered_ms: part.answered_at.map(|at| at.0),
             answered_by,

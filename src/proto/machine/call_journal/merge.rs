@@ -116,6 +116,7 @@ impl PhoneCall {
         }
 
         self.leg.clone_from(&reported.leg);
+        self.is_rung_by_queue = reported.is_rung_by_queue;
         if self.answered_ms.is_some() {
             return;
         }

@@ -96,6 +96,9 @@ pub struct PhoneCall {
     /// It was for this phone, but went elsewhere or was refused at once.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_not_rung: bool,
+    /// See [`Part::is_rung_by_queue`](super::whole_call::Part::is_rung_by_queue).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_rung_by_queue: bool,
     /// It was not answered, and the journal has decided about its call-back. False: version 0.6 may have ended it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_decided: bool,

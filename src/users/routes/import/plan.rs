@@ -307,6 +307,10 @@ impl Diff<'_> {
         let (word, person, details) = match change {
             Change::Removed => ("removed", person, place),
             Change::Changed => ("changed", person, Difference::between(before, after).iter().map(detail).collect()),
+            // The address gives access by single sign-on, so the administrator must see it.
+            Change::New if !after.person.mail.is_empty() => {
+                ("new", None, [place, vec![after.person.mail.clone()]].concat())
+            }
             Change::New => ("new", None, place),
         };
         let (user, name) = (after.appearance.sip.clone(), after.person.name.clone());
