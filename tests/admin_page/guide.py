@@ -13,6 +13,7 @@ from rig import Asterisk, exchange, insist, until
 from suite import chosen, run_cases
 
 LINK = "#guide-cti-0"
+PEOPLE = "phone_page-callers_shown_to"
 EXAMPLES = "#guide-dial_plan-test-result"
 
 
@@ -64,6 +65,8 @@ def guide_leads_to_a_first_call_and_a_pair(site: NewSite, page: CheckedPage) -> 
     assert [request["called"] for request in received("MakeCall")] == ["5102"]
     page.shows("#guide-phone-page", site.printed("Phone page"))
 
+    page.activate("#guide-next")
+    page.shows("#guide-desk", "Ada Lovelace (5101)")
     page.activate("#guide-next", "#join-node")
     page.shows("#join-node-command", "lyncpin join ")
     site.install(2, "join", page.text("#join-node-command").split()[-1])
@@ -95,15 +98,18 @@ def connect_the_pbx(site: NewSite, page: CheckedPage) -> None:
 
 
 def guide_prepares_freepbx_for_outside_calls(site: NewSite, page: CheckedPage) -> None:
-    with closing(Asterisk(1)) as asterisk:
+    with closing(Asterisk(3)) as asterisk:
         asterisk.ask("phone 5101")
         fill_in_the_codes_of_freepbx(site, page, asterisk.host)
+        take_people_with_their_mail_addresses(site, page, asterisk)
         page.activate("#guide-next")
         choose_country_and_outside_line(site, page)
         call(page, "+49 40 555099")
         until("Asterisk dials with the outside line", lambda: asterisk.ask("dialled") == {"0040555099": 1})
         page.lacks("#guide-no-country")
+        tick_the_front_desk(site, page)
         set_up_the_front_desk(site, page)
+        acceptance_test_names_people(page)
 
 
 def fill_in_the_codes_of_freepbx(site: NewSite, page: CheckedPage, host: str) -> None:
@@ -116,8 +122,13 @@ def fill_in_the_codes_of_freepbx(site: NewSite, page: CheckedPage, host: str) ->
     page.enter(f"{LINK}-test-phone", "5101")
     page.activate(f"{LINK}-test")
     page.shows(f"{LINK}-test-result", "Phone 5101 can be used")
+    first_words = page.text(f"{LINK}-test-result")
+    assert first_words.startswith("Phone 5101 can be used") and "billed time" not in first_words, first_words
+    page.is_legible("guide-link-test")
+    page.activate(f"{LINK}-test-result summary")
+    page.shows(f"{LINK}-test-result", "billed time")
     page.activate(f"{LINK}-freepbx", f"{LINK}-freepbx-queue-0")
-    assert page.text(f"{LINK}-freepbx-result .choices") == "600\nq5101"
+    assert page.text(f"{LINK}-freepbx-result .choices") == "600\nq5101\nq5102\nq5103"
     page.has_value(f"{LINK}-test-phone", "5101")
     page.shows(f"{LINK}-test-result", "Phone 5101 can be used")
     page.is_legible("guide-freepbx")
@@ -142,6 +153,60 @@ def fill_in_the_codes_of_freepbx(site: NewSite, page: CheckedPage, host: str) ->
         "queue_pause_code": "*46",
         "queues": ["600"],
     }, link
+
+
+def take_people_with_their_mail_addresses(site: NewSite, page: CheckedPage, asterisk: Asterisk) -> None:
+    mailboxes = {"5101": "ada@contoso.test", "5102": "sales@contoso.test", "600": "sales@contoso.test"}
+    lines = [f"{number} => 1234,Mailbox,{mail}\n" for number, mail in mailboxes.items()]
+    (asterisk.folder / "etc/voicemail.conf").write_text("".join(["[default]\n", *lines]))
+    asterisk.ask("cli voicemail reload")
+    page.activate("#guide-from-extensions")
+    page.shows("#extensions-rows", "ada@contoso.test")
+    page.enter("#extensions-search", "510")
+    page.is_legible("guide-extensions")
+    page.activate("#extensions-yes")
+    page.shows("#import-preview", "ada@contoso.test")
+    page.is_legible("guide-preview")
+    assert site.admin("GET", "users")["total"] == 0, "only the confirmed import takes the address"
+    page.activate("#import-yes")
+    page.shows("#import-outcome", "were imported")
+    page.activate("#import-no")
+    mails = {user["device"]: user["mail"] for user in site.admin("GET", "users?like=510")["users"]}
+    assert mails == {"5101": "ada@contoso.test", "5102": "", "5103": ""}, mails
+
+
+def tick_the_front_desk(site: NewSite, page: CheckedPage) -> None:
+    page.activate("#guide-next")
+    page.shows(f"#guide-{PEOPLE}-choices", "Phone 5103 (5103)")
+    page.enter(f"#guide-{PEOPLE}", "5102")
+    until("only she is offered", lambda: page.text(f"#guide-{PEOPLE}-choices") == "Phone 5102 (5102)")
+    page.activate(f"#guide-{PEOPLE}-0")
+    page.enter(f"#guide-{PEOPLE}", "")
+    page.shows(f"#guide-{PEOPLE}-choices", "Phone 5103 (5103)")
+    page.is_legible("guide-desk")
+    page.activate("#guide-front_desk-save")
+    page.shows("#guide-step-desk[data-done]")
+    [user] = site.admin("GET", "users?like=5102")["users"]
+    until("she has the rights", lambda: [one["user"] for one in site.admin("GET", "front-desk")] == [user["user"]])
+    # Version 0.8.0 starts with this setting, too.
+    assert site.stored("phone_page")["callers_shown_to"] == [user["user"].removeprefix("sip:")]
+
+    # The form still finds her when she has another address.
+    entry = {name: user[name] for name in ("name", "line", "device")} | {"user": "sip:grace@contoso.test"}
+    site.admin("PUT", f"users/{user['id']}?version={user['version']}", entry)
+    until("she keeps the rights", lambda: [one["user"] for one in site.admin("GET", "front-desk")] == [entry["user"]])
+    page.go("settings/front_desk")
+    page.shows(f"#desk-{PEOPLE}-choices label:has(:checked)", "Phone 5102 (5102)")
+    assert page.text(f"#desk-{PEOPLE}-choices").count("5102)") == 1
+    page.is_legible("front-desk-people")
+
+
+def acceptance_test_names_people(page: CheckedPage) -> None:
+    page.go("systems")
+    for place, phone in enumerate(("5101", "5102", "5103"), 1):
+        page.enter(f"#acceptance-form label:nth-of-type({place}) input", phone)
+    page.activate("#acceptance-prepare")
+    page.shows("#acceptance-says", "5101 (Phone 5101), 5102 (Phone 5102) and 5103 (Phone 5103)")
 
 
 def choose_country_and_outside_line(site: NewSite, page: CheckedPage) -> None:
@@ -176,7 +241,7 @@ def set_up_the_front_desk(site: NewSite, page: CheckedPage) -> None:
     [link], phone_page = site.stored("cti"), site.stored("phone_page")
     page.go("settings/phone_page")
     page.shows("#set-phone_page-listen")
-    page.has_count("[id$=callers_shown_to], [id$=park_number]", 0)
+    page.has_count("#section-form :is([id$=callers_shown_to], [id$=park_number])", 0)
     page.activate("#topic-front_desk", "#desk-calls-watch")
     page.enter("#desk-phone_page-front_desk_numbers", "+4930123456")
     page.enter("#desk-cti-0-park_number", "no code")

@@ -206,10 +206,11 @@ def front_desk_is_saved_beside_links_in_a_file(site: Company, page: Page) -> Non
     page.go("settings/front_desk")
     page.shows("#desk-front_desk-form", "Some of these settings are read-only")
     page.has_count("#desk-cti-1-park_number:disabled", 1)
-    page.enter("#desk-phone_page-callers_shown_to", "alice@contoso.com")
-    page.activate("#desk-front_desk-save")
+    people = "#desk-phone_page-callers_shown_to"
+    page.shows(f"{people}-choices", "Alice Ager (5101)")
+    page.activate(f"{people}-0", f"{people}-all", "#desk-front_desk-save")
     page.shows("#desk-front_desk-outcome", IN_USE)
-    assert stored(site, "phone_page") == {"callers_shown_to": ["alice@contoso.com"]}
+    assert stored(site, "phone_page") == {"callers_shown_to": ["alice@contoso.com", "all"]}
 
 
 def last_link_is_only_removed_on_purpose(site: Company, page: Page) -> None:

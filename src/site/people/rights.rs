@@ -16,6 +16,8 @@ use lyncpin_proto::config::Config;
 use lyncpin_proto::config::front_desk::EVERYONE;
 use lyncpin_proto::machine::person_id::Address;
 use parking_lot::Mutex;
+use serde::Serialize;
+use utoipa::ToSchema;
 
 use super::People;
 use super::machine::AddressRecord;
@@ -29,7 +31,17 @@ const REPORTED_MAX: usize = 5;
 pub(crate) struct Rights {
     names: BTreeSet<String>,
     front_desk: Mutex<Arc<BTreeSet<String>>>,
+    members: Mutex<Vec<FrontDeskMemberView>>,
     problems: Mutex<Vec<String>>,
+}
+
+/// A person who has the rights of the front desk.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub(super) struct FrontDeskMemberView {
+    /// The entry of `callers_shown_to` that names the person, in lower case. It may be an earlier address.
+    entry: String,
+    /// The person's present SIP address.
+    user: String,
 }
 
 impl Rights {
@@ -47,6 +59,10 @@ impl Rights {
         self.front_desk.lock().clone()
     }
 
+    pub(super) fn members(&self) -> Vec<FrontDeskMemberView> {
+        self.members.lock().clone()
+    }
+
     pub fn alert(&self) -> Option<TroubleView> {
         let problems = self.problems.lock();
         if problems.is_empty() {
@@ -56,8 +72,7 @@ impl Rights {
         Some(TroubleView {
             what: AlertName::PersonUnknown.into(),
             says: format!("in [phone_page] callers_shown_to, {first}"),
-            remedy: "under Settings > Front desk, replace it with the person's present mail address or SIP address"
-                .to_owned(),
+            remedy: "under Settings > Front desk, clear its box, save, and tick the right person".to_owned(),
         })
     }
 }
@@ -88,13 +103,13 @@ impl People {
         }
         let list = self.list.in_use();
         let is_listed = |address: &Address| list.directory.appearances_of(address.as_str()).next().is_some();
-        let mut front_desk = BTreeSet::new();
+        let mut members = Vec::new();
         let mut problems = Vec::new();
         let mut is_complete = true;
         for name in &self.rights.names {
             match (bound.get(name), self.names.resolve(name).await) {
                 (Some(address), fitting) if is_listed(address) => {
-                    front_desk.insert(personal_phone::key(address.as_str()));
+                    members.push(FrontDeskMemberView { entry: name.clone(), user: address.sip() });
                     if fitting.is_ok_and(|other| other != *address) {
                         problems.push(format!("{name} has passed to another person, who does not get the right"));
                     }
@@ -104,14 +119,16 @@ impl People {
                 }
                 (former, Ok(address)) => {
                     self.bind_name(name, former, Some(&address)).await?;
-                    front_desk.insert(personal_phone::key(address.as_str()));
+                    members.push(FrontDeskMemberView { entry: name.clone(), user: address.sip() });
                     is_complete = self.serves_alone;
                 }
                 (_, Err(PageRefusal::NotCertain)) => problems.push(format!("{name} fits several people")),
                 (_, Err(_)) => problems.push(format!("{name} fits no person in the user list")),
             }
         }
+        let front_desk = members.iter().map(|member| personal_phone::key(&member.user)).collect();
         *self.rights.front_desk.lock() = Arc::new(front_desk);
+        *self.rights.members.lock() = members;
         *self.rights.problems.lock() = problems;
         Ok(is_complete)
     }

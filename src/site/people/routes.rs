@@ -1,4 +1,4 @@
-//! `/api/v1/access`, `/api/v1/people/{user}/access`, `/api/v1/invitations` and `/api/v1/questions`.
+//! `/api/v1/access`, `/api/v1/people/{user}/access`, `/api/v1/invitations`, `/api/v1/questions` and `/api/v1/front-desk`.
 
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
@@ -23,6 +23,7 @@ use utoipa_axum::routes;
 use super::People;
 use super::access::{AccessView, AllAccessView, end_admin_sign_ins};
 use super::invitations::InvitationView;
+use super::rights::FrontDeskMemberView;
 use crate::accounts::names::to_sip;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
@@ -34,6 +35,16 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(invite), Role::Administrator, Audit::DetailedChange("invited people"));
     table.add(routes!(questions), Role::Operator, Audit::None);
     table.add(routes!(answer_questions), Role::Operator, Audit::DetailedChange("answered who people are"));
+    table.add(routes!(front_desk), Role::Administrator, Audit::None);
+}
+
+/// The people whom `callers_shown_to` names.
+#[utoipa::path(
+    get, path = "/api/v1/front-desk", operation_id = "frontDesk", tag = "Look",
+    responses((status = 200, body = Vec<FrontDeskMemberView>, description = "Without the entries that fit no person."), Refused, Failed),
+)]
+async fn front_desk(State(state): Shared) -> Response {
+    json_or_problem(state.backend().feature::<People>().map(|people| people.rights.members()))
 }
 
 /// The people whose new rows wait for an answer, grouped by what has changed.

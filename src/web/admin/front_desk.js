@@ -2,6 +2,7 @@
 
 import { el } from "./dom.js";
 import { standard_codes } from "./freepbx.js";
+import { people_fields } from "./front_desk_people.js";
 import { SectionForm } from "./section_form.js";
 import { FRONT_DESK } from "./setting_labels.js";
 import { grid, is_shown } from "./setting_tables.js";
@@ -9,16 +10,38 @@ import { grid, is_shown } from "./setting_tables.js";
 /** @import { Field } from "./site_settings.js" */
 /** @import { Table } from "./setting_values.js" */
 
-export const form = new SectionForm("front_desk", { prefix: "desk", sections: ["phone_page", "calls", "cti"], draw });
+export const form = new SectionForm("front_desk", {
+  prefix: "desk",
+  sections: ["phone_page", "calls", "cti"],
+  shows_users: true,
+  draw,
+});
+
+/**
+ * The step of the set-up guide. It lacks the rights of other people, and the codes, which the link's step offers.
+ * @param {() => void} next
+ */
+export function guide_form(next) {
+  /** @type {SectionForm} */
+  const step = new SectionForm("front_desk", {
+    prefix: "guide",
+    sections: ["phone_page", "calls"],
+    shows_users: true,
+    draw: (schema, draft) => draw_people(step, schema, draft).desk,
+    next,
+  });
+  return step;
+}
 
 /**
  * The named settings of one table, in that order. A node of an older version may lack some.
+ * @param {SectionForm} form
  * @param {Field[]} schema
  * @param {string} key
  * @param {unknown} table
  * @param {string[]} names
  */
-function settings_of(schema, key, table, names) {
+function settings_of(form, schema, key, table, names) {
   const section = schema.find(({ name }) => name === key.split("[")[0]);
   return names
     .flatMap((name) => section?.fields.find((field) => field.name === name) ?? [])
@@ -28,7 +51,7 @@ function settings_of(schema, key, table, names) {
 
 /** @type {(schema: Field[], key: string, link: Table) => HTMLElement} */
 function codes_of(schema, key, link) {
-  const codes = grid(settings_of(schema, key, link, FRONT_DESK.cti));
+  const codes = grid(settings_of(form, schema, key, link, FRONT_DESK.cti));
   return el(
     "fieldset.group",
     {},
@@ -38,13 +61,25 @@ function codes_of(schema, key, link) {
   );
 }
 
-/** @type {(schema: Field[], draft: Table) => HTMLElement} */
-function draw(schema, draft) {
+/** @type {(form: SectionForm, schema: Field[], draft: Table) => { desk: HTMLElement, others: HTMLElement }} */
+function draw_people(form, schema, draft) {
   draft.phone_page ??= {};
   draft.calls ??= {};
-  const people = settings_of(schema, "phone_page", draft.phone_page, FRONT_DESK.phone_page);
+  /** @param {string} name */
+  const of_page = (name) => settings_of(form, schema, "phone_page", draft.phone_page, [name]);
+  const { people, everybody } = people_fields(of_page("callers_shown_to")[0]);
   // The topic Calls has these too, because webhooks and Teams also need them.
-  const watching = settings_of(schema, "calls", draft.calls, ["watch", "watch_contact_centre"]);
+  const watching = settings_of(form, schema, "calls", draft.calls, ["watch", "watch_contact_centre"]);
+  const desk = grid([...of_page("front_desk_numbers"), ...watching]);
+  const others = grid(of_page("callers_shown_in_department"));
+  desk.prepend(people);
+  others.append(everybody);
+  return { desk, others };
+}
+
+/** @type {(schema: Field[], draft: Table) => HTMLElement} */
+function draw(schema, draft) {
+  const { desk, others } = draw_people(form, schema, draft);
   const codes = form.links().map((link, index) => codes_of(schema, `cti[${index}]`, link));
-  return el("div.stack", {}, grid([...people, ...watching]), ...codes);
+  return el("div.stack", {}, desk, others, ...codes);
 }

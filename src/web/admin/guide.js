@@ -5,6 +5,7 @@ import { test_caller } from "./caller_test.js";
 import { note } from "./controls.js";
 import { by, el, fill, set_text } from "./dom.js";
 import { takeExtensions } from "./extensions.js";
+import { guide_form } from "./front_desk.js";
 import { address, count, error_text, list, sentence } from "./labels.js";
 import * as machines from "./machines.js";
 import { addPerson } from "./person.js";
@@ -17,7 +18,17 @@ import * as views from "./views.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
-const STEPS = /** @type {const} */ (["system", "people", "numbers", "call", "pair", "balancer", "key", "rehearsal"]);
+const STEPS = /** @type {const} */ ([
+  "system",
+  "people",
+  "numbers",
+  "call",
+  "desk",
+  "pair",
+  "balancer",
+  "key",
+  "rehearsal",
+]);
 /** Phones that are suggested for the first call. */
 const SUGGESTIONS_MAX = 50;
 const NAMES_MAX = 3;
@@ -54,6 +65,7 @@ const numbers = new SectionForm("dial_plan", {
   ],
   next: () => leave("numbers"),
 });
+const desk = guide_form(() => leave("desk"));
 const weekly = new SectionForm("pair_address", { prefix: "guide", only: ["rehearsal_day", "rehearsal_hour_utc"] });
 
 /** @type {(step: Step, is_done: boolean) => void} */
@@ -78,13 +90,18 @@ async function read_people() {
   );
 }
 
-async function read_dial_plan() {
+async function read_site() {
   // After a failure, the next step reads it again.
   const settings = await read_settings().catch(() => null);
   if (!settings) return;
   const { country_code, rule } = settings.sections.dial_plan ?? {};
   const is_set = Boolean(country_code || rule?.length);
   mark("numbers", is_set);
+  const shown_to = /** @type {string[]} */ (settings.sections.phone_page?.callers_shown_to ?? []);
+  mark(
+    "desk",
+    shown_to.some((entry) => entry !== "all"),
+  );
   by("guide-no-country").hidden = is_set;
   by("guide-caller").hidden = !country_code;
 }
@@ -124,13 +141,14 @@ function open(wanted) {
   if (step === "system") system.open();
   if (step === "numbers") numbers.open();
   if (step === "call") find_phone_page();
+  if (step === "desk") desk.open();
   if (step === "pair") machines.open_joins(by("guide-pair"));
   if (step === "balancer") machines.open_balancer(by("guide-balancer"));
   if (step === "rehearsal") weekly.open();
   by(`guide-${step}`).focus();
   scrollTo(0, 0);
   read_people();
-  read_dial_plan();
+  read_site();
 }
 
 /**
@@ -174,6 +192,7 @@ export function begin() {
   by("guide-system").append(system.element);
   by("guide-directory").append(directory.element);
   by("guide-numbers").append(numbers.element);
+  by("guide-desk").append(desk.element);
   by("guide-rehearsal").append(weekly.element);
   by("guide-from-directory").addEventListener("click", () => {
     const is_open = !by("guide-directory").toggleAttribute("hidden");

@@ -30,6 +30,7 @@ import {
  * @property {string[]} [only] the keys that are shown; the others keep their values
  * @property {string[]} [sections] those that it changes; by default, the one with the form's name
  * @property {(schema: Field[], draft: Table) => HTMLElement} [draw] replaces the usual layout of one section
+ * @property {boolean} [shows_users] it is drawn each time that it opens, because the users may have changed
  * @property {() => void} [next] called when a change is in use
  */
 
@@ -97,7 +98,8 @@ export class SectionForm {
       const [schema, settings] = await Promise.all([read_schema(), read_settings()]);
       this.#schema = schema;
       const is_shown = settings.version === this.#base?.version && is_same(settings.in_file, this.#base.in_file);
-      if (!is_shown && !this.#is_saving && !this.is_changed()) this.#reset(settings);
+      const is_outdated = !is_shown || this.#options.shows_users;
+      if (is_outdated && !this.#is_saving && !this.is_changed()) this.#reset(settings);
     } catch (error) {
       this.#report(note("bad", error_text(error, "The settings cannot be read")));
     }

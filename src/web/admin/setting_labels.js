@@ -182,7 +182,7 @@ const USUAL = {
   ],
   "phone_page.callers_shown_to": [
     "People of the front desk",
-    "They see who calls their colleagues. Enter their mail or SIP addresses.",
+    "They see who calls their colleagues, and call back the lost callers of groups and queues.",
   ],
   "phone_page.front_desk_numbers": [
     "Numbers of the front desk",
@@ -251,7 +251,10 @@ const USUAL = {
   "mail.to": ["Recipients", ""],
   "mail.tenant": ["Directory (tenant) ID", "Only for Microsoft 365. The password is then the client secret."],
   "mail.client_id": ["Application (client) ID", "Only for Microsoft 365."],
-  "calls.watch": ["Watch all phones", "Otherwise only those of people who are signed in to the phone page."],
+  "calls.watch": [
+    "Watch all phones",
+    "Otherwise only those of people who are signed in to the phone page. The front desk needs it for the call-backs of groups.",
+  ],
   "calls.watch_contact_centre": ["Also at PureConnect", "This logs its users in, so they may get ACD calls."],
   "calls.list": [
     "People's recent calls",

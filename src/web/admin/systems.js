@@ -43,10 +43,11 @@ export function result(found) {
   if (found.trouble)
     return [el("h3", { "data-level": "bad" }, `${found.link} cannot log in`), el("p", {}, ...trouble(found.trouble))];
   const advice = (found.advice?.split("\n") ?? []).map((line) => el("p.remedy", {}, ...with_code(sentence(line))));
+  const summary = el("summary", {}, "Advice", el("span.tag", {}, `${advice.length}`));
   return [
-    el("p", {}, `${found.link} logged in within ${gap(found.logged_in_ms ?? 0)}.`),
-    ...advice,
     ...found.phones.flatMap(tested),
+    el("p", {}, `${found.link} logged in within ${gap(found.logged_in_ms ?? 0)}.`),
+    advice.length ? el("details.advanced", {}, summary, ...advice) : null,
   ];
 }
 

@@ -22,6 +22,7 @@ use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::text::plural::counted;
+use lyncpin_users::files::is_generated;
 use parking_lot::Mutex;
 
 use self::phone::Phone;
@@ -84,7 +85,7 @@ impl Acceptance {
 
     pub(super) fn begin(self: Arc<Self>, request: &AcceptanceRequest) -> Result<AcceptanceView, NotDone> {
         let entries = self.entries_of(&request.phones).map_err(NotDone::refused)?;
-        let [first, second, third] = entries.each_ref().map(|entry| format!("{} ({})", entry.device, entry.sip));
+        let [first, second, third] = entries.each_ref().map(|entry| self.phone_words(entry));
         let says = format!(
             "the phones {first}, {second} and {third} will ring and answer for some minutes. For a moment, the first one \
              forwards its calls to the second, and is not to be disturbed. Recent calls and a CRM get the test's calls. \
@@ -101,6 +102,15 @@ impl Acceptance {
             spawn_task(self.clone().run(entries));
         }
         Ok(plan)
+    }
+
+    /// A phone with its user's name, or else with the address, unless that was generated.
+    fn phone_words(&self, Appearance { device, sip, .. }: &Appearance) -> String {
+        match (self.node.name_of)(sip) {
+            name if !name.is_empty() => format!("{device} ({name})"),
+            _ if is_generated(sip) => device.clone(),
+            _ => format!("{device} ({sip})"),
+        }
     }
 
     fn entries_of(&self, names: &[String]) -> Result<[Appearance; 3], Unfit> {
