@@ -68,7 +68,7 @@ BASIC = [
 LONG = [*BASIC, "from_the_page", "freeze", "stop", "link_loss", "link_change", "kill", "freeze", "stop", "limits"]
 # These come first, and only at one system.
 OWN = {
-    "asterisk": ["acceptance_passes"],
+    "asterisk": ["acceptance_passes", "paused_server"],
     "csta": [
         "called_numbers",
         "transferred_numbers",

@@ -1,9 +1,9 @@
 //! Executes services step by step.
 
-use lyncpin_proto::csta::{Event, Failure, Outcome};
+use lyncpin_proto::csta::{Event, Failure, Outcome, Service};
 use lyncpin_proto::id::Moment;
 
-use super::actions::ANSWERS;
+use super::actions::{ANSWERS, read};
 use super::block::Block;
 use super::channel::ChannelId;
 use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, REPEATS_MAX, STEP_TIMEOUT_MS, Step, ticket_of};
@@ -139,6 +139,15 @@ impl AsteriskDriver {
             (_, Some(refusal)) => return self.fail(ticket, refusal, now, outputs),
         }
         self.advance(ticket, now, outputs);
+    }
+
+    /// A monitor begins several exchanges after the question for its phone's state, and the phone may register meanwhile.
+    pub(super) fn correct_answers(&mut self, device_name: &str, state: &str) {
+        for job in self.jobs.values_mut().filter(|job| matches!(job.service, Service::MonitorStart { .. })) {
+            if let Some(answer) = job.answers.get_mut(&read(&format!("DEVICE_STATE({device_name})"))) {
+                state.clone_into(answer);
+            }
+        }
     }
 
     pub(super) fn refused_as_busy(&mut self, id: &ChannelId, now: Moment) {

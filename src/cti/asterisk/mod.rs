@@ -78,6 +78,7 @@ pub use self::refusal::Forbidden;
 pub use self::requested_list::ListOf;
 use self::requested_list::{REQUESTED_LIST, RequestedList};
 use self::route::USER_BUSY;
+use self::snapshot::{Doubt, SNAPSHOT};
 use self::stand_in::StandIns;
 use self::survey::{SURVEY, Survey};
 pub use self::system::SYSTEM;
@@ -113,6 +114,7 @@ pub struct AsteriskDriver {
     phones: Phones,
     survey: Survey,
     dial_context: DialContext,
+    doubt: Doubt,
     jobs: BTreeMap<Ticket, Job>,
     examination: Option<Examination>,
     list: Option<RequestedList>,
@@ -138,6 +140,7 @@ impl AsteriskDriver {
             phones: Phones::default(),
             survey: Survey::default(),
             dial_context: DialContext::new(link.context_for_all()),
+            doubt: Doubt::default(),
             jobs: BTreeMap::new(),
             examination: None,
             list: None,
@@ -216,6 +219,7 @@ impl AsteriskDriver {
             "EndpointList" => self.survey.listed(block),
             "EndpointListComplete" if id == SURVEY => self.surveyed(now, outputs),
             "DeviceStateChange" => {
+                self.correct_answers(block.get("Device"), block.get("State"));
                 self.monitors.device_changed(block.get("Device"), block.get("State"), outputs);
             }
             "AttendedTransfer" => {
@@ -424,6 +428,7 @@ impl AsteriskDriver {
                     outputs.push(Output::WriteToAct(store.written(UNANSWERED)));
                 }
             }
+            (Some((SNAPSHOT, ticket)), _) => outputs.extend(self.confirm_snapshot(ticket, now)),
             (Some((monitors::USER, device)), Ok(user)) => {
                 self.monitors.logged_in(device, user, &self.channels, now, outputs);
             }
@@ -496,6 +501,7 @@ impl Driver for AsteriskDriver {
         self.monitors.clear();
         self.survey.reset();
         self.dial_context.reset();
+        self.doubt = Doubt::default();
         self.jobs.clear();
         if self.whole_calls.is_some() {
             self.follow_all_calls();
@@ -547,7 +553,10 @@ impl Driver for AsteriskDriver {
                     Outcome::Failed(Failure::invalid_monitor_cross_ref_id())
                 }
             }
-            Service::SnapshotDevice { device } => self.snapshot_device(device, now),
+            Service::SnapshotDevice { device } => {
+                let output = self.begin_snapshot(ticket, device, now);
+                return Ok(self.finish_outputs(vec![output]));
+            }
             Service::SnapshotCall { call } => self.snapshot_call(call, now),
             // The driver cannot answer any other service from its own state.
             service => {
@@ -560,6 +569,7 @@ impl Driver for AsteriskDriver {
     }
 
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
+        self.doubt.timed_out(ticket);
         self.give_up(ticket, now);
     }
 

@@ -1,16 +1,56 @@
-//! Snapshots of devices and calls, computed from the channels without a request to Asterisk.
+//! Snapshots of devices and calls, computed from the channels.
+
+use std::collections::BTreeMap;
 
 use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, Outcome, PartyInSnapshot};
 use lyncpin_proto::id::Moment;
 
-use super::AsteriskDriver;
+use super::block::Action;
 use super::originated::Purpose;
 use super::view::{Legs, view};
+use super::watch::ask;
+use super::{AsteriskDriver, Output, Received, Ticket};
+
+/// Prefix of the ActionID of the ping for which a snapshot waits.
+pub const SNAPSHOT: &str = "snapshot";
+
+/// A session concludes from a snapshot that an unanswered command was not carried out. But an Asterisk that only pauses
+/// still carries it out. So after a time-out, snapshots wait for a ping, which Asterisk answers after all earlier actions.
+#[derive(Debug, Default)]
+pub struct Doubt {
+    has_timed_out: bool,
+    /// The device of each snapshot that waits.
+    waiting: BTreeMap<Ticket, String>,
+}
+
+impl Doubt {
+    pub fn timed_out(&mut self, ticket: Ticket) {
+        self.has_timed_out = true;
+        self.waiting.remove(&ticket);
+    }
+}
 
 impl AsteriskDriver {
     /// The calls as last reported to the device's monitors, so that the next event continues from there.
     fn legs_of(&self, device: &str, now: Moment) -> Legs {
         self.monitors.reported(device).cloned().unwrap_or_else(|| view(&self.channels, device, now).legs)
+    }
+
+    /// Returns the answer, or the ping for which it waits.
+    pub(super) fn begin_snapshot(&mut self, ticket: Ticket, device: &str, now: Moment) -> Output {
+        if self.doubt.has_timed_out {
+            self.doubt.waiting.insert(ticket, device.to_owned());
+            return ask(Action::new("Ping"), SNAPSHOT, &ticket.0.to_string());
+        }
+        Output::Received(Received::Answer { ticket, outcome: self.snapshot_device(device, now) })
+    }
+
+    /// Asterisk has answered the ping of the snapshot with this ticket. `None`: that snapshot has timed out.
+    pub(super) fn confirm_snapshot(&mut self, ticket: &str, now: Moment) -> Option<Output> {
+        let ticket = Ticket(ticket.parse().ok()?);
+        let device = self.doubt.waiting.remove(&ticket)?;
+        self.doubt.has_timed_out = false;
+        Some(self.begin_snapshot(ticket, &device, now))
     }
 
     pub(super) fn snapshot_device(&self, device: &str, now: Moment) -> Outcome {

@@ -359,6 +359,31 @@ fn a_survey_that_is_refused_or_not_answered_ends() {
 }
 
 #[test]
+fn a_phone_that_registers_while_its_monitor_begins_is_in_service() {
+    let mut site = Site::new(NOW);
+    let mut questions = site.driver.send(Ticket(1), &monitor("5101"), NOW).unwrap();
+    let actions = BlockReader::default().received([BANNER, &written(&questions)].concat().as_bytes()).unwrap();
+    let state = actions.iter().find(|action| action.get("Variable").starts_with("DEVICE_STATE")).unwrap();
+    let unavailable = format!("Response: Success\nActionID: {}\nValue: UNAVAILABLE\n\n", state.get("ActionID"));
+    questions.extend(site.receive(&unavailable));
+    questions.extend(site.receive("Event: DeviceStateChange\nDevice: PJSIP/5101\nState: NOT_INUSE\n\n"));
+    let started = Outcome::MonitorStart { xref: "1".into(), existing_calls: None };
+    assert_eq!(site.respond(questions), [answer(1, started)]);
+}
+
+#[test]
+fn after_a_time_out_a_snapshot_waits_for_an_answer_of_asterisk() {
+    let mut site = Site::new(NOW);
+    let snapshot = Service::SnapshotDevice { device: "5101".into() };
+    let no_calls = |ticket| answer(ticket, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None });
+    site.driver.abandon(Ticket(1), NOW);
+    let ping = site.driver.send(Ticket(2), &snapshot, NOW).unwrap();
+    assert!(matches!(ping[..], [Output::Write(_)]), "{ping:?}");
+    assert_eq!(site.respond(ping), [no_calls(2)]);
+    assert_eq!(site.driver.send(Ticket(3), &snapshot, NOW).unwrap(), [no_calls(3)]);
+}
+
+#[test]
 fn each_monitor_of_a_phone_stops_by_itself() {
     let mut site = Site::new(NOW);
     for (ticket, xref) in [(1, "1"), (2, "2")] {

@@ -70,7 +70,7 @@ impl Site {
     }
 
     /// Responds to the actions among the outputs. Returns all other outputs, and those that follow.
-    fn respond(&mut self, mut outputs: Vec<Output>) -> Vec<Output> {
+    pub fn respond(&mut self, mut outputs: Vec<Output>) -> Vec<Output> {
         let bytes = [BANNER, &written(&outputs)].concat();
         outputs.retain(|output| !matches!(output, Output::Write(_) | Output::WriteFor { .. } | Output::WriteToAct(_)));
         let actions = BlockReader::default().received(bytes.as_bytes()).unwrap();
