@@ -17,7 +17,7 @@ from typing import Any
 from lync import Client, Refused
 from office import Page
 from phone_systems import PHONES, A, B, C, D, E, F, HangUp
-from rig import Asterisk, Processes, until
+from rig import NODES, Asterisk, Processes, exchange, until
 from spare_site import (
     FRONT_DESK,
     AsteriskWithSpare,
@@ -451,6 +451,27 @@ def baresip(site: Site) -> None:
     system.until_registered_as_meant(phone)
 
 
+def cut_from_primary(site: Site) -> None:
+    """Only the serving node loses the primary. The other one gets its users, and must keep them."""
+    site.reach("both_run")
+    site.gather()
+    cut_off = site.front_end.node
+    other = sum(NODES) - cut_off
+
+    def is_needed() -> bool:
+        return "After a failover, some users could not telephone" in site.admin("GET", "health")["says"]
+
+    with site.cut(cut_off, site.system.primary):
+        has("the node without the primary has no session", partial(site.sessions_at, cut_off), 0)
+        for phone in (A, D):
+            site.miss(phone, site.system.primary)
+        until("the status warns against a failover", is_needed)
+        _, answer = exchange("POST", f"http://127.0.0.1:848{other}/api/v1/drain", b"")
+        assert "whose calls no other link shows" in str(answer) and site.sessions_at(cut_off) == 0, answer
+        site.miss(D, site.system.primary)
+    site.until_whole()
+
+
 def in_state(state: str, is_without_node: bool, check: Callable[[Site], None], site: Site) -> None:
     site.reach(state, is_without_node)
     check(site)
@@ -466,6 +487,7 @@ def all_cases() -> dict[str, Callable[[Site], None]]:
             for check in CHECKS:
                 cases[f"{state}{suffix}::{check.__name__}"] = partial(in_state, state, bool(suffix), check)
     cases["phones_return::at_once"] = at_once
+    cases["one_node::cut_from_primary"] = cut_from_primary
     return cases | {f"single_phone::{case.__name__}": case for case in (settings_follow, unplugged, baresip)}
 
 

@@ -1,7 +1,9 @@
 """A primary Asterisk and its spare, which have the same configuration and share nothing, and the phones that move between them."""
 
+import subprocess
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from enum import Enum
 from functools import partial
 from itertools import cycle
@@ -161,6 +163,24 @@ class SpareOffice(Office):
         for node in self.nodes:
             until(f"node {node} has a link to each server that runs", partial(has_links, node))
         until("nothing stands against the loss of a node", lambda: self.services.may_lose_node(self.front_end.node))
+
+    def sessions_at(self, node: int) -> int:
+        return int(self.admin("GET", "node", node=node)["service"]["sessions"])
+
+    @contextmanager
+    def cut(self, node: int, server: Asterisk) -> Iterator[None]:
+        """Drops the packets of this node's link to the server, and of every new link."""
+        owner = f"pid={self.services.running[f'voter{node}'].pid},"
+        listing = ["ss", "-Htnp", "state", "established", "dst", f"{server.host}:5040"]
+        [link] = [line for line in subprocess.check_output(listing, text=True).splitlines() if owner in line]
+        port = link.split()[2].rpartition(":")[2]
+        rules = f"ip daddr {server.host} tcp dport 5040 tcp flags syn drop; tcp sport {port} drop; tcp dport {port} drop;"
+        table = f"table ip cut {{ chain input {{ type filter hook input priority 0; {rules} }}; }}"
+        subprocess.run(["nft", "--file", "-"], input=table + "\n", text=True, check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["nft", "delete", "table", "ip", "cut"], check=True)
 
     def kill_serving_node(self) -> None:
         """After `gather`. The balancer chooses the other node at once."""

@@ -1,4 +1,4 @@
-//! I32: every signed-in phone is monitored by the node of its session, or that node reports it as not monitored.
+//! I32: every signed-in phone is monitored by the node of its session, or that node reports it as not monitored or refused.
 
 use std::collections::BTreeMap;
 

@@ -37,7 +37,7 @@ impl World {
                 {
                     add_dialogs(&node, &mut dialogs);
                     users = self.unmonitored(machine, &node, &dialogs);
-                    reported = node.links.unmonitored_phones();
+                    reported = node.links.unmonitored_phones() + node.refused_phones.all().len();
                 }
                 self.notes.add(What::Unmonitored { node: machine as u32, users, reported });
             }

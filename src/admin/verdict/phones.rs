@@ -9,7 +9,7 @@ use lyncpin_proto::text::plural::{counted, listed};
 
 use super::{Site, services};
 use crate::view::health::Level::{Bad, Warn};
-use crate::view::health::{Finding, RefusedPhoneView};
+use crate::view::health::{Finding, RefusedPhoneView, ServerPhonesView};
 use crate::view::{LinkView, SeenNode, ServiceView};
 
 const CHECK_SYSTEM: &str = "Check the phone system and the network to it";
@@ -44,8 +44,10 @@ pub(super) fn restart_sentence(site: Site<'_>) -> String {
 pub(super) fn servers_sentence(site: Site<'_>) -> String {
     let of_nodes = site.services().map(|(_, service)| &service.refused_phones.by_server);
     let fullest = of_nodes.max_by_key(|servers| servers.iter().map(|server| server.phones).sum::<usize>());
-    let parts =
-        Vec::from_iter(fullest.into_iter().flatten().map(|server| format!("{} at {}", server.phones, server.link)));
+    let mut parts = Vec::new();
+    for ServerPhonesView { link, phones } in fullest.into_iter().flatten() {
+        parts.push(format!("{phones} at {}", link.as_deref().unwrap_or("no server")));
+    }
     if parts.is_empty() { String::new() } else { format!(" Phones: {}.", parts.join(", ")) }
 }
 
@@ -57,7 +59,19 @@ pub(super) fn depends_on_one_node(site: Site<'_>) -> bool {
             return true;
         }
     }
-    false
+    site.any(|one| site.any(|other| links(one).any(|link| has_server_alone(one, other, link))))
+}
+
+/// Whether the link leads to one of several Asterisks, whose calls no other link shows.
+fn is_separate_server(service: &ServiceView, link: &str) -> bool {
+    service.refused_phones.by_server.iter().any(|server| server.link.as_deref() == Some(link))
+}
+
+/// Whether such a link is up at `node`, and down at the other one.
+fn has_server_alone(node: &ServiceView, other: &ServiceView, link: &LinkView) -> bool {
+    is_separate_server(node, &link.name)
+        && !node.links_down.contains(&link.name)
+        && other.links_down.contains(&link.name)
 }
 
 /// Whether a node has no link that answers to one of the phone systems.
@@ -67,7 +81,8 @@ pub(super) fn lacks_a_system(site: Site<'_>) -> bool {
 
 /// The names of a node's links whose phone system answers it, and not the other node.
 pub(super) fn links_only_at<'a>(node: &'a ServiceView, other: &ServiceView) -> Vec<&'a str> {
-    let only_here = links(node).filter(|link| gets_answers(node, link) && !gets_answers(other, link));
+    let has_system_alone = |link: &LinkView| gets_answers(node, link) && !gets_answers(other, link);
+    let only_here = links(node).filter(|link| has_system_alone(link) || has_server_alone(node, other, link));
     only_here.map(|link| link.name.as_str()).collect()
 }
 
@@ -163,7 +178,13 @@ fn links_down(site: Site<'_>) -> Vec<Finding> {
     for name in names {
         let nodes = site.nodes_where(|service| service.links_down.contains(name));
         let (level, effect) = match all_links(&site.0.nodes).find(|link| link.name == *name) {
-            Some(link) if site.any(|service| reaches(service, link)) => (Warn, "Another link can serve its users. "),
+            Some(link) if site.any(|service| reaches(service, link)) => {
+                let is_lost = site.services().all(|(_, service)| service.links_down.contains(name));
+                match is_lost && site.any(|service| is_separate_server(service, name)) {
+                    true => (Warn, "Its phones work again when they register at another server. "),
+                    false => (Warn, "Another link can serve its users. "),
+                }
+            }
             Some(_) => (Bad, "Its users cannot control their phones. "),
             None => (Warn, ""),
         };

@@ -1,6 +1,7 @@
 use lyncpin_proto::alert_name::AlertName;
 
 use super::*;
+use crate::view::health::ServerPhonesView;
 use crate::view::{LinkView, WayInView};
 
 /// Two nodes with a link to each of two phone systems, and a witness.
@@ -81,6 +82,24 @@ fn a_lost_phone_system_is_critical_only_if_no_node_reaches_it() {
     for cluster in [pair_with(&[1, 2], lose), pair_with(&[2], silent)] {
         assert_eq!(Site(&cluster).outlook(), "After a failover, some users could not telephone.");
     }
+}
+
+#[test]
+fn with_a_spare_asterisk_the_status_counts_the_phones_and_each_node_needs_both_servers() {
+    let with_spare = |lost_at: &[usize]| {
+        let mut cluster =
+            pair_with(lost_at, |service| (service.links_up, service.links_down) = (1, vec!["pbx1".into()]));
+        for service in cluster.nodes.iter_mut().filter_map(|node| node.says.as_mut()?.service.as_mut()) {
+            service.link_states.iter_mut().flatten().for_each(|link| link.system = None);
+            let server = |(link, phones): (Option<&str>, _)| ServerPhonesView { link: link.map(Into::into), phones };
+            service.refused_phones.by_server = [(Some("pbx1"), 0), (Some("pbx2"), 3), (None, 1)].map(server).into();
+        }
+        cluster
+    };
+    let verdict = Site(&with_spare(&[1, 2])).verdict();
+    assert!(verdict.says.ends_with(" Phones: 0 at pbx1, 3 at pbx2, 1 at no server."), "{}", verdict.says);
+    assert!(verdict.problems[0].remedy.starts_with("Its phones work again when they register at another server."));
+    assert_eq!(Site(&with_spare(&[2])).outlook(), "After a failover, some users could not telephone.");
 }
 
 #[test]

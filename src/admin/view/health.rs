@@ -101,7 +101,9 @@ pub struct RefusedPhonesView {
 /// The phones that one of several Asterisks serves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ServerPhonesView {
-    pub link: String,
+    /// Null: these phones are registered at no server that runs.
+    #[schema(required)]
+    pub link: Option<String>,
     pub phones: usize,
 }
 

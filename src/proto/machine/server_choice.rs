@@ -75,9 +75,9 @@ pub enum Seeker {
 
 /// Chooses a phone's server. `None`: a new session finds no link that is up.
 ///
-/// The *best* server is one that answers, then the one with the better [`Presence`], and then a steady one. Among equals,
-/// separate servers count in their order, and those of a cluster by `turn`. A new session takes the best server. For
-/// any other, the first row that applies decides whether it moves there:
+/// The *best* server is one that answers, then the one with the better [`Presence`]. Among equals, separate servers
+/// count in their order. A cluster prefers steady ones, and chooses among them by `turn`. A new session takes the best
+/// server. For any other, the first row that applies decides whether it moves there:
 ///
 /// | its present server | it moves |
 /// |---|---|
@@ -86,7 +86,7 @@ pub enum Seeker {
 /// | has a call of the phone | never, so the first of two calls is shown |
 /// | any, if the best server has a call | always |
 /// | is down, is silent, or has not answered about the phone | only before it runs, and only if the best server serves the phone |
-/// | serves the phone | only to a separate server that is steady and earlier in the order |
+/// | serves the phone | only to a separate server that is earlier in the order |
 /// | reports the phone as absent | if the best server serves it. So an unplugged phone stays |
 /// | refuses the phone | unless the best server refuses it too |
 ///
@@ -114,13 +114,14 @@ pub fn choose(topology: Topology, servers: &[Server], seeker: Seeker, turn: u64)
         _ if !own.answers() || own.phone == Presence::Unknown => seeker == Seeker::Resumed(present) && other.serves(),
         Presence::Absent => other.serves(),
         Presence::Refused => other.phone != Presence::Refused,
-        _ => topology == Topology::Separate && other.link == LinkHealth::Steady && best < present,
+        _ => topology == Topology::Separate && best < present,
     };
     Some(if moves { best } else { present })
 }
 
 fn best(topology: Topology, servers: &[Server], is_candidate: &dyn Fn(usize) -> bool, turn: u64) -> Option<usize> {
-    let rank = |at: usize| (servers[at].answers(), servers[at].phone, servers[at].link);
+    let is_preferred = |at: usize| topology == Topology::Cluster && servers[at].link == LinkHealth::Steady;
+    let rank = |at: usize| (servers[at].answers(), servers[at].phone, is_preferred(at));
     let candidates = (0..servers.len()).filter(|at| is_candidate(*at));
     let highest = candidates.clone().map(rank).max()?;
     let mut equals = candidates.filter(|at| rank(*at) == highest);
@@ -159,8 +160,7 @@ mod tests {
             ("it is registered at both", [(Steady, Served), (Steady, Served)], Running(1), 0),
             ("the spare has answered first", [(Steady, Unknown), (Steady, Served)], Running(0), 0),
             ("it has moved to the spare", [(Steady, Absent), (Steady, Served)], Running(0), 1),
-            ("the primary has only just returned", [(Unsteady, Served), (Steady, Served)], Running(1), 1),
-            ("it has left the spare for that primary", [(Unsteady, Served), (Steady, Absent)], Running(1), 0),
+            ("the primary has only just returned", [(Unsteady, Served), (Steady, Served)], Running(1), 0),
             ("a call arrives through the spare", [(Steady, Served), (Steady, InCall)], Running(0), 1),
             ("the same while the primary hangs", [(Silent, InCall), (Steady, InCall)], Running(0), 1),
             ("it has calls at both", [(Steady, InCall), (Steady, InCall)], Running(1), 1),

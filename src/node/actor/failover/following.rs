@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::server_choice::Seeker;
+use lyncpin_proto::machine::server_choice::{LinkHealth, Seeker};
 use lyncpin_proto::machine::session::Session;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
@@ -49,6 +49,9 @@ pub(super) struct Answer {
     /// The names of the node's steady links. A node before 0.9.0 names none.
     #[serde(default)]
     pub steady_links: Vec<String>,
+    /// The same for the links that it has given up.
+    #[serde(default)]
+    pub lost_links: Vec<String>,
 }
 
 /// The state of one session's phone at one node.
@@ -137,8 +140,16 @@ pub(crate) async fn answer(node: &Node, question: &[u8]) -> serde_json::Result<V
     } else {
         Some(prepare(node, &follow).await)
     };
-    let steady_links = node.links.iter().filter(|link| link.is_steady()).map(|link| link.name.clone()).collect();
-    serde_json::to_vec(&Answer { phones, unmonitored: node.links.unmonitored_phones(), with_calls, steady_links })
+    let links_in =
+        |health| Vec::from_iter(node.links.iter().filter(|link| link.health() == health).map(|link| link.name.clone()));
+    let (steady_links, lost_links) = (links_in(LinkHealth::Steady), links_in(LinkHealth::Lost));
+    serde_json::to_vec(&Answer {
+        phones,
+        unmonitored: node.links.unmonitored_phones(),
+        with_calls,
+        steady_links,
+        lost_links,
+    })
 }
 
 /// The present state of a session's phone at this node, and whether it has calls.

@@ -11,8 +11,8 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 use tracing::warn;
 
-use super::reports;
 use super::switchover::Switchover;
+use super::{reports, separate_server};
 use crate::actor::node::Node;
 use crate::actor::node::link_status::LinkCheck;
 use crate::actor::tasks;
@@ -120,6 +120,9 @@ pub async fn needed_for(node: &Node) -> Option<String> {
     for (other, report) in &others {
         if let Some(system) = report.yielded_to(&local_report).next() {
             return Some(format!("{other} has no CTI link to the phone system \"{}\"", name(system)));
+        }
+        if let Some(link) = separate_server::missed_by(node, other).await {
+            return Some(format!("{other} has lost the link {link}, whose calls no other link shows"));
         }
     }
     None

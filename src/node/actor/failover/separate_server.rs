@@ -3,7 +3,7 @@
 //!
 //! | the other node | what happens |
 //! |---|---|
-//! | still reaches that server, and all that this node reaches | it gets the sessions of the phone system |
+//! | still reaches that server, and all that this node reaches | it gets the sessions of the phone system, and cannot be drained |
 //! | has lost it too | the server's calls end in the journals after [`GONE_AFTER_MS`] |
 
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 use lyncpin_proto::machine::handover::Reach;
 use tokio::time::timeout;
 
-use super::following::{self, Question};
+use super::following::{Answer, Question};
 use super::handover::record_later;
 use super::lost_link::{move_followed, standby_node};
 use super::reports::RESPONSE_TIMEOUT;
@@ -25,7 +25,7 @@ const GONE_AFTER_MS: u64 = 30_000;
 /// Must be repeated each second while the link is lost.
 pub(super) async fn make_up_for(node: &Arc<Node>, lost: &LinkEntry) {
     lost.check_soon(LinkCheck::Retry);
-    let (other, steady_links) = steady_links_of_other_node(node).await.unwrap_or_default();
+    let (other, steady_links) = standby_with_links(node).await.unwrap_or_default();
     if !steady_links.contains(&lost.name) {
         let now = node.clock.now();
         if let Reach::Lost { for_ms: for_ms @ GONE_AFTER_MS.. } = lost.observe(now) {
@@ -37,10 +37,27 @@ pub(super) async fn make_up_for(node: &Arc<Node>, lost: &LinkEntry) {
     }
 }
 
-/// With its name. `None`: no node can take sessions now.
-async fn steady_links_of_other_node(node: &Arc<Node>) -> Option<(String, Vec<String>)> {
+/// A separate server that the node `other` has lost, although this node reaches all that the other one does.
+pub(super) async fn missed_by(node: &Node, other: &str) -> Option<String> {
+    let separate =
+        || node.links.iter().filter(|link| link.is_separate_server() && node.links.system_of(link).has_choice());
+    separate().next()?;
+    let Answer { steady_links, lost_links, .. } = ask_for_links(node, other).await?;
+    let missed = separate().find(|link| link.is_steady() && lost_links.contains(&link.name))?;
+    let is_complete = node.links.siblings(missed).all(|link| link.is_up() || !steady_links.contains(&link.name));
+    is_complete.then(|| missed.name.clone())
+}
+
+/// The name of the node that can take sessions now, and of its steady links.
+async fn standby_with_links(node: &Node) -> Option<(String, Vec<String>)> {
     let other = standby_node(node).await?;
-    let question = Question { follow: Vec::new(), only_reports: true };
-    let answer = timeout(RESPONSE_TIMEOUT, following::ask(node, &other, &question)).await.ok()?.ok()?;
+    let answer = ask_for_links(node, &other).await?;
     Some((other, answer.steady_links))
+}
+
+async fn ask_for_links(node: &Node, other: &str) -> Option<Answer> {
+    let mut question = serde_json::to_vec(&Question { follow: Vec::new(), only_reports: true }).ok()?;
+    question.push(b'\n');
+    let answer = timeout(RESPONSE_TIMEOUT, node.peers.as_ref()?.send(other, question)).await.ok()?.ok()?;
+    serde_json::from_slice(&answer).ok()
 }

@@ -407,9 +407,9 @@ impl Links {
         self.system(system)?.choose("", Seeker::Running(present), 0).filter(|link| link.position != present)
     }
 
-    /// The number of phones at each separate server that has a sibling, by the name of its link.
+    /// The number of phones at each separate server that has a sibling, by the name of its link. `None`: at no server.
     #[doc(hidden)]
-    pub fn phones_by_server(&self) -> Vec<(String, usize)> {
+    pub fn phones_by_server(&self) -> Vec<(Option<String>, usize)> {
         self.systems.iter().flat_map(PhoneLinks::phones_by_server).collect()
     }
 

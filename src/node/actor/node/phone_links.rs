@@ -227,20 +227,23 @@ impl PhoneLinks {
         review.trials
     }
 
-    /// The number of phones that each of several separate servers serves, by the name of its link.
-    pub fn phones_by_server(&self) -> Vec<(String, usize)> {
+    /// The number of phones that each of several separate servers serves, by the name of its link, and then those that
+    /// none serves.
+    pub fn phones_by_server(&self) -> Vec<(Option<String>, usize)> {
         if !self.has_choice() || self.topology() != Topology::Separate {
             return Vec::new();
         }
         let servers = self.servers();
-        let mut counts = [0; LINKS_MAX];
+        let (mut served, mut unserved) = ([0; LINKS_MAX], 0);
         for place in self.places.lock().all.values() {
             let servers = with_presence(servers, place.presence);
-            if let Some(link) = server_choice::choose(Topology::Separate, &servers, Seeker::New, 0) {
-                counts[link] += usize::from(servers[link].serves());
+            match server_choice::choose(Topology::Separate, &servers, Seeker::New, 0) {
+                Some(link) if servers[link].serves() => served[link] += 1,
+                _ => unserved += 1,
             }
         }
-        self.links.iter().map(|link| (link.name.clone(), counts[link.position])).collect()
+        let of_links = self.links.iter().map(|link| (Some(link.name.clone()), served[link.position]));
+        of_links.chain((unserved > 0).then_some((None, unserved))).collect()
     }
 }
 

@@ -4,7 +4,7 @@
 //! the former one has confirmed that it sends no more, and binds to the new one only then.
 
 use actix::{AsyncContext, Context, WrapFuture};
-use lyncpin_proto::csta::{EventBody, Outcome};
+use lyncpin_proto::csta::{Event, EventBody, Outcome};
 use lyncpin_proto::machine::input::Input;
 use lyncpin_proto::machine::server_choice::Seeker;
 use lyncpin_proto::machine::session::{Session, outdate_message_lamp};
@@ -18,6 +18,7 @@ use crate::actor::node::phone_links;
 pub(super) fn move_to(session: &mut Session, link: &LinkEntry) {
     debug!(session = %session.id, was = %session.link, link = %link.name, "the session moves to another link of its phone system");
     session.move_to(link.name.clone());
+    session.monitor_refusal = None;
     if link.is_separate_server() {
         outdate_message_lamp(session);
     }
@@ -40,16 +41,21 @@ impl SessionActor {
         self.link.is_none() && self.link_in_use.is_some()
     }
 
-    /// The client learns that a server refuses its phone, or reports it as out of service, only if no other is better.
+    /// Handles a message of the link. The client learns that a server declines its phone only if no other one is better.
     pub(super) fn on_link_input(&mut self, input: Input, ctx: &mut Context<Self>) {
-        let is_declined = match &input {
-            Input::Settled { result, .. } => matches!(result, Ok(Outcome::Failed(_))),
-            Input::PbxEvent { event } => matches!(event.body, EventBody::OutOfService { .. }),
-            _ => false,
-        };
-        if is_declined && self.link_in_use.is_some() && !self.is_between_links() {
-            self.is_move_due = true;
-            self.move_if_due(ctx);
+        if self.link_in_use.is_some() && !self.is_between_links() {
+            match &input {
+                Input::Settled { result: Ok(Outcome::Failed(_)), .. }
+                | Input::PbxEvent { event: Event { body: EventBody::OutOfService { .. }, .. } } => {
+                    self.is_move_due = true;
+                    self.move_if_due(ctx);
+                }
+                // The phone may have had calls at another server, which this one has not reported.
+                Input::PbxEvent { event: Event { body: EventBody::BackInService { .. }, .. } } => {
+                    self.inputs.push_back(Input::Missed);
+                }
+                _ => {}
+            }
         }
         if !self.is_between_links() {
             self.step(input, ctx);
