@@ -174,7 +174,8 @@ class Cisco(TwoServers):
                 "socket": folder / f"run{node}/{name}.sock",
             }
             file.write_text("".join(f'{key} = "{value}"\n' for key, value in keys.items()))
-            self.processes.spawn(file.stem, "env", "-C", folder, *java, file)
+            if file.stem not in self.processes.running:
+                self.processes.spawn(file.stem, "env", "-C", folder, *java, file)
         until("the connectors listen", lambda: all((folder / f"run{node}/{name}.sock").exists() for node in NODES))
         return f"csta+unix://{folder}/run/{name}.sock"
 

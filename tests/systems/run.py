@@ -28,6 +28,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "stop": partial(cases.survives, SIGTERM),
     "link_loss": cases.link_loss,
     "server_loss": two_servers.server_loss,
+    "both_servers_pause": two_servers.both_servers_pause,
     "link_change": cases.link_change,
     "limits": cases.limits,
     "caller_test": first_site.caller_test,
@@ -87,6 +88,7 @@ OWN = {
         "unparked_at_cisco",
         "unplugged_at_cisco",
         "tests_need_no_login_at_cisco",
+        "both_servers_pause",
     ],
     "genesys": ["transferred_numbers", "conference_after_transfer", "uncertain_result", "paused_server"],
 }

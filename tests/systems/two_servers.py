@@ -6,10 +6,12 @@ from typing import Any
 from cases import answers, hangs_up, is_reported
 from lync import EVERY_S
 from office import Office, shows
-from phone_systems import A, B, C, D, Genesys, TwoServers
+from phone_systems import A, B, C, D, Cisco, Genesys, TwoServers
 from rig import NotYet, until
 
 LINKS = "pbx", "second"
+# Sessions leave a silent server after about four seconds.
+PAUSE_S = 6
 
 
 def links(office: Office, node: int) -> list[Any]:
@@ -98,4 +100,30 @@ def server_loss(office: Office) -> None:
     lose_server(office, system, hangs=False)
     lose_server(office, system, hangs=True)
     until_server_may_stop(office)
+    office.save({"cti": [former]})
+
+
+def both_servers_pause(office: Office) -> None:
+    """The way to both CTIManagers pauses, while only the first connector has phones. Nothing may move."""
+    system = office.system
+    assert isinstance(system, Cisco)
+    [former] = office.admin("GET", "settings")["sections"]["cti"]
+    first = office.link | {"standby_monitors": False, "heartbeat_misses_max": 10}
+    office.save({"cti": [first, first | {"name": LINKS[1], "address": system.second_address()}]})
+    office.gather()
+
+    def places() -> list[tuple[int, int]]:
+        return [(link["generation"], link["sessions"]) for node in office.nodes for link in links(office, node)]
+
+    until("all links are up", lambda: all(link["state"] == "up" for n in office.nodes for link in links(office, n)))
+    office.until_idle()
+    hang_up = system.ring(A, next(office.callers))
+    shows(office.lync[A], "incoming")
+    before = places()
+    system.pause(True)
+    time.sleep(PAUSE_S)
+    system.pause(False)
+    hang_up()
+    shows(office.lync[A])
+    assert places() == before, f"the links' generations and sessions were {before}, and are {places()}"
     office.save({"cti": [former]})
