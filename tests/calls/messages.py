@@ -120,8 +120,10 @@ def mail_survives_a_stopped_server_and_a_killed_node(office: Office) -> None:
         mail = postfix.gets(C, TEXT)
         assert (mail["subject"], mail["to"]) == ("Please call back +49308020", f"{C}@contoso.com")
         assert mail.get_content_type() == "text/plain"
-        for part in ("/#dial=tel:+49308020\n", f"Person {F} took this message"):
-            assert part in mail.get_content()
+        for_everybody, with_account, origin = mail.get_content().strip().split("\n\n")[2:]
+        assert for_everybody == "Call from this device: tel:+49308020"
+        assert with_account.endswith("/#dial=tel:+49308020")
+        assert origin == f"Person {F} took this message."
         postfix.gets(C, "number 7")
         message(office, F, "number 7", is_mail_waiting=False)
         assert len(postfix.mails(C, TEXT)) == 1
@@ -145,6 +147,32 @@ def mail_survives_a_stopped_server_and_a_killed_node(office: Office) -> None:
     for voter in VOTERS:
         log = (office.pair.folder / f"voter{voter}.log").read_text()
         assert not any(words in log for words in ("the offer", "wrong address", "before the end"))
+
+
+def set_mail_address(office: Office, phone: str, mail: str) -> None:
+    [user] = office.pair.admin("GET", f"users?like={phone}")["users"]
+    entry = {name: user[name] for name in ("user", "name", "line", "device")} | {"mail": mail}
+    office.pair.admin("PUT", f"users/{user['id']}?version={user['version']}", entry)
+
+
+def waiting_mail_goes_to_the_present_address(office: Office) -> None:
+    with mail_server(office) as postfix:
+        postfix.start()
+        call = answers(office, "0308050")
+        office.hang_up("outside:0308050")
+        set_mail_address(office, A, "mistyped@contoso.com")
+        takes(office, call, A, caller="0308050", text="address corrected")
+        until("Postfix rejects it", lambda: "550 5.1.1 <mistyped@" in (postfix.folder / "log").read_text())
+        set_mail_address(office, A, f"{C}@contoso.com")
+        postfix.gets(C, "address corrected")
+        message(office, F, "address corrected", is_mail_waiting=False)
+
+        postfix.stop()
+        takes(office, call, A, caller="0308050", text="address deleted")
+        message(office, F, "address deleted", is_mail_waiting=True)
+        set_mail_address(office, A, "")
+        message(office, F, "address deleted", is_mail_waiting=False, is_pending=True)
+        set_mail_address(office, A, f"{A}@contoso.com")
 
 
 def status(office: Office) -> list[Any]:
@@ -175,4 +203,5 @@ def rollback_keeps_a_message(office: Office) -> None:
 CASES: list[Callable[[Office], None]] = [
     each_message_is_settled_by_itself,
     mail_survives_a_stopped_server_and_a_killed_node,
+    waiting_mail_goes_to_the_present_address,
 ]

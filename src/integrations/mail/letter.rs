@@ -9,6 +9,8 @@ use lyncpin_proto::text::plural::counted;
 use super::debounce::News;
 
 const SUBJECT_CHARS_MAX: usize = 160;
+/// The mail of an older message states its age, because the mail's date would mislead.
+const LATE_MINUTES: usize = 5;
 
 pub(super) struct Letter {
     pub subject: String,
@@ -30,8 +32,18 @@ fn written(party: &str) -> String {
     }
 }
 
+/// The age of a late message. It is no time of day, because the reader's time zone is not known.
+fn lateness(age_ms: u64) -> String {
+    let age = match usize::try_from(age_ms / 60_000).unwrap_or(usize::MAX) {
+        0..LATE_MINUTES => return String::new(),
+        minutes @ LATE_MINUTES..120 => counted(minutes, "minute"),
+        minutes => counted(minutes / 60, "hour"),
+    };
+    format!(" {age} before this mail was sent")
+}
+
 /// A caller's message. Its text is not in the subject, which mail servers may log. `page_url`: that of the phone page.
-pub(super) fn message(call_back: &CallBack, page_url: Option<&str>) -> Letter {
+pub(super) fn message(call_back: &CallBack, page_url: Option<&str>, now_ms: u64) -> Letter {
     let (call, message) = (&call_back.call, call_back.message.clone().unwrap_or_default());
     let (name, number) = (call.name.replace(char::is_control, " "), written(&call.number));
     let caller = match (name.is_empty(), number.is_empty()) {
@@ -45,11 +57,11 @@ pub(super) fn message(call_back: &CallBack, page_url: Option<&str>) -> Letter {
     let mut paragraphs = vec![format!("{subject}."), message.text];
     if Tel::parse(&call.number).is_ok() {
         let link = call.number.replace('#', "%23");
-        paragraphs.extend(page_url.map(|page| format!("Call from your desk phone: {page}#dial={link}")));
         paragraphs.push(format!("Call from this device: {link}"));
+        paragraphs.extend(page_url.map(|page| format!("Sign in and call from your desk phone: {page}#dial={link}")));
     }
     let sender = if message.sender_name.is_empty() { "A colleague".to_owned() } else { written(&message.sender_name) };
-    paragraphs.push(format!("{sender} took this message at {} UTC.", utc(call.started_ms)));
+    paragraphs.push(format!("{sender} took this message{}.", lateness(now_ms.saturating_sub(call.started_ms))));
     paragraphs.retain(|paragraph| !paragraph.is_empty());
     Letter::new(&subject, paragraphs.join("\n\n") + "\n")
 }
@@ -93,5 +105,23 @@ impl Sender {
             utc(now_ms)
         );
         Letter::new(&format!("[{site}] {subject}"), body)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_late_message_states_its_age() {
+        let mut call_back = CallBack::default();
+        call_back.call.started_ms = 60_000;
+        for (now_minutes, age) in
+            [(0, ""), (5, ""), (6, " 5 minutes before this mail was sent"), (200, " 3 hours before this mail was sent")]
+        {
+            let expected =
+                format!("Please call back a caller without a number.\n\nA colleague took this message{age}.\n");
+            assert_eq!(message(&call_back, None, now_minutes * 60_000).body, expected);
+        }
     }
 }

@@ -100,7 +100,8 @@ impl Mail {
                 if postponed.contains_key(&mail) {
                     continue;
                 }
-                match self.mailer.send_to(address, letter::message(call_back, self.page_url.as_deref())).await {
+                let letter = letter::message(call_back, self.page_url.as_deref(), self.node.clock.now().0);
+                match self.mailer.send_to(address, letter).await {
                     Ok(()) => info!("a message was sent by mail"),
                     Err(refusal @ MailError::Refused(_)) => {
                         warn!(address, reason = %refusal, "the mail server refuses a message");

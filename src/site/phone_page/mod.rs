@@ -117,6 +117,7 @@ impl PhoneChoices {
                 phones.follow_register(),
                 phones.follow_calls(),
                 phones.follow_call_backs(),
+                phones.follow_mail_addresses(),
                 phones.follow_queue_members(),
                 phones.follow_states(),
                 phones.keep_watch(self.review_interval)

@@ -2,9 +2,14 @@
 //!
 //! The record also lists the addresses that get it by mail, so one commit stores the message and the duty to send it.
 
+use std::convert::Infallible;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
 use lyncpin_admin::{AccountStore, MessageView, PhoneCallView, PhoneError, PhoneProblem};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::{PhoneCall, call_back_key, keeps_call_backs};
+use lyncpin_node::runtime::polls;
 use lyncpin_proto::config::is_mail_address;
 use lyncpin_proto::machine::call_back::{CallBack, MESSAGE_CHARS_MAX, Message, Owner};
 use lyncpin_proto::machine::call_journal::result::CallResult;
@@ -17,11 +22,14 @@ use utoipa::ToSchema;
 use crate::phone_page::view::is_entry_of;
 use crate::phone_page::{PhonePage, edit};
 
+/// How often a node checks whether its phone book has changed.
+const ADDRESSES_EVERY: Duration = Duration::from_secs(1);
+
 /// A caller's message for a colleague.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(in crate::phone_page) struct CallBackRequest {
-    /// The id of a call at the person's phone. With `caller`, that call may have ended.
+    /// The id of a call at the person's phone. With `caller`, that call may have ended, or be a recent one.
     call: String,
     /// The colleague's number.
     number: String,
@@ -134,9 +142,10 @@ impl PhonePage {
         let shown = calls.iter().find(|call| call.id == request.call).map(|call| call.number.as_str());
         // The name in the view may be one that only this user sees.
         let feed = &self.node.call_feed;
+        let is_meant = |one: &PhoneCall| one.id == request.call || is_entry_of(one, &request.call);
         let entry = match shown {
             Some(number) => feed.open_of(user).into_iter().find(|entry| entry.number == number),
-            None => feed.open_of(user).into_iter().chain(feed.recent(user)).find(|one| is_entry_of(one, &request.call)),
+            None => feed.open_of(user).into_iter().chain(feed.recent(user)).find(is_meant),
         };
         let entry = entry.unwrap_or_default();
         let number = match request.caller.as_deref().map(str::trim) {
@@ -185,6 +194,51 @@ impl PhonePage {
         addresses
     }
 
+    /// Sends each waiting mail to its recipients' present addresses, after an administrator has changed those.
+    pub(in crate::phone_page) async fn follow_mail_addresses(&self) -> Infallible {
+        let readdress = |call_back: &mut CallBack| {
+            if let Some(addresses) = self.corrected_addresses(call_back)
+                && let Some(message) = &mut call_back.message
+            {
+                message.unsent_to = addresses;
+            }
+        };
+        let mut applied = Weak::new();
+        loop {
+            let book = Arc::downgrade(&self.users.phone_book_at_hand());
+            if !book.ptr_eq(&applied) {
+                let mut outdated = self.call_backs.lock().all();
+                outdated.retain(|one| self.corrected_addresses(one).is_some());
+                if self.change_call_backs(&outdated, &readdress).await.is_ok() {
+                    applied = book;
+                }
+            }
+            polls::pause(ADDRESSES_EVERY).await;
+        }
+    }
+
+    /// The recipients' addresses, if the mail waits for another one. Of the people who share a phone, one may then get it twice.
+    fn corrected_addresses(&self, call_back: &CallBack) -> Option<Vec<String>> {
+        let waiting = &call_back.message.as_ref()?.unsent_to;
+        if waiting.is_empty() || !self.has_mail_server {
+            return None;
+        }
+        let (users, book) = (self.users_owing(call_back), self.users.phone_book_at_hand());
+        // The phone book of a node that has just started may lack them.
+        let are_listed = !users.is_empty() && users.iter().all(|user| book.contact_of(user).is_some());
+        let present = self.mail_addresses(&users);
+        (are_listed && waiting.iter().any(|address| !present.contains(address))).then_some(present)
+    }
+
+    /// The SIP addresses of a message's recipients.
+    fn users_owing(&self, call_back: &CallBack) -> Vec<String> {
+        let address_of = |owner: &Owner| match owner {
+            Owner::Person(person) => Some(self.people.register.address_of(person)?.sip()),
+            Owner::Queue { .. } | Owner::FrontDesk => None,
+        };
+        call_back.owed_by.iter().filter_map(address_of).collect()
+    }
+
     fn names_of(&self, users: &[String]) -> String {
         users.iter().map(|user| self.name_or_line(user)).collect::<Vec<_>>().join(", ")
     }
@@ -192,11 +246,7 @@ impl PhonePage {
     /// The message of a call-back, if it has one. `is_owed`: the viewer owes the call, and is not only its sender.
     pub(in crate::phone_page) fn message_view(&self, call_back: &CallBack, is_owed: bool) -> Option<MessageView> {
         let message = call_back.message.as_ref()?;
-        let address_of = |owner: &Owner| match owner {
-            Owner::Person(person) => Some(self.people.register.address_of(person)?.sip()),
-            Owner::Queue { .. } | Owner::FrontDesk => None,
-        };
-        let recipient = || self.names_of(&Vec::from_iter(call_back.owed_by.iter().filter_map(address_of)));
+        let recipient = || self.names_of(&self.users_owing(call_back));
         Some(MessageView {
             sender: message.sender_name.clone(),
             recipient: (!is_owed).then(recipient),
