@@ -539,6 +539,40 @@ class Steps:
             page.has(f"document.querySelector('{part} [data-pending] [data-do=done]').click() ?? true")
             page.lacks(f"{part} [data-pending]")
 
+    def message_after_the_call(self) -> None:
+        """The caller hangs up while Grace looks for the colleague. The number has an extension."""
+        page, caller = self.page, "outside:0307770"
+        self.clear_recent()
+        self.office.ask(f"{caller} name Uma Roth")
+        self.office.ask(f"{caller} dial {GRACE}")
+        page.use("[data-do=answer]", ALT + "a")
+        page.shows("[data-state=talking]")
+        page.use("[data-do=transfer]", ALT + "t")
+        self.hang_up(caller)
+        page.lacks("#number-dialog")
+        page.use("#recent-calls [data-do=message]")
+        page.shows("#number-title", "Who should call Uma Roth back?")
+        page.paste("sato", ENTER)
+        page.shows("#message-title", "Kenji Sato")
+        page.has("document.getElementById('message-number').value", "0307770")
+        page.run("document.getElementById('message-number').select()")
+        page.paste("+49 30 555128 ext. 12", ENTER)
+        page.has_texts("#sent-call-backs [data-pending] .caller > *", "Uma Roth", "+49 30 555128 ext. 12")
+        page.check("message-after-the-call")
+
+    def list_at_its_top_shows_a_new_row(self) -> None:
+        """The mouse rests on a row."""
+        page = self.page
+        self.clear_recent()
+        first = self.miss("0306661")
+        page.scroll_to_top()
+        page.point_at(page.middle_of(first))
+        [heading] = page.places("#call-backs h2")
+        second = self.miss("0306662")
+        page.has_in_sight(f"#call-backs h2, {second} .person")
+        assert abs(page.places("#call-backs h2")[0]["y"] - heading["y"]) < 2
+        page.point_at({"x": 0, "y": 0})
+
     def search_finds_the_calls_of_a_contact(self) -> None:
         page = self.page
         self.clear_recent()
@@ -1194,6 +1228,8 @@ DAILY = [
     Steps.message_of_a_withheld_caller,
     Steps.search_finds_the_calls_of_a_contact,
     Steps.parked_caller_returns,
+    Steps.list_at_its_top_shows_a_new_row,
+    Steps.message_after_the_call,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.rows_name_the_team, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]

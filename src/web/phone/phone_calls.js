@@ -179,7 +179,7 @@ function card(call) {
   const company = companies.get(number) === name ? "" : (companies.get(number) ?? "");
   const has_number_as_title = !name && !is_conference;
   const about = el("p", {}, state_text(call));
-  if (number && !has_number_as_title) about.append(" · ", number_label(number));
+  if (number && !has_number_as_title) about.append(" · ", number_label(call));
   const detail = is_conference ? name : company;
   const { since_ms = call.since_ms, held_ms, note } = seen.get(id) ?? {};
   const subject = shown.phone?.calls.find((one) => one.id === call.consults_for);

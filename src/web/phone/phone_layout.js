@@ -1,7 +1,8 @@
 // A click acts on the control that the person has aimed at, whatever changes on the page meanwhile.
 //
 // 1. The control under the mouse keeps its place. If something appears above it, its pane scrolls by that height. If
-//    something disappears, a gap remains. Both are undone when the mouse leaves the pane.
+//    something disappears, a gap remains. Both are undone when the mouse leaves the pane. A list that is at its top does
+//    not scroll for its own new rows, because a resting mouse must not hide them.
 // 2. A control that takes the place of another one ignores clicks for a moment. This protects a finger, whose target is
 //    not known before the tap, and a click on a control that no longer exists.
 //
@@ -57,12 +58,16 @@ class PinnedPane {
     const tops = new Map();
     for (let one = control; one !== pane; one = one.parentElement ?? pane) tops.set(one, top_of(one));
     const shift_of = (/** @type {HTMLElement} */ one) => top_of(one) - (tops.get(one) ?? 0);
+    const list = this.#chosen_top < TOLERANCE_PX ? control.closest("section.pane") : null;
+    const depth_in_list = () => (list ? top_of(control) - top_of(list) : 0);
+    const former_depth = depth_in_list();
 
     change();
     const has_moved_vertically = shift_of(control) !== 0 && control.getBoundingClientRect().left === left;
     if (control.offsetParent && has_moved_vertically) {
       this.#gap?.cancel();
-      this.#scroll_by(shift_of(control));
+      const new_rows_px = Math.max(0, depth_in_list() - former_depth);
+      this.#scroll_by(shift_of(control) - new_rows_px);
       const below_gap = [...tops.keys()].findLast((one) => shift_of(one) < -TOLERANCE_PX);
       if (below_gap) this.#gap = hold_length(below_gap, "marginTop", -shift_of(control));
     }

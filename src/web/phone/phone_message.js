@@ -11,9 +11,9 @@ let store;
 
 /**
  * Its first line tells how the colleague will learn of the message.
- * @param {Api.PhoneCallView} call
+ * @param {{ id: string, number: string }} call a present or a recent one
  * @param {string} number the colleague's
- * @param {(note: string) => void} on_stored
+ * @param {(note: string) => void} [on_stored]
  */
 export async function take_message(call, number, on_stored) {
   set_text(by("phone-outcome"), "");
@@ -34,7 +34,7 @@ export async function take_message(call, number, on_stored) {
     const typed = by("message-number").value;
     const caller = typed === proposed ? call.number : typed;
     await send("POST", "/api/v1/phone/call-back", { call: call.id, number, caller, text: by("message-text").value });
-    on_stored(t(way === "nothing" ? "message_kept" : "call_back_asked", colleague));
+    on_stored?.(t(way === "nothing" ? "message_kept" : "call_back_asked", colleague));
   };
   set_text(by("message-title"), t("message_title", colleague));
   set_text(by("message-way"), t(`message_by_${way}`, colleague));

@@ -6,7 +6,7 @@ import { can, execute, shown } from "./phone_actions.js";
 import { t } from "./phone_language.js";
 import { FORMATS } from "./phone_number_formats.js";
 
-/** @typedef {{ name: string, number: string }} Party */
+/** @typedef {{ name: string, number: string, message?: Api.MessageView | null }} Party */
 /** @typedef {Pick<Api.ColleagueView, "id" | "name" | "number" | "state" | "caller"> & { department?: string, forwarded_to?: string | null, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
 
 const TINTS = 5;
@@ -45,19 +45,22 @@ export function whole_number(uri) {
   return /;ext=/i.test(uri) ? t("number_extension", { number, extension: plain_number(uri) }) : number;
 }
 
+/** The number of a message was typed, so its extension may be one of another company. @param {Party} party */
+const number_of = ({ number, message }) => (message ? whole_number(number) : plain_number(number));
+
 /** @param {Party} party */
-export const who = ({ name, number }) => name || plain_number(number) || t("unknown_number");
+export const who = (party) => party.name || number_of(party) || t("unknown_number");
 
 /** @param {string} text a name, or a `tel:` URI */
 export const name_or_number = (text) => (text.startsWith("tel:") ? plain_number(text) : text);
 
-/** A caller's number, which the page never cuts off. @param {string} uri */
-export const number_label = (uri) => el("span.number", {}, plain_number(uri));
+/** A caller's number, which the page never cuts off. @param {Party} party */
+export const number_label = (party) => el("span.number", {}, number_of(party));
 
 /** The first line of a caller's row: the name and the number. @param {Party} party */
 export function caller_line(party) {
   if (!party.name) return el("b.number", {}, who(party));
-  return el("span.caller", {}, el("b", { title: party.name }, party.name), party.number && number_label(party.number));
+  return el("span.caller", {}, el("b", { title: party.name }, party.name), party.number && number_label(party));
 }
 
 /** @param {Array<string | false | null | undefined>} parts */

@@ -7,7 +7,8 @@ import { fetch_json } from "./phone_api.js";
 import { key_of, listed_keys, result_button } from "./phone_call_backs.js";
 import { day_text, duration_text, explain, t, time_text } from "./phone_language.js";
 import { redraw } from "./phone_layout.js";
-import { changed_rows, update, with_headings } from "./phone_lists.js";
+import { changed_rows, on_button, update, with_headings } from "./phone_lists.js";
+import { take_message } from "./phone_message.js";
 import { name_button } from "./phone_names.js";
 import {
   callable,
@@ -21,7 +22,9 @@ import {
   route_text,
   star,
   star_of,
+  who,
 } from "./phone_people.js";
+import { prompt_number } from "./phone_prompt.js";
 
 /** A node sends this many calls with each change, and the pending ones before them. */
 const RECENT_MAX = 50;
@@ -113,6 +116,14 @@ function is_wanted(call) {
 }
 
 /** @param {Api.RecentCallView} call */
+function message_button(call) {
+  if (call.message || !can("ask_call_back")) return null;
+  const data = { "data-key": "message", "data-do": "message", "data-id": call.id };
+  const names = { title: t("ask_call_back"), "aria-label": `${t("ask_call_back")}, ${who(call)}` };
+  return el("button.icon-button", { type: "button", ...data, ...names }, icon("message"));
+}
+
+/** @param {Api.RecentCallView} call */
 function row(call) {
   const { name, number, result, can_redial } = call;
   const direction = call.is_outgoing ? "outgoing" : "incoming";
@@ -124,7 +135,8 @@ function row(call) {
       el("span.face", { role: "img", "aria-label": t(direction) }, icon(result === "missed" ? result : direction)),
       el("span.lines", {}, caller_line(call), el("span.quiet", {}, about), message_line(call)),
     ]),
-    call.can_reopen ? result_button(call) : null,
+    // A narrow row has no room for both.
+    call.can_reopen ? result_button(call) : message_button(call),
     crm_link(call),
     can_redial && !star_of({ name, number }).id.includes("@") ? name_button(call) : null,
     can_redial ? star({ name, number }) : null,
@@ -146,6 +158,7 @@ export function show() {
   }
   const rows = changed_rows(by("recent-calls"), items, row, ({ name, number }) => [
     can("call"),
+    can("ask_call_back"),
     star_of({ name, number }),
     today,
   ]);
@@ -170,6 +183,14 @@ export function follow_search() {
   redraw(show);
 }
 
+on_button(by("recent-calls"), ({ do: what, id }) => {
+  const call = all_calls().find((one) => one.id === id);
+  if (what !== "message" || !call) return;
+  // A masked number is of no use to the colleague.
+  const caller = { id: call.id, number: number_to_redial(call) ? call.number : "" };
+  const run = (/** @type {string} */ colleague) => take_message(caller, colleague);
+  prompt_number(t("message_whom", { who: who(call) }), [{ label: "ask_call_back", run }]);
+});
 by("recent-earlier").addEventListener("click", () => {
   by("recent-part").focus({ preventScroll: true });
   void read_week();

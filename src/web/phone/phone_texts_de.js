@@ -132,6 +132,7 @@ export const de = {
   call_backs_of_desk: "Für die Zentrale",
   call_back_count: "{count} Anrufe",
   message: "Nachricht",
+  message_whom: "Wer soll {who} zurückrufen?",
   message_title: "Nachricht für {who}",
   message_number: "Nummer für den Rückruf",
   message_text: "Nachricht (optional, bis 200 Zeichen)",

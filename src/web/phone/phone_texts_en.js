@@ -134,6 +134,7 @@ export const en = {
   call_backs_of_desk: "For the front desk",
   call_back_count: "{count} calls",
   message: "Message",
+  message_whom: "Who should call {who} back?",
   message_title: "Message for {who}",
   message_number: "Number to call back",
   message_text: "Message (optional, up to 200 characters)",

@@ -132,6 +132,7 @@ export const ja = {
   call_backs_of_desk: "受付宛て",
   call_back_count: "{count} 回",
   message: "伝言",
+  message_whom: "{who} への折り返しを誰に依頼しますか？",
   message_title: "{who} への伝言",
   message_number: "折り返し先の番号",
   message_text: "伝言（任意、200 文字まで）",
