@@ -163,7 +163,9 @@ class Asterisk(Lab):
             # As in the guide. The Rust tests use the lab without this setting.
             with (server.folder / "etc/manager.conf").open("a") as file:
                 file.write("\n[general](+)\n")
-                file.write("channelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres),EXTTOCALL,QUEUENUM,BLKVM_CHANNEL\n")
+                file.write(
+                    "channelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres),EXTTOCALL,QUEUENUM,BLKVM_CHANNEL\n"
+                )
             server.ask("cli manager reload")
 
     @property
