@@ -162,6 +162,7 @@ def take_people_with_their_mail_addresses(site: NewSite, page: CheckedPage, aste
     asterisk.ask("cli voicemail reload")
     page.activate("#guide-from-extensions")
     page.shows("#extensions-rows", "ada@contoso.test")
+    page.shows("#extensions-rows", "no e-mail: mailboxes share the address")
     page.enter("#extensions-search", "510")
     page.is_legible("guide-extensions")
     page.activate("#extensions-yes")
@@ -184,6 +185,9 @@ def tick_the_front_desk(site: NewSite, page: CheckedPage) -> None:
     page.enter(f"#guide-{PEOPLE}", "")
     page.shows(f"#guide-{PEOPLE}-choices", "Phone 5103 (5103)")
     page.is_legible("guide-desk")
+    page.shows("#guide-desk .says + .says", "Watch all phones")
+    page.shows("#guide-calls-watch")
+    look_at_the_mail_server(page)
     page.activate("#guide-front_desk-save")
     page.shows("#guide-step-desk[data-done]")
     [user] = site.admin("GET", "users?like=5102")["users"]
@@ -199,6 +203,19 @@ def tick_the_front_desk(site: NewSite, page: CheckedPage) -> None:
     page.shows(f"#desk-{PEOPLE}-choices label:has(:checked)", "Phone 5102 (5102)")
     assert page.text(f"#desk-{PEOPLE}-choices").count("5102)") == 1
     page.is_legible("front-desk-people")
+
+
+def look_at_the_mail_server(page: CheckedPage) -> None:
+    """The guide keeps its unsaved ticks meanwhile."""
+    page.activate("#guide-mail")
+    page.shows("#set-mail-port")
+    page.enter("#set-mail-server", "127.0.0.1:2525")
+    page.activate("#set-mail-save")
+    page.shows("[data-key='mail.server'] .problems", 'its port in the field "Port"')
+    page.is_legible("mail-port")
+    page.activate("#set-mail-discard")
+    page.run("history.back()")
+    page.shows(f"#guide-{PEOPLE}-choices label:has(:checked)", "Phone 5102 (5102)")
 
 
 def acceptance_test_names_people(page: CheckedPage) -> None:

@@ -27,6 +27,9 @@ const LISTING_TIMEOUT: Duration = Duration::from_secs(45);
 const PHONES_WITH_MAIL_MAX: usize = 2_000;
 const IMPORT_INSTEAD: &str = "export its extensions as a table, and import that file";
 
+/// By the number of a mailbox: its mail address, or the reason why that is left out.
+type Mails = BTreeMap<String, Result<String, &'static str>>;
+
 impl PhoneCheck {
     /// The default one first.
     pub fn list(&self) -> Vec<PhoneSystemView> {
@@ -52,8 +55,12 @@ impl PhoneCheck {
         let view = |NamedPhone { device, name, number }| {
             let user = in_use.directory.entries_of_device(&device, system.as_deref()).next();
             let used_by = user.map(|user| book.name_of(user.sip).unwrap_or(user.sip).to_owned());
-            let mail = mails.get(&number).cloned().unwrap_or_default();
-            ExtensionView { device, number, name, mail, used_by }
+            let (mail, mail_omitted_because) = match mails.get(&number) {
+                Some(Ok(mail)) => (mail.clone(), String::new()),
+                Some(Err(reason)) => (String::new(), (*reason).to_owned()),
+                None => (String::new(), String::new()),
+            };
+            ExtensionView { device, number, name, mail, mail_omitted_because, used_by }
         };
         Ok(phones.into_iter().map(view).collect())
     }
@@ -99,7 +106,7 @@ pub(super) fn refused(trouble: Trouble) -> NotDone {
 }
 
 /// The phones, and the mail address of each extension. People can be added without one, so a failure to read those is none.
-async fn list_phones_and_mails(link: Cti) -> Result<(Vec<NamedPhone>, BTreeMap<String, String>), Trouble> {
+async fn list_phones_and_mails(link: Cti) -> Result<(Vec<NamedPhone>, Mails), Trouble> {
     let phones = list_phones(link.clone()).await?;
     let mut mailboxes = Vec::new();
     if link.address.system == asterisk::SYSTEM && phones.len() <= PHONES_WITH_MAIL_MAX {
@@ -108,9 +115,8 @@ async fn list_phones_and_mails(link: Cti) -> Result<(Vec<NamedPhone>, BTreeMap<S
     Ok((phones, personal_mails(&mailboxes)))
 }
 
-/// The mail address of each mailbox that can only mean one person, by the mailbox's number. It gives access by single
-/// sign-on, so a doubtful one is left out: one of several, one that mailboxes share, and one of a number in two contexts.
-fn personal_mails(mailboxes: &[(String, String)]) -> BTreeMap<String, String> {
+/// The mail addresses of the mailboxes. One gives access by single sign-on, so it counts only if it can only mean one person.
+fn personal_mails(mailboxes: &[(String, String)]) -> Mails {
     let addresses = |text: &str| -> Vec<String> {
         text.split(['|', ',', ';', ' ']).filter(|one| !one.is_empty()).map(str::to_lowercase).collect()
     };
@@ -122,13 +128,15 @@ fn personal_mails(mailboxes: &[(String, String)]) -> BTreeMap<String, String> {
     }
     let mut mails = BTreeMap::new();
     for (number, text) in mailboxes {
-        if let [mail] = &addresses(text)[..]
-            && mail.contains('@')
-            && uses[mail] == 1
-            && uses[number] == 1
-        {
-            mails.insert(number.clone(), mail.clone());
-        }
+        let mail = match &addresses(text)[..] {
+            [] => continue,
+            _ if uses[number] > 1 => Err("several mailboxes have this number"),
+            [mail] if !mail.contains('@') => Err("the address has no domain"),
+            [mail] if uses[mail] > 1 => Err("mailboxes share the address"),
+            [mail] => Ok(mail.clone()),
+            _ => Err("the mailbox has several addresses"),
+        };
+        mails.insert(number.clone(), mail);
     }
     mails
 }
@@ -222,7 +230,17 @@ mod tests {
             ("107", " eve@x "),
         ];
         let mails = personal_mails(&mailboxes.map(|(number, mail)| (number.to_owned(), mail.to_owned())));
-        let expected = [("101", "anna@x"), ("107", "eve@x")].map(|(number, mail)| (number.to_owned(), mail.to_owned()));
+        let expected = [
+            ("101", Ok("anna@x")),
+            ("102", Err("mailboxes share the address")),
+            ("600", Err("mailboxes share the address")),
+            ("103", Err("the mailbox has several addresses")),
+            ("104", Err("mailboxes share the address")),
+            ("105", Err("several mailboxes have this number")),
+            ("106", Err("the address has no domain")),
+            ("107", Ok("eve@x")),
+        ];
+        let expected = expected.map(|(number, mail)| (number.to_owned(), mail.map(str::to_owned)));
         assert_eq!(mails, BTreeMap::from(expected));
     }
 }

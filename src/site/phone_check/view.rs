@@ -29,8 +29,10 @@ pub struct ExtensionView {
     pub number: String,
     /// Empty: the phone system has none.
     pub name: String,
-    /// The mail address of its mailbox at Asterisk. Empty: there is none, or several mailboxes share it.
+    /// The mail address of its mailbox at Asterisk. Empty: there is none, or it is left out.
     pub mail: String,
+    /// Why that address is left out, in English. Empty: it is not.
+    pub mail_omitted_because: String,
     /// The name or address of a user who has this phone already.
     #[schema(required)]
     pub used_by: Option<String>,

@@ -54,10 +54,11 @@ function show_counts() {
 
 /** @param {Api.ExtensionView} extension */
 function row(extension) {
-  const { name, number, mail, used_by } = extension;
+  const { name, number, mail, mail_omitted_because, used_by } = extension;
   const box = el("input", { type: "checkbox", checked: chosen.has(extension), disabled: !is_free(extension) });
   box.addEventListener("change", () => choose([extension], !chosen.has(extension)));
-  const more = el("span.quiet", {}, used_by === null ? mail : `used by ${address(used_by)}`);
+  const about_mail = mail_omitted_because ? `no e-mail: ${mail_omitted_because}` : mail;
+  const more = el("span.quiet", {}, used_by === null ? about_mail : `used by ${address(used_by)}`);
   return el("li", {}, el("label", {}, box, el("b", {}, number), el("span", {}, name || "No name"), more));
 }
 

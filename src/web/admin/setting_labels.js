@@ -76,8 +76,8 @@ export const SECTIONS = {
     guide: "docs/reference/configuration.md#web_services",
   },
   mail: {
-    title: "Mail alerts",
-    about: "Sends a mail when a problem begins and when it ends.",
+    title: "Mail",
+    about: "Sends callers' messages to colleagues, and an alert when a problem begins and when it ends.",
     guide: "docs/operate/monitoring.md#alerts-by-mail",
   },
   history: {
@@ -244,16 +244,17 @@ const USUAL = {
   "web_services.proxy_password_file": ["Password"],
   "web_services.no_proxy": ["Reached directly", "Hosts and domains, such as `contoso.com`."],
   "mail.server": ["Mail server", "Such as `mail.contoso.com`. If empty, no mail is sent."],
+  "mail.port": ["Port", "If empty, the usual one for the encryption."],
   "mail.security": ["Encryption", ""],
   "mail.user": ["Account", "Only if the server requires one."],
   "mail.password_file": ["Password"],
   "mail.from": ["Sender", "Such as `lyncpin@contoso.com`."],
-  "mail.to": ["Recipients", ""],
+  "mail.to": ["Recipients", "They get the alerts. A message goes to the colleague's address under Users."],
   "mail.tenant": ["Directory (tenant) ID", "Only for Microsoft 365. The password is then the client secret."],
   "mail.client_id": ["Application (client) ID", "Only for Microsoft 365."],
   "calls.watch": [
     "Watch all phones",
-    "Otherwise only those of people who are signed in to the phone page. The front desk needs it for the call-backs of groups.",
+    "Otherwise only those of people who are signed in to the phone page. The front desk needs it for the call-backs of groups, and to settle a message when any colleague calls back.",
   ],
   "calls.watch_contact_centre": ["Also at PureConnect", "This logs its users in, so they may get ACD calls."],
   "calls.list": [

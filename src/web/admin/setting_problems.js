@@ -28,6 +28,8 @@ function text_at_field(problem, input) {
     if (severity === "fault" && input.closest(".host-and-port"))
       return "Enter a host name or an IP address. The port is a number up to 65535.";
   }
+  const has_port = input instanceof HTMLInputElement && /^([^:]+|\[.+\]):\d+$/.test(input.value.trim());
+  if (key === "mail.server" && has_port) return 'Enter only the host here, and its port in the field "Port".';
   if (!["missing", "no_credentials", "no_certificate"].includes(rule)) return reason_and_remedy(problem);
   return input?.matches("[type=file]") ? `${sentence(allowed)} Choose the file.` : "Fill in this field.";
 }
