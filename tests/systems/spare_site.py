@@ -174,7 +174,9 @@ class SpareOffice(Office):
         listing = ["ss", "-Htnp", "state", "established", "dst", f"{server.host}:5040"]
         [link] = [line for line in subprocess.check_output(listing, text=True).splitlines() if owner in line]
         port = link.split()[2].rpartition(":")[2]
-        rules = f"ip daddr {server.host} tcp dport 5040 tcp flags syn drop; tcp sport {port} drop; tcp dport {port} drop;"
+        rules = (
+            f"ip daddr {server.host} tcp dport 5040 tcp flags syn drop; tcp sport {port} drop; tcp dport {port} drop;"
+        )
         table = f"table ip cut {{ chain input {{ type filter hook input priority 0; {rules} }}; }}"
         subprocess.run(["nft", "--file", "-"], input=table + "\n", text=True, check=True)
         try:

@@ -6,7 +6,7 @@ from typing import Any
 from cases import answers, hangs_up, is_reported
 from lync import EVERY_S
 from office import Office, shows
-from phone_systems import A, B, C, D, Cisco, Genesys, TwoServers
+from phone_systems import A, B, C, Cisco, D, Genesys, TwoServers
 from rig import NotYet, until
 
 LINKS = "pbx", "second"
