@@ -606,6 +606,7 @@ class Steps:
         anna = self.answer_customer("Anna Sommer")
         page.use("[data-do=transfer]", ALT + "t")
         page.paste("798")
+        page.shows("#number-found", "798")
         page.use("[value=transfer_now]")
         page.shows("[data-state=incoming]", "is back from parking")
         page.check("back-from-parking")

@@ -13,6 +13,7 @@ use tokio::time::sleep;
 use super::{all_sign_in, identities};
 use crate::support::pair::{PATIENCE, Pair, account, device, run, until};
 use crate::support::voters::Phones;
+use crate::support::wait::{accept_if, until_async};
 
 const USERS: usize = 8;
 /// A node repeats its standby monitors and trials twice in this time.
@@ -98,6 +99,16 @@ impl Site {
             self.control(Request::Ring { device: device(n), from: Some("+14165550199".into()) }).await;
             assert!(user.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.is_some(), "{}", user.name());
         }
+    }
+
+    /// Waits until the two links have these numbers of sessions or monitors, at both nodes together.
+    async fn until_links_have(&self, member: &str, wanted: [usize; 2]) {
+        let probe = async || {
+            let nodes = [self.pair.ctl(1, &["links"]).await.1, self.pair.ctl(2, &["links"]).await.1];
+            let sum = |link: usize| nodes.iter().filter_map(|links| links[link][member].as_u64()).sum::<u64>() as usize;
+            accept_if([sum(0), sum(1)], |counts| *counts == wanted)
+        };
+        until_async(format!("the links have {wanted:?} {member}"), probe).await;
     }
 
     async fn count(&self, is_meant: fn(&Service) -> bool) -> usize {
@@ -200,7 +211,7 @@ fn phones_that_one_server_does_not_serve_use_the_other_which_must_not_be_restart
     for habit in ["links_without_licences", "links_without_phones"] {
         run(async {
             let site = Site::with_habits(true, json!({ habit: ["pbx1"] })).await;
-            site.pair.until_ctl(1, &["links"], |links| links[0]["sessions"] == 0).await;
+            site.until_links_have("sessions", [0, USERS]).await;
             let forbids = format!("Restart no server of the phone system yet: {USERS} standby monitors to go");
             site.pair.until_ctl(1, &["status"], |status| status.to_string().contains(&forbids)).await;
             // The standby's monitors have their answers by now, and these do not change the verdict.
@@ -218,18 +229,17 @@ fn phones_that_one_server_does_not_serve_use_the_other_which_must_not_be_restart
 fn an_unplugged_phone_causes_no_requests_and_is_found_at_whichever_server_it_returns() {
     run(async {
         let site = Site::with_habits(false, json!({ "links_without_phones": ["pbx1", "pbx2"] })).await;
-        let is_tried = |links: &Value| links[0]["monitors"] == USERS && links[1]["monitors"] == USERS;
-        site.pair.until_ctl(1, &["links"], is_tried).await;
+        site.until_links_have("monitors", [USERS, USERS]).await;
         let is_about_monitor =
             |service: &Service| matches!(service, Service::MonitorStart { .. } | Service::MonitorStop { .. });
         sleep(TWO_RENEWALS).await;
         assert_eq!(site.count(is_about_monitor).await, 2 * USERS);
-        assert_eq!(site.pair.ctl(1, &["links"]).await.1[0]["sessions"], USERS / 2);
+        site.until_links_have("sessions", [USERS / 2, USERS / 2]).await;
         assert_eq!(site.pair.ctl(1, &["status"]).await.1["health"]["headline"], "All is well");
 
         site.restart("pbx2", json!({ "links_without_phones": ["pbx1"] })).await;
-        site.pair.until_ctl(1, &["links"], |links| links[0]["sessions"] == 0).await;
+        site.until_links_have("sessions", [0, USERS]).await;
         site.calls_are_shown().await;
-        site.pair.until_ctl(1, &["links"], |links| links[0]["monitors"] == 0).await;
+        site.until_links_have("monitors", [0, USERS]).await;
     });
 }

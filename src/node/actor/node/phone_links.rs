@@ -82,6 +82,11 @@ struct Place {
 }
 
 impl Place {
+    /// Whether any server has answered about the phone.
+    fn is_reported(&self) -> bool {
+        self.presence != [Presence::Unknown; LINKS_MAX]
+    }
+
     fn users(&self) -> impl Iterator<Item = Arc<LinkUse>> {
         self.sessions.iter().filter_map(Weak::upgrade)
     }
@@ -118,9 +123,16 @@ impl PhoneLinks {
     /// The link for a phone that a session or a monitor of this node has already. A further session shares that monitor.
     pub fn known_link(&self, device: &str) -> Option<&Arc<LinkEntry>> {
         let servers = self.servers();
-        let mut in_use = Vec::from_iter(self.places.lock().all.get(device)?.users().map(|user| user.link));
-        in_use.retain(|link| servers[*link].answers());
-        self.choose(device, in_use.first().map_or(Seeker::New, |link| Seeker::Running(*link)), 0)
+        let seeker = {
+            let places = self.places.lock();
+            let place = places.all.get(device)?;
+            match place.users().find(|user| servers[user.link].answers()) {
+                Some(user) => Seeker::Running(user.link),
+                None if place.is_reported() => Seeker::New,
+                None => return None,
+            }
+        };
+        self.choose(device, seeker, 0)
     }
 
     /// See [`server_choice::choose`]. `turn` must be the same for each choice about one phone, so that a session finds the
@@ -222,7 +234,7 @@ impl PhoneLinks {
             if review.misplaced.drain(..).count() > 0 && !std::mem::replace(&mut place.is_due, true) {
                 due.push_back(device.clone());
             }
-            place.users().next().is_some() || place.presence != [Presence::Unknown; LINKS_MAX]
+            place.users().next().is_some() || place.is_reported()
         });
         review.trials
     }

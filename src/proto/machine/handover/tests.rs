@@ -136,11 +136,11 @@ fn moves(is_up: impl Fn(usize, u64) -> bool) -> usize {
 }
 
 #[test]
-fn links_that_flap_do_not_make_a_session_flap() {
+fn a_session_follows_links_that_flap_only_if_they_stay_up_for_seconds() {
     let one_flaps = |half_ms: u64| moves(|node, at| node == 1 || (at / half_ms) % 2 == 1);
     assert_eq!([500, 2_000, 20_000].map(one_flaps), [0, 1, 1]);
     let in_turn = |half_ms: u64| moves(|node, at| (at / half_ms) % 2 != node as u64);
-    assert_eq!([500, 2_000, 5_000, 20_000].map(in_turn), [0, 1, 3, 7], "of 1,200, 300, 120 and 30 changes");
+    assert_eq!([500, 2_000, 5_000, 20_000].map(in_turn), [0, 1, 120, 30], "of 1,200, 300, 120 and 30 changes");
     let together = |half_ms: u64| moves(|_, at| (at / half_ms) % 2 == 1);
     assert_eq!([500, 2_000, 20_000].map(together), [0, 0, 0]);
 }
