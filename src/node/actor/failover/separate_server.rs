@@ -1,5 +1,5 @@
 //! The loss of a server whose calls no other server shows, such as one of two Asterisks. Its phones return as soon as it
-//! runs again, so its link connects about once a second, without a back-off.
+//! runs again, so the back-off of its link begins again each second.
 //!
 //! | the other node | what happens |
 //! |---|---|

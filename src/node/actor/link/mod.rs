@@ -315,7 +315,7 @@ impl LinkActor {
             Trouble::LoginRefused(refusal) => {
                 tracing::error!(link = %self.config.name, trouble = %failure, "link down: {}", refusal.remedy());
             }
-            // Such a link tries each second, and its loss is in the log already.
+            // Such a link tries several times a second, and its loss is in the log already.
             _ if self.entry.as_ref().is_some_and(|entry| entry.is_separate_server() && entry.is_given_up()) => {}
             _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
         }
