@@ -13,8 +13,10 @@ use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::UserList;
 use lyncpin_users::identity::{
     Answer, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, WithoutRow, compare,
+    remove_misplaced_ids,
 };
 use lyncpin_users::waiting::Mask;
+use tracing::warn;
 
 use super::listing::Listing;
 use super::machine::{AWAY_MS_MAX, AddressRecord, Holder, State};
@@ -37,7 +39,12 @@ pub(super) fn follow(
         let similar = Resemblances::new(people.iter().map(|person| person.description.clone()).enumerate());
         listing = Listing::read(list, mask, &draft.records, Some(&similar));
     }
-    let rows = unsettled_rows(&listing, &people, &settled, context);
+    let mut rows = unsettled_rows(&listing, &people, &settled, context);
+    let misplaced = remove_misplaced_ids(&people, &mut rows);
+    if let Some(first) = misplaced.first() {
+        let (user, rows) = (rows[*first].address.as_str(), misplaced.len());
+        warn!(user, rows, "employee ids have slipped into other people's rows, and are ignored; correct that column");
+    }
     let listed_count = draft.records.values().filter(|record| record.holder.state == State::Listed).count();
     let extent = Extent { people_count: listed_count.max(context.file.people_count), ..context.file };
     let mut comparison = compare(&people, &rows, extent);

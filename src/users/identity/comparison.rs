@@ -310,6 +310,10 @@ impl<'m> Matching<'m> {
 fn key_of(person: &Person, rows: &Rows) -> Option<Key> {
     let (before, now) = (&person.description, &rows.description);
     let key = before.shared_key(now)?;
+    // A leaver's id may have slipped into the row of a colleague who is not among the compared people.
+    if key == Key::EmployeeId && rows.are_established {
+        return (before.likeness(now) > 0 && !before.has_entirely_other_name(now)).then_some(key);
+    }
     // A leaver must not become a namesake, or a colleague with the same mailbox, who was in the list before.
     let may_be_colleague = rows.are_established && !(before.shares_name(now) && before.likeness(now) > 1);
     (matches!(key, Key::EmployeeId | Key::Address) || !may_be_colleague).then_some(key)

@@ -120,7 +120,7 @@ impl Description {
         self.names.windows(2).any(|pair| !is_similar_name(&pair[0], &pair[1]))
     }
 
-    fn is_contradicted_by(&self, row: &Self) -> bool {
+    pub(super) fn is_contradicted_by(&self, row: &Self) -> bool {
         self.differs_in_name(row)
             || self.differs_in_address(row)
             || self.differs_in_mail(row)

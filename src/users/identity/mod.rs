@@ -6,6 +6,7 @@
 mod comparison;
 mod description;
 mod kind;
+mod misplaced;
 mod question;
 mod view;
 
@@ -15,6 +16,7 @@ use lyncpin_admin::NotDone;
 pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake, WithoutRow, compare};
 pub use self::description::{Description, Key, Resemblances};
 pub use self::kind::Kind;
+pub use self::misplaced::remove_misplaced_ids;
 pub use self::question::{Answer, AnswerError, Answers, Question, WaitingRows};
 pub(crate) use self::view::first_names;
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};

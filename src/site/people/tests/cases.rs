@@ -286,3 +286,60 @@ async fn a_successor_with_a_failed_formula_inherits_no_phone() {
         assert_eq!(people.users_at("5101"), []);
     }
 }
+
+#[tokio::test]
+async fn ids_that_slip_into_other_rows_give_no_account_another_phone() {
+    const NAMES: [&str; 4] = ["anna", "bert", "carl", "dora"];
+    // The id 0 stands for no row.
+    let table = |ids: [usize; 4]| {
+        let mut lines = vec!["sip,line,device,name,employee_id\n".to_owned()];
+        for (n, name) in NAMES.iter().enumerate().filter(|(n, _)| ids[*n] != 0) {
+            lines.push(format!("{name}@x.test,tel:510{n},510{n},{name},{}\n", ids[n]));
+        }
+        lines.concat()
+    };
+    for source in [Source::File, Source::Entered] {
+        for (accounts, ids) in [
+            (0..3, [2, 1, 3, 0]),
+            (0..3, [2, 3, 1, 0]),
+            (0..3, [1, 0, 2, 0]),
+            (0..3, [0, 1, 2, 3]),
+            (0..3, [2, 3, 4, 1]),
+            (1..2, [2, 1, 3, 0]),
+            (1..2, [1, 0, 2, 0]),
+        ] {
+            let people = People::in_memory().await;
+            people.publish(source, &table([1, 2, 3, 0])).await;
+            for n in accounts.clone() {
+                people.add_account(NAMES[n], &format!("510{n}")).await;
+            }
+            if source == Source::Entered {
+                let problems = people.preview(&table(ids), true, &Answers::default()).view.problems;
+                assert!(problems.iter().any(|one| one.says.contains("id is ignored")), "{ids:?} {problems:?}");
+            }
+            for round in 0..3 {
+                people.publish(source, &table(ids)).await;
+                for n in accounts.clone() {
+                    let own = if ids[n] == 0 { String::new() } else { format!("510{n}") };
+                    assert_eq!(people.phones_of(NAMES[n]).concat(), own, "{source:?} {ids:?} {round}");
+                }
+                assert_eq!(people.asked().await, 0, "{source:?} {ids:?}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_marriage_a_new_address_and_a_namesake_keep_their_ids() {
+    let table = |rows: &str| format!("Employee ID,Name,Extension,E-Mail\n{rows}\n");
+    for (next, phone) in [
+        ("1,Anna Roth,5101,roth2@x.test\n2,Anna Roth,5102,roth@x.test", "5101"),
+        ("1,Anna Roth,5101,roth@x.test", "5101"),
+        ("1,Anna Berg,5102,roth@x.test\n2,Anna Roth,5101,berg@x.test", "5102"),
+        ("1,Anna Lind,5101,lind@x.test\n3,Anna Berg,5103,berg@x.test", "5101"),
+    ] {
+        let people = imported(&table("1,Anna Berg,5101,berg@x.test\n2,Anna Roth,5102,roth@x.test")).await;
+        people.publish(Source::Entered, &table(next)).await;
+        assert_eq!(people.phones_of("anna"), [phone], "{next}");
+    }
+}

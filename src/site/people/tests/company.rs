@@ -15,6 +15,8 @@ pub struct Employee {
     pub has_left: bool,
     /// The present export lacks this person by mistake.
     pub is_omitted: bool,
+    /// The person whose id has slipped into this person's rows.
+    pub id_of: Option<usize>,
 }
 
 impl Employee {
@@ -118,6 +120,24 @@ impl Company {
         self.staff[one].desks = std::mem::replace(&mut self.staff[other].desks, desks);
     }
 
+    /// The people who have an enabled row.
+    pub fn exported(&self) -> Vec<usize> {
+        (0..self.staff.len()).filter(|id| !self.rows(*id).is_empty()).collect()
+    }
+
+    fn shown_id(&self, id: usize) -> usize {
+        self.staff[id].id_of.unwrap_or(id)
+    }
+
+    /// Gives each of these people the id of the one before, and the first one that of the last.
+    pub fn rotate_ids(&mut self, people: &[usize]) {
+        let mut ids = Vec::from_iter(people.iter().map(|id| self.shown_id(*id)));
+        ids.rotate_right(1);
+        for (person, id) in people.iter().zip(ids) {
+            self.staff[*person].id_of = Some(id);
+        }
+    }
+
     /// The rows that entitle a person to a phone.
     pub fn rows(&self, id: usize) -> Vec<Row> {
         let one = &self.staff[id];
@@ -198,7 +218,7 @@ impl Company {
         if self.layout.source == Source::ActiveDirectory {
             cells.push(("title", id.to_string()));
         } else if self.layout.has_id {
-            cells.push(("Employee ID", format!("E{}", id + 1)));
+            cells.push(("Employee ID", format!("E{}", self.shown_id(id) + 1)));
         }
         if self.layout.marks_leavers {
             cells.push(("accountEnabled", (!self.staff[id].has_left).to_string()));

@@ -28,6 +28,8 @@ pub enum Event {
     ColumnAndSuccessor,
     /// A users file or a directory is connected, and the imported entries are not removed.
     SecondSource,
+    /// A spreadsheet has a mistake, and a person may leave.
+    Accident,
 }
 
 pub type History = Vec<(Event, Company)>;
@@ -69,7 +71,32 @@ pub fn draw(seed: u64) -> History {
             break;
         }
     }
+    misplace_ids(dice, &mut history);
     history
+}
+
+/// Two ids are exchanged, and then the first person leaves and the column slips. A script publishes each table twice.
+fn misplace_ids(dice: &mut Dice, history: &mut History) {
+    let mut next = history[history.len() - 1].1.clone();
+    let (layout, people) = (next.layout, next.exported());
+    // Without addresses, namesakes who exchange their ids look as if they had exchanged their desks.
+    if layout.source == Source::ActiveDirectory || !(layout.has_address || layout.has_mail) || people.len() < 2 {
+        return;
+    }
+    next.layout.has_id = true;
+    history.push((Event::People, next.clone()));
+
+    next.rotate_ids(&[people[0], dice.pick(&people[1..])]);
+    history.extend([(Event::Accident, next.clone()), (Event::Accident, next.clone())]);
+
+    // One of two namesakes with the other's id looks as if the other had taken over the address and the desk.
+    let name = |id: usize| next.rows(id).remove(0).name;
+    if people.len() == 2 && name(people[0]).is_some() && name(people[0]) == name(people[1]) {
+        return;
+    }
+    next.rotate_ids(&people);
+    next.staff[people[0]].has_left = true;
+    history.extend([(Event::Accident, next.clone()), (Event::Accident, next)]);
 }
 
 fn draw_source(dice: &mut Dice) -> Source {
@@ -217,7 +244,7 @@ fn change_person(dice: &mut Dice, company: &mut Company) {
 
 /// Whether the keys tell the truth: no person has another one's key, or returns to a key that they have lost.
 fn is_decidable(history: &History, next: &Company) -> bool {
-    let exported = Vec::from_iter((0..next.staff.len()).filter(|id| !next.rows(*id).is_empty()));
+    let exported = next.exported();
     for known in 0..next.staff.len() {
         let mut exports = Vec::from_iter(history.iter().map(|(_, company)| company));
         exports.retain(|company| known < company.staff.len() && !company.rows(known).is_empty());

@@ -7,12 +7,13 @@ use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_proto::text::plural::counted;
 
 use super::plan::{PresentList, key};
 use crate::files::{ImportedRow, is_generated, unused_address};
 use crate::identity::{
     Answer, Comparison, Description, Extent, Key, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow,
-    compare,
+    compare, remove_misplaced_ids,
 };
 use crate::source_rows::SourceRow;
 
@@ -78,6 +79,8 @@ pub(super) struct Sides {
     /// For each group, the positions of its rows in the file.
     positions: Vec<Vec<usize>>,
     pub extent: Extent,
+    /// The lines of the file whose ids are ignored, because they are misplaced.
+    pub misplaced_lines: BTreeSet<Option<usize>>,
 }
 
 /// An export of the list has the generated addresses, and then they count like others.
@@ -164,7 +167,6 @@ impl Sides {
             return sides;
         }
 
-        let rows = &*rows;
         // Only the changed rows and the listed people that resemble each other take part in the comparison.
         let index = LazyCell::new(|| Resemblances::new(groups.iter().map(|group| describe(rows, group)).enumerate()));
         let mut similar = BTreeSet::new();
@@ -210,7 +212,23 @@ impl Sides {
             }
             person.description.add(&describe_entry(entry));
         }
-        Self { people: people.into_values().collect(), ..sides }
+        sides.people = people.into_values().collect();
+        for group in remove_misplaced_ids(&sides.people, &mut sides.groups) {
+            for at in &sides.positions[group] {
+                rows[*at].employee_id = None;
+                sides.misplaced_lines.insert(rows[*at].line);
+            }
+        }
+        sides
+    }
+
+    pub fn misplaced_ids_warning(&self) -> Option<Problem> {
+        let warning = Problem::warning("id_misplaced", "employee_id")
+            .at(*self.misplaced_lines.first()?)
+            .value(counted(self.misplaced_lines.len(), "row"))
+            .allowed("an id is ignored if it has slipped into another person's row, first in this one")
+            .remedy("give each person their own id again; the column must not count the rows, or be sorted alone");
+        Some(warning)
     }
 
     /// Continues the comparison that has raised these questions.

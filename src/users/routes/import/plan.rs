@@ -144,13 +144,15 @@ impl Plan {
         let results = sides.compare(&rows, answered);
         let valid = rows.iter().filter(|row| !row.is_disabled && !row.lacks_phone()).count();
         problems.extend(sides.moves_by_name(&results, &rows));
-        let extent = sides.extent;
+        problems.extend(sides.misplaced_ids_warning());
+        let (extent, misplaced_lines) = (sides.extent, mem::take(&mut sides.misplaced_lines));
         let identities = sides.apply(results, &mut rows);
 
         let mut employee_ids: EmployeeIds = identities.replaced.iter().map(|user| (*user, None)).collect();
         for row in &mut rows {
-            if let Some(id) = row.employee_id.take() {
-                employee_ids.insert(key(&row.user), Some(id));
+            // The person's former id ends too. Otherwise the same table would be a stranger's row the next time.
+            if row.employee_id.is_some() || misplaced_lines.contains(&row.line) {
+                employee_ids.insert(key(&row.user), row.employee_id.take());
             }
         }
 
