@@ -10,7 +10,6 @@ use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{Appearance, Directory, user_hash};
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Person};
-use lyncpin_proto::text::plural::counted;
 use serde::{Deserialize, Serialize};
 
 use super::columns::SIP;
@@ -19,12 +18,15 @@ use super::csv;
 use super::import_columns::{ColumnChoice, ImportTable};
 use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, problem_of, whole};
 use super::row::{Absent, Place, Row};
+use super::skipped;
 use super::spreadsheet::is_error_value;
 use crate::identity::Description;
 use crate::view::ImportColumnView;
 
 /// Names of the row with which a spreadsheet ends a table.
 const TOTALS: [&str; 6] = ["total", "grand total", "sum", "summe", "gesamt", "合計"];
+/// Replaces a phone that cannot be used. Earlier versions skip such a row too, if it waits for an answer.
+const NO_VALUE: &str = "#N/A";
 
 /// The content of a file of users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -48,7 +50,7 @@ pub struct ImportedRow {
 }
 
 impl ImportedRow {
-    /// Whether a formula has failed to find the phone. The row then only shows that its person has not left.
+    /// Whether the phone cannot be used. The row then only shows that its person has not left.
     pub(crate) fn lacks_phone(&self) -> bool {
         is_error_value(&self.user.appearance.device)
     }
@@ -94,7 +96,7 @@ pub(crate) fn import_rows(
         let warning = found.table.field(SIP).is_none().then(without_addresses);
         let phones = found.phones(rules.plan);
         let (mut rows, mut problems) = csv::read_rows(found.table, phones, text, file, rows_max, problems_max);
-        // The formula that has failed for a phone often fills further cells.
+        // The formula that has failed for a phone often fills the cells from which an address is made.
         for row in rows.iter_mut().filter(|row| is_error_value(&row.appearance.device)) {
             for cell in [&mut row.appearance.sip, &mut row.person.name, &mut row.person.mail] {
                 if is_error_value(cell) {
@@ -171,14 +173,9 @@ fn valid_rows(
         return refused("too_many_users", allowed, "raise [users] users_max (up to 200000), or import fewer users");
     }
 
-    let has_address = |row: &Row| row.appearance.faults().all(|fault| fault.field() != Some("sip"));
-    let phoneless =
-        Vec::from_iter(rows.extract_if(.., |row| is_error_value(&row.appearance.device) && has_address(row)));
-    if let Some(first) = phoneless.first() {
-        let warning = Problem::warning("no_value", "").value(counted(phoneless.len(), "row"));
-        let warning = warning.allowed("rows whose phone is an error such as #N/A are skipped, first this one");
-        let remedy = "a listed person keeps the present phone; to take it away, empty the cell and replace the list";
-        problems.push(first.locate(warning.remedy(remedy), Some("device")));
+    let mut phoneless = skipped::take(&mut rows, &mut problems);
+    for row in &mut phoneless {
+        NO_VALUE.clone_into(&mut row.appearance.device);
     }
 
     rows.retain(|row| {
@@ -219,17 +216,7 @@ fn faults_of_row(row: &Row) -> Vec<Problem> {
         let fault = Problem::fault("total_row", "").value(&row.person.name).allowed("this row is a sum, not a person");
         return vec![row.locate(fault.remedy("remove it"), Some("name"))];
     }
-    let mut faults = row.faults();
-    let damage = row.damaged_device();
-    // A line that is made from the phone only repeats its fault.
-    if row.absent.line && (damage.is_some() || row.appearance.device.is_empty()) {
-        faults.retain(|fault| fault.key != "line");
-    }
-    if faults.is_empty() {
-        // `4.93E+11` must not replace a phone that works.
-        faults.extend(damage.map(|problem| Problem { severity: Severity::Fault, ..problem }));
-    }
-    faults
+    row.faults()
 }
 
 /// An empty text means the same as none.
@@ -262,7 +249,10 @@ mod tests {
                     carol@contoso.com;\"tel:+1425;ext=5103\";5103\ndave@contoso.com;1,42556E+11;5104\n\
                     alice@contoso.com;tel:5101;5101\nerin@contoso.com;tel:5105;\n";
         let (problems, users) = read("users.csv", text, 100);
-        assert_eq!(problems, ["3 sip sip_address", "5 line line_uri", "6 entry user_twice", "7 entry no_phone"]);
+        assert_eq!(
+            problems,
+            ["3 sip sip_address", "5 entry rows_skipped", "5 line line_uri", "6 entry user_twice", "7 entry no_phone"]
+        );
         assert_eq!(users, ["alice@contoso.com", "carol@contoso.com"]);
     }
 

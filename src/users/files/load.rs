@@ -13,7 +13,7 @@ use super::columns::in_code_page;
 use super::file_users::FileUsers;
 use super::row::{Offset, Row};
 use super::table::empty_file;
-use super::{csv, user_tables};
+use super::{csv, skipped, user_tables};
 
 /// The setting that names the users file.
 pub(super) const KEY: &str = "users.file";
@@ -35,18 +35,36 @@ pub struct Loaded {
 /// key. Blocks while it reads the file. After an `Err` the caller keeps its present user list, or does not
 /// start.
 pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
-    load_within(config, lines, Room::now())
+    load_after(config, lines, &FileUsers::default)
 }
 
-/// Loads the users like [`load`]. A file whose users do not fit into `room` is a fault.
-pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<Loaded, Vec<Problem>> {
+/// Loads the users like [`load`]. If a row's phone cannot be used, its person keeps the entries in `previous`.
+pub fn load_after(config: &Config, lines: &Lines, previous: &dyn Fn() -> FileUsers) -> Result<Loaded, Vec<Problem>> {
+    load_within(config, lines, Room::now(), previous)
+}
+
+/// Loads the users like [`load_after`]. A file whose users do not fit into `room` is a fault.
+pub(super) fn load_within(
+    config: &Config,
+    lines: &Lines,
+    room: Room,
+    previous: &dyn Fn() -> FileUsers,
+) -> Result<Loaded, Vec<Problem>> {
     let users_max = config.users.users_max;
     let mut rows = Row::from_tables(&config.user, None, lines, Offset::default());
     let mut faults = Vec::new();
     let mut warnings = Vec::new();
     if let Some(path) = &config.users.file {
         let rows_max = (users_max + 1).saturating_sub(rows.len());
-        let (mut more, problems) = from_file(path, config.users.file_bytes_max, rows_max, room);
+        let (mut more, mut problems) = from_file(path, config.users.file_bytes_max, rows_max, room);
+        let mut skipped = Vec::new();
+        // A file with too many rows is not read to its end, so it must remain too long.
+        if more.len() < rows_max {
+            if more.iter().all(|row| row.unusable_phone().is_some()) {
+                problems.extend(more.drain(..).filter_map(|row| row.unusable_phone()).take(FAULTS_MAX));
+            }
+            skipped = skipped::take(&mut more, &mut problems);
+        }
         let mut size = ListSize::default();
         for row in &more {
             size.add_user(&row.appearance, &row.person);
@@ -55,6 +73,9 @@ pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<
         // The rows of the file are many, and are not copied.
         more.splice(..0, rows);
         rows = more;
+        if !skipped.is_empty() {
+            skipped::keep_entries(&mut rows, &skipped, &previous());
+        }
         (faults, warnings) = problems.into_iter().partition(Problem::is_fault);
     }
 
@@ -334,13 +355,7 @@ mod tests {
         text.extend(b"sip:alice@contoso.com,tel:+14255550101;ext=5101,5101,true\nsip:\xff@c.com,tel:1,1,1\n");
         assert_eq!(
             problems("users.csv", &text),
-            [
-                "2:4 licensed csv_licensed",
-                "3:2 line line_uri",
-                "4:1 sip sip_address",
-                "4:2 line line_uri",
-                "6:1 sip csv_text"
-            ]
+            ["2:4 licensed csv_licensed", "4:1 sip sip_address", "4:2 line line_uri", "6:1 sip csv_text"]
         );
         let twice = "sip,line,device\nsip:alice@contoso.com,tel:+14255550101;ext=5101,5101\nb,tel:1,1\n";
         assert_eq!(
@@ -455,7 +470,8 @@ mod tests {
             |(n, device): (usize, &&str)| format!("sip:u{n}@contoso.com,tel:+1425555010{n};ext=0512,{device}\r\n");
         let text = format!("sip,line,device\r\n\r\n{}", rows.iter().enumerate().map(row).collect::<String>());
         let changed = |line: usize| format!("{line}:3 device number_changed");
-        let expected = [changed(3), changed(4), changed(5), "6:3 device no_value".to_owned(), changed(8)];
+        let skipped = "3: entry rows_skipped".to_owned();
+        let expected = [skipped, changed(3), changed(4), changed(5), "6:3 device no_value".to_owned(), changed(8)];
         assert_eq!(problems("users.csv", &text), expected);
         let (_folder, config) = with_file("users.csv", &text);
         let loaded = load(&config, &Lines::default()).expect("no fault");
@@ -463,12 +479,35 @@ mod tests {
             loaded.users.directory.appearance("sip:u4@contoso.com", None).map(|user| user.device),
             Ok("5105".to_owned())
         );
-        let warning = loaded.warnings[0].to_string();
+        let warning = loaded.warnings[1].to_string();
         assert!(
             warning.contains("the spreadsheet shortened a long number")
                 && warning.contains("format the column as text"),
             "{warning}"
         );
+    }
+
+    #[test]
+    fn a_row_with_an_unusable_phone_keeps_its_person_and_no_leaver() {
+        let read = |rows: &str, previous: &FileUsers| {
+            let (_folder, config) = with_file("users.csv", format!("sip,line,device,name\n{rows}"));
+            load_after(&config, &Lines::default(), &|| previous.clone()).map(|loaded| loaded.users)
+        };
+        let carl = "c@x.test,tel:3,3,Carl\n";
+        let previous = read(&format!("a@x.test,tel:1,1,Anna\nb@x.test,tel:2,2,Bert\n{carl}"), &FileUsers::default());
+        let previous = previous.expect("good");
+        for (row, expected) in [
+            ("a@x.test,tel:1,#N/A,Anna", vec!["3", "1"]),
+            ("a@x.test,#N/A,#N/A,#N/A", vec!["3", "1"]),
+            ("a@x.test,TBD,TBD,Anna", vec!["3", "1"]),
+            ("a@x.test,tel:1,1,Anna\na@x.test,TBD,TBD,Anna", vec!["1", "3"]),
+            ("a@x.test,TBD,TBD,Successor", vec!["3"]),
+            ("d@x.test,TBD,TBD,Dirk", vec!["3"]),
+        ] {
+            let users = read(&format!("{row}\n{carl}"), &previous).expect("usable");
+            assert_eq!(Vec::from_iter(users.directory.iter().skip(1).map(|entry| entry.device)), expected, "{row}");
+        }
+        assert!(read("a@x.test,tel:1,#N/A,Anna\n", &previous).is_err(), "no row is usable");
     }
 
     #[test]

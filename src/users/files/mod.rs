@@ -28,6 +28,7 @@ pub(super) mod phone;
 mod records;
 mod row;
 mod seen_file;
+mod skipped;
 mod spreadsheet;
 mod table;
 #[cfg(test)]
@@ -53,7 +54,7 @@ pub(crate) use import::import_rows;
 pub use import::{Import, ImportRules, ImportedRow, faults_of, import};
 pub(crate) use import_columns::ColumnChoice;
 pub(crate) use load::unlinked_system;
-pub use load::{Loaded, PROBLEMS_MAX, load};
+pub use load::{Loaded, PROBLEMS_MAX, load, load_after};
 pub(crate) use loss::{Loss, USERS_LOST};
 pub use lyncpin_node::memory_limit::MemoryLimit;
 pub use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory};

@@ -220,6 +220,25 @@ impl Row {
         problems
     }
 
+    /// The fault of the cell that makes the phone unusable. `None` also without a valid address, which shows whose it is.
+    pub fn unusable_phone(&self) -> Option<Problem> {
+        let faults: Vec<Fault> = self.appearance.faults().collect();
+        if faults.iter().any(|fault| fault.field() == Some("sip")) {
+            return None;
+        }
+        if let Some(problem) = self.damaged_device().or_else(|| self.control_character("device")) {
+            return Some(Problem { severity: Severity::Fault, ..problem });
+        }
+        let fault = faults.iter().find(|fault| matches!(fault.field(), Some("line" | "device")))?;
+        // A line that is made from the phone has no cell of its own.
+        if self.absent.line && self.appearance.line.is_empty() {
+            let problem = Problem::fault("no_number", "").value(format!("{:?}", self.appearance.device));
+            let remedy = "enter the extension; if this is the phone's name, give its number in a column `line`";
+            return Some(self.locate(problem.allowed("this is not a number").remedy(remedy), Some("device")));
+        }
+        Some(self.problem(fault, None))
+    }
+
     fn control_character(&self, field: &str) -> Option<Problem> {
         let value = self.field(field);
         if !value.contains(char::is_control) {
@@ -255,7 +274,7 @@ impl Row {
     }
 
     /// Warns if the phone's name is what a spreadsheet makes of a number or of a failed formula.
-    pub fn damaged_device(&self) -> Option<Problem> {
+    fn damaged_device(&self) -> Option<Problem> {
         let damage = Damage::find_in_device(&self.appearance.device)?;
         Some(self.device_warning(damage.rule(), damage.to_string(), damage.remedy()))
     }

@@ -110,7 +110,10 @@ fn a_phone_is_read_as_people_write_it() {
     let list = "Name,Extension\nA,\\+14255550101\nB,x5103\nC,Ext. 5104\n";
     assert_eq!(imported(list, ""), ["A||+14255550101|", "B||5103|", "C||5104|"]);
     let book = "Name,Phone,Mobile\nA,+1 425 555 0100 x5101,\nB,+1 425 555 0102,\nC,,+491705550101\nD,4.93E+11,\n";
-    assert_eq!(imported(book, ""), ["A||5101|", "B||+14255550102|", "4 no_phone", "5 number_changed"]);
+    assert_eq!(
+        imported(book, ""),
+        ["A||5101|", "B||+14255550102|", "D||#N/A|", "4 no_phone", "5 rows_skipped", "5 number_changed"]
+    );
 }
 
 #[test]

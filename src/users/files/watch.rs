@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 
 use super::copy;
 use super::file_users::FileUsers;
-use super::load::{KEY, Loaded, load, load_within};
+use super::load::{KEY, Loaded, load, load_after, load_within};
 use super::loss::Loss;
 use super::seen_file::{PollOutcome, SeenFile, pair_ms};
 
@@ -95,11 +95,11 @@ impl DirectoryWatch {
     /// no copy either.
     pub fn begin(config: &Config, lines: &Lines, copies: LastGood) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
-        let (watch, mut reported) = match load(config, lines) {
+        let read_copy = || copies.read(COPY).ok().and_then(|bytes| copy::read(&bytes));
+        let (watch, mut reported) = match load_after(config, lines, &|| read_copy().unwrap_or_default()) {
             Ok(Loaded { users, warnings }) => (Self::new(config, seen, users, Vec::new()), warnings),
             Err(problems) => {
-                let copy = copies.read(COPY).ok().and_then(|bytes| copy::read(&bytes));
-                let Some(copy) = copy else { return Err(problems) };
+                let Some(copy) = read_copy() else { return Err(problems) };
                 (Self::new(config, seen, copy, problems.clone()), problems)
             }
         };
@@ -243,7 +243,7 @@ impl DirectoryWatch {
     }
 
     fn load_next(&self) -> Result<Loaded, Vec<Problem>> {
-        load_within(&self.config, &Lines::default(), Room::now().replacing(self.current().len()))
+        load_within(&self.config, &Lines::default(), Room::now().replacing(self.current().len()), &|| self.users())
     }
 
     fn take(&self, seen: &mut Seen, polled: PollOutcome<Result<Loaded, Vec<Problem>>>) -> Reload {

@@ -279,6 +279,19 @@ async fn a_failed_formula_keeps_the_phone_of_its_person_and_no_leaver() {
 }
 
 #[tokio::test]
+async fn a_typed_cell_is_named_and_keeps_the_phone_of_its_person_and_no_leaver() {
+    for cell in ["TBD", "Remote", "NA", "?", "ask Bert", "5101.0"] {
+        let header = "Name,Extension,E-Mail";
+        let people = imported(&format!("{header}\nAnna,5101,a@x.test\nBert,5102,b@x.test\n")).await;
+        let next = format!("{header}\nAnna,{cell},a@x.test\nDirk,{cell},{cell}\nCarl,5103,c@x.test\n");
+        let problems = people.preview(&next, true, &Answers::default()).view.problems;
+        assert!(problems.iter().any(|one| one.value == Some(format!("{cell:?}"))), "{problems:?}");
+        people.publish(Source::Entered, &next).await;
+        assert_eq!((people.phones_of("anna").concat().as_str(), people.list.entries().count()), ("5101", 2), "{cell}");
+    }
+}
+
+#[tokio::test]
 async fn a_successor_with_a_failed_formula_inherits_no_phone() {
     for successor in ["", "all"] {
         let people = imported(&file("Anna")).await;

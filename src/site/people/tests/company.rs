@@ -17,6 +17,8 @@ pub struct Employee {
     pub is_omitted: bool,
     /// The person whose id has slipped into this person's rows.
     pub id_of: Option<usize>,
+    /// The text that stands in the cells of this person's phones.
+    pub typed: Option<&'static str>,
 }
 
 impl Employee {
@@ -208,6 +210,7 @@ impl Company {
             };
             cells.push((self.layout.names, name));
         }
+        let phone = self.staff[id].typed.map_or(phone, str::to_owned);
         match address {
             Some(address) => cells.push(("sip;line;device", format!("{address};tel:{phone};{phone}"))),
             None => cells.push(("Extension", phone)),

@@ -71,8 +71,24 @@ pub fn draw(seed: u64) -> History {
             break;
         }
     }
+    type_into_cell(dice, &mut history);
     misplace_ids(dice, &mut history);
     history
+}
+
+/// One person's phone is overwritten with a text while another person leaves. The next table has the phone again.
+fn type_into_cell(dice: &mut Dice, history: &mut History) {
+    let mut next = history[history.len() - 1].1.clone();
+    let (layout, people) = (next.layout, next.exported());
+    if layout.source == Source::ActiveDirectory || !(layout.has_address || layout.has_mail) || people.len() < 3 {
+        return;
+    }
+    next.staff[people[0]].has_left = true;
+    let mut typed = next.clone();
+    typed.staff[dice.pick(&people[1..])].typed = Some(dice.pick(&["TBD", "Remote", "NA", "?", "#N/A", "4.93E+11"]));
+    if is_decidable(history, &next) {
+        history.extend([(Event::Accident, typed), (Event::People, next)]);
+    }
 }
 
 /// Two ids are exchanged, and then the first person leaves and the column slips. A script publishes each table twice.

@@ -82,7 +82,16 @@ impl People {
         std::fs::write(&file, table).unwrap();
         let mut config = Config::default();
         config.users.file = (!table.is_empty()).then(|| file.path().to_owned());
-        self.list.take_file(files::load(&config, &Default::default()).unwrap().users, FileRead::WhileRunning).await;
+        let previous = || {
+            let rows = Vec::from_iter(lyncpin_users::source_rows::read_from(&self.list, Source::File));
+            let people = rows.iter().map(|row| (&row.user.person, row.employee_id.as_deref()));
+            FileUsers {
+                directory: files::Directory::new(rows.iter().map(|row| row.user.appearance.clone())).unwrap().into(),
+                people: lyncpin_proto::machine::user_list::People::with_employee_ids(people).into(),
+            }
+        };
+        let users = files::load_after(&config, &Default::default(), &previous).unwrap().users;
+        self.list.take_file(users, FileRead::WhileRunning).await;
         self.review().await.unwrap();
     }
 

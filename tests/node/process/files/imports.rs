@@ -52,7 +52,7 @@ fn values_that_cannot_work_are_named() {
     let rows =
         "sip,line,device,system\nanna@contoso.com,tel:5101,\"5101\nx\",\nj?rg@contoso.com,tel:5102,5102,nowhere\n";
     let named = ["line 2, device", "line break", "line 4, system", "Export-Csv -Encoding UTF8"];
-    assert_reply(import(&node, "users.csv", rows, &["--dry-run"]), false, &named);
+    assert_reply(import(&node, "users.csv", rows, &["--dry-run"]), true, &named);
     let damaged = "sip,line,device\na@contoso.com,tel:1,#N/A\nb@contoso.com,tel:2,4.93012E+11\nTotal,,2\n";
     assert_reply(import(&node, "users.csv", damaged, &[]), false, &["0 valid users", "its last digits are lost"]);
     for name in ["users.xlsx", "users.csv", "users.toml"] {
