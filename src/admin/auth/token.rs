@@ -1,7 +1,8 @@
 //! Checks the token of `[admin] secret_file`, in constant time or with its Argon2 hash.
+//!
+//! Each request reads the file, so a replaced token ends at once. While the file is unusable, no token is accepted.
 
 use std::net::IpAddr;
-use std::sync::OnceLock;
 use std::time::Instant;
 
 use argon2::Params;
@@ -26,19 +27,18 @@ pub enum TokenError {
 }
 
 /// The content of `secret_file`.
-enum StoredSecret {
+pub(crate) enum StoredSecret {
     Token(Secret),
     Hash(String),
-    /// Unreadable when the node started. Each request tries again, and is rejected until the file can be read.
-    Awaited {
-        source: SecretSource,
-        found: OnceLock<Box<StoredSecret>>,
-    },
 }
 
 impl StoredSecret {
+    fn read(source: &SecretSource) -> Result<Self, TokenError> {
+        Self::of(source.load()?)
+    }
+
     /// Err: the content looks like a hash but is not a valid one.
-    fn of(secret: Secret) -> Result<Self, TokenError> {
+    pub fn of(secret: Secret) -> Result<Self, TokenError> {
         if !secret.reveal().starts_with("$argon2") {
             return Ok(Self::Token(secret));
         }
@@ -49,67 +49,52 @@ impl StoredSecret {
         }
         Ok(Self::Hash(secret.reveal().to_owned()))
     }
-
-    /// Err: why all requests are rejected.
-    fn found(&self) -> Result<&Self, TokenError> {
-        let Self::Awaited { source, found } = self else { return Ok(self) };
-        if let Some(found) = found.get() {
-            return Ok(found);
-        }
-        let secret = source.load()?;
-        let stored = Self::of(secret)?;
-        Ok(found.get_or_init(|| Box::new(stored)))
-    }
 }
 
 pub struct Authenticator {
-    stored: Option<StoredSecret>,
+    source: Option<SecretSource>,
     hashes: PasswordCheck,
     lock_out: LockOut,
-    /// The last token that matched the hash: Argon2 is slow on purpose, and a page sends a request every
+    /// The last hash that a token matched, with that token: Argon2 is slow on purpose, and a page sends a request every
     /// second.
-    cached: Mutex<Option<Secret>>,
+    cached: Mutex<Option<(String, Secret)>>,
     comparing: tokio::sync::Mutex<()>,
 }
 
 impl Authenticator {
-    /// Err: the secret looks like a hash but is not a valid one.
-    pub fn new(secret: Option<Secret>) -> Result<Self, TokenError> {
-        Ok(Self::with(secret.map(StoredSecret::of).transpose()?))
-    }
-
-    /// An authenticator for a secret that cannot be read yet.
-    pub fn awaiting(source: SecretSource) -> Self {
-        Self::with(Some(StoredSecret::Awaited { source, found: OnceLock::new() }))
-    }
-
-    fn with(stored: Option<StoredSecret>) -> Self {
+    /// Without a source, every request is granted.
+    pub fn new(source: Option<SecretSource>) -> Self {
         let (hashes, lock_out) = Default::default();
-        Self { stored, hashes, lock_out, cached: Mutex::default(), comparing: Default::default() }
+        Self { source, hashes, lock_out, cached: Mutex::default(), comparing: Default::default() }
     }
 
-    /// Why all requests are rejected. `None`: the secret has been read, or none is configured.
+    /// Why all requests are rejected. `None`: the secret can be used, or none is configured.
     pub fn trouble(&self) -> Option<TokenError> {
-        self.stored.as_ref()?.found().err()
+        StoredSecret::read(self.source.as_ref()?).err()
     }
 
     pub fn has_secret(&self) -> bool {
-        self.stored.is_some()
+        self.source.is_some()
+    }
+
+    /// The present content of the file, for noticing that it is replaced.
+    pub fn secret(&self) -> Option<Secret> {
+        self.source.as_ref()?.load().ok()
     }
 
     /// `authorization`: the header as received. Programs send Bearer, browsers send Basic with any user name.
     pub async fn check(&self, from: IpAddr, authorization: Option<&str>, now: Instant) -> Verdict {
-        let Some(stored) = &self.stored else { return Verdict::Granted };
-        let Ok(stored) = stored.found() else { return Verdict::Denied };
+        let Some(source) = &self.source else { return Verdict::Granted };
+        let Ok(stored) = StoredSecret::read(source) else { return Verdict::Denied };
         let lock_out = &self.lock_out;
         if lock_out.is_on(from, now) {
             return Verdict::LockedOut;
         }
         let Some(token) = authorization.and_then(token_of) else { return Verdict::Denied };
         let verdict = match stored {
-            StoredSecret::Hash(hash) => self.check_hash(from, now, &token, hash).await,
+            StoredSecret::Hash(hash) => self.check_hash(from, now, &token, &hash).await,
             StoredSecret::Token(secret) if are_same(secret.reveal().as_bytes(), token.as_bytes()) => Verdict::Granted,
-            StoredSecret::Token(_) | StoredSecret::Awaited { .. } => {
+            StoredSecret::Token(_) => {
                 lock_out.count(from, now);
                 Verdict::Denied
             }
@@ -121,25 +106,27 @@ impl Authenticator {
     }
 
     async fn check_hash(&self, from: IpAddr, now: Instant, token: &str, hash: &str) -> Verdict {
-        if self.is_cached(token) {
+        if self.is_cached(token, hash) {
             return Verdict::Granted;
         }
         // A page that is opened sends several requests at once: the first one compares for all.
         let _comparing = self.comparing.lock().await;
-        if self.is_cached(token) {
+        if self.is_cached(token, hash) {
             return Verdict::Granted;
         }
         let verdict =
             self.hashes.check(|| self.lock_out.count(from, now), token.to_owned(), Some(hash.to_owned())).await;
         if verdict == Verdict::Granted {
-            *self.cached.lock() = Some(Secret::new(token));
+            *self.cached.lock() = Some((hash.to_owned(), Secret::new(token)));
         }
         verdict
     }
 
-    fn is_cached(&self, token: &str) -> bool {
+    fn is_cached(&self, token: &str, hash: &str) -> bool {
         let cached = self.cached.lock();
-        cached.as_ref().is_some_and(|cached| are_same(cached.reveal().as_bytes(), token.as_bytes()))
+        cached
+            .as_ref()
+            .is_some_and(|(matched, cached)| matched == hash && are_same(cached.reveal().as_bytes(), token.as_bytes()))
     }
 }
 
@@ -169,15 +156,32 @@ mod tests {
     const HERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
     const THERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(10, 0, 0, 9));
 
-    fn authenticator(secret: &str) -> Authenticator {
-        Authenticator::new(Some(Secret::new(secret))).unwrap()
+    fn authenticator(secret: &str) -> (Authenticator, tempfile::NamedTempFile) {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, secret).unwrap();
+        (Authenticator::new(Some(SecretSource::File(file.path().to_owned()))), file)
+    }
+
+    #[tokio::test]
+    async fn a_replaced_token_applies_and_the_old_one_ends() {
+        let hashed = ["old", "new"].map(|token| hash_of(token).unwrap());
+        for [old, new] in [["old", "new"].map(str::to_owned), hashed] {
+            let (authenticator, file) = authenticator(&old);
+            let check = async |header| authenticator.check(HERE, Some(header), Instant::now()).await;
+            assert_eq!(check("Bearer old").await, Verdict::Granted);
+            std::fs::write(&file, new).unwrap();
+            assert_eq!([check("Bearer old").await, check("Bearer new").await], [Verdict::Denied, Verdict::Granted]);
+            drop(file);
+            assert_eq!(check("Bearer new").await, Verdict::Denied);
+            assert!(authenticator.trouble().is_some());
+        }
     }
 
     #[tokio::test]
     async fn only_the_token_is_granted_access_also_by_its_hash() {
         let hash = hash_of("correct horse").unwrap();
         assert!(hash.starts_with("$argon2id$"));
-        for authenticator in [authenticator("correct horse"), authenticator(&hash)] {
+        for (authenticator, _file) in [authenticator("correct horse"), authenticator(&hash)] {
             let now = Instant::now();
             let check = async |header: Option<&str>| authenticator.check(HERE, header, now).await;
             assert_eq!(check(Some("Bearer correct horse")).await, Verdict::Granted);
@@ -190,14 +194,14 @@ mod tests {
             assert_eq!(check(None).await, Verdict::Denied);
             assert_eq!(check(Some(&format!("Bearer {hash}"))).await, Verdict::Denied, "the hash is not the token");
         }
-        assert!(Authenticator::new(Some(Secret::new("$argon2id$broken"))).is_err());
+        assert!(StoredSecret::of(Secret::new("$argon2id$broken")).is_err());
     }
 
     #[tokio::test]
     async fn an_unreadable_token_rejects_all_requests_until_it_can_be_read() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("token");
-        let authenticator = Authenticator::awaiting(SecretSource::File(file.clone()));
+        let authenticator = Authenticator::new(Some(SecretSource::File(file.clone())));
         let now = Instant::now();
         for header in [None, Some("Bearer "), Some("Bearer right")] {
             assert_eq!(authenticator.check(HERE, header, now).await, Verdict::Denied, "{header:?}");
@@ -214,7 +218,7 @@ mod tests {
 
     #[tokio::test]
     async fn wrong_tokens_lock_an_address_out_and_the_right_one_clears_them() {
-        let authenticator = authenticator("right");
+        let (authenticator, _file) = authenticator("right");
         let now = Instant::now();
         for round in 0..3 {
             for _ in 1..FAILURES_MAX {

@@ -119,7 +119,11 @@ fn while_signed_in(state: &Arc<AdminState>, identity: &Identity, answer: Respons
         return answer;
     }
     let (state, identity) = (state.clone(), identity.clone());
-    let is_valid = move || is_still_valid(state.backend(), &identity);
+    let secret = state.authenticator.secret();
+    let is_valid = move || match identity.proof {
+        Proof::Token => state.authenticator.secret() == secret,
+        _ => is_still_valid(state.backend(), &identity),
+    };
     let (head, body) = answer.into_parts();
     // Both streams send something every few seconds.
     let body = body.into_data_stream().take_while(move |_| ready(is_valid()));

@@ -25,7 +25,7 @@ use tracing::{error, info};
 
 use self::connections::SURPLUS_MAX;
 use self::listener::serve;
-use super::auth::token::{Authenticator, TokenError};
+use super::auth::token::{Authenticator, StoredSecret};
 use super::backend::{Backend, TroubleSource};
 use super::backend_slot::BackendSlot;
 use super::events::journal::Journal;
@@ -199,19 +199,10 @@ impl Drop for AdminServer {
 
 /// An unusable token stops only a node's first start. After that, the node starts and waits for the token.
 fn load_authenticator(config: &Admin, has_started: bool) -> Result<Authenticator, StartError> {
-    let Some(source) = config.secret() else { return Authenticator::new(None).map_err(invalid_hash) };
-    let loaded = match source.load() {
-        Ok(secret) => Authenticator::new(Some(secret)).map_err(invalid_hash),
-        Err(error) => Err(StartError::Secret(error)),
-    };
-    if loaded.is_err() && has_started {
-        return Ok(Authenticator::awaiting(source));
+    if !has_started && let Some(source) = config.secret() {
+        check_secret(source.load().map_err(StartError::Secret)?)?;
     }
-    loaded
-}
-
-fn invalid_hash(error: TokenError) -> StartError {
-    StartError::Hash(error.to_string())
+    Ok(Authenticator::new(config.secret()))
 }
 
 fn alerts_of(state: &Arc<AdminState>) -> TroubleSource {
@@ -275,7 +266,7 @@ pub fn check_certificate(config: &Admin) -> Result<(), StartError> {
 
 /// Checks the token, or its hash, as a start does.
 pub fn check_secret(secret: Secret) -> Result<(), StartError> {
-    Authenticator::new(Some(secret)).map(drop).map_err(invalid_hash)
+    StoredSecret::of(secret).map(drop).map_err(|error| StartError::Hash(error.to_string()))
 }
 
 fn reloaded(outcome: Result<(), TlsError>) {
