@@ -74,6 +74,9 @@ fn from_file(file: &Path, options: &UsersOptions) -> Result<Vec<UserOptions>, Po
             })?),
         };
         let server = if server.is_empty() { options.server.as_str() } else { server };
+        // The user list accepts an address without its scheme, but a SIP message needs one.
+        let has_scheme = sip.split('@').next().is_some_and(|user| user.contains(':'));
+        let sip = if has_scheme { sip.to_owned() } else { format!("sip:{sip}") };
         let mut user = with_product(UserOptions::new(sip, line, server), users.len() + 1, options.product.or(product));
         if !epid.is_empty() {
             epid.clone_into(&mut user.epid);
