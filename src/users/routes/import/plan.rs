@@ -539,7 +539,10 @@ fn ending_accounts(backend: &dyn Backend, leavers: &BTreeSet<u64>) -> Option<Pro
     let names = listed(&first_names(names, NAMED_MAX));
     let warning = Problem::warning("accounts_end", "entry");
     let warning = warning.allowed(format!("these accounts lose their person, and stop working: {names}"));
-    Some(warning.remedy("if one of these people stays, answer \"same person\", or import the row within a week"))
+    Some(warning.remedy(
+        "if one of these people stays, answer \"same person\" (--same) with this import. After it, invite the person \
+         again, or import the former row within a week, and then the new one with that answer",
+    ))
 }
 
 /// "device: 5101 → 5102"
