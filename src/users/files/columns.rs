@@ -133,6 +133,8 @@ pub(super) const SYSTEM: usize = 5;
 pub(super) const ENABLED: usize = 6;
 pub(super) const CONTROLLED: usize = 7;
 pub(super) const EXTENSION: usize = 8;
+/// Its headings from this position on are those of HR exports, in which some people have only a direct number.
+pub(super) const EXTENSION_OF_HR: usize = 11;
 pub(super) const CUCM_LINE: usize = 9;
 pub(super) const CUCM_PARTITION: usize = 10;
 pub(super) const DISPLAY_NAME: usize = 11;

@@ -9,8 +9,8 @@ use serde::Deserialize;
 
 use super::columns::{
     ACCOUNT_ENABLED, COLUMNS, CUCM_LABELS, CUCM_LINE, CUCM_PARTITION, DEPARTMENT, DEVICE, DISPLAY_NAME, EMPLOYEE_ID,
-    EXTENSION, FIRST_NAME, FULL_NAME, JOB_TITLE, LABELLED_PHONES, LAST_NAME, LICENSED, LINE, MAIL, NAME, OF_USERS_FILE,
-    PARTITION, SIP, STATUS, SYSTEM, TITLE, WORK_PHONE, resolve_ambiguous,
+    EXTENSION, EXTENSION_OF_HR, FIRST_NAME, FULL_NAME, JOB_TITLE, LABELLED_PHONES, LAST_NAME, LICENSED, LINE, MAIL,
+    NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, TITLE, WORK_PHONE, resolve_ambiguous,
 };
 use super::csv::as_users_file;
 use super::phone::PhoneColumn;
@@ -118,6 +118,8 @@ pub(super) struct ImportTable<'t> {
     pub is_users_file: bool,
     /// It has telephone numbers, but no column for the phones.
     is_address_book: bool,
+    /// Its phones are in a column of extensions that an HR program has named, beside a column of telephone numbers.
+    is_hr_export: bool,
 }
 
 impl<'t> ImportTable<'t> {
@@ -131,7 +133,12 @@ impl<'t> ImportTable<'t> {
             _ => table.faults(&OF_USERS_FILE).iter().any(|fault| fault.rule == "csv_column"),
         };
         if is_users_file {
-            return Ok(Self { table: as_users_file(table), is_users_file, is_address_book: false });
+            return Ok(Self {
+                table: as_users_file(table),
+                is_users_file,
+                is_address_book: false,
+                is_hr_export: false,
+            });
         }
         let mut table = Table::find_widest(text, &COLUMNS)?;
         resolve_ambiguous(&mut table);
@@ -139,7 +146,10 @@ impl<'t> ImportTable<'t> {
         let numbers =
             if table.is_alias(LINE) { None } else { table.field(WORK_PHONE).or(table.field(LABELLED_PHONES.start)) };
         table.set_field(DEVICE, phones.or(numbers));
-        Ok(Self { table, is_users_file, is_address_book: phones.is_none() && numbers.is_some() })
+        let heading = phones.map(|position| folded(&table.header[position]));
+        let mut of_hr = COLUMNS[EXTENSION].aliases.iter().skip(EXTENSION_OF_HR);
+        let is_hr_export = numbers.is_some() && of_hr.any(|alias| Some(folded(alias)) == heading);
+        Ok(Self { table, is_users_file, is_address_book: phones.is_none() && numbers.is_some(), is_hr_export })
     }
 
     /// Applies the choice. Returns the faults of the header; with one, no row can be read.
@@ -150,6 +160,7 @@ impl<'t> ImportTable<'t> {
         }
         self.is_users_file = false;
         self.is_address_book &= !choice.has(DEVICE);
+        self.is_hr_export &= !choice.has(DEVICE);
         // A `Device Name` of CUCM gives no line. The number gives both, and lets the person choose among the phones.
         if table.has(CUCM_LINE) && !table.has(LINE) && !choice.has(LINE) && !choice.has(DEVICE) {
             table.set_field(DEVICE, table.field(CUCM_LINE));
@@ -169,6 +180,8 @@ impl<'t> ImportTable<'t> {
     pub fn phones<'p>(&self, plan: &'p DialPlan) -> PhoneColumn<'p> {
         if self.is_address_book {
             PhoneColumn::WorkNumber(plan)
+        } else if self.is_hr_export {
+            PhoneColumn::ExtensionOrNumber(plan)
         } else if self.table.has(CUCM_LINE) && self.table.field(CUCM_LINE) == self.table.field(DEVICE) {
             PhoneColumn::CucmLine
         } else {

@@ -18,6 +18,8 @@ pub(super) enum PhoneColumn<'p> {
     CucmLine,
     /// The business number of an address book, whose extension names the phone.
     WorkNumber(&'p DialPlan),
+    /// The extension of an HR export. If its cell is empty, the business number serves.
+    ExtensionOrNumber(&'p DialPlan),
 }
 
 impl PhoneColumn<'_> {
@@ -25,7 +27,8 @@ impl PhoneColumn<'_> {
     pub fn read<'r>(self, record: &'r Record, table: &Table<'_>) -> Option<(String, Option<&'r str>)> {
         let cell = table.value(record, DEVICE);
         match self {
-            Self::Device => Some((cell.to_owned(), None)),
+            Self::ExtensionOrNumber(plan) if cell.is_empty() => Self::WorkNumber(plan).read(record, table),
+            Self::Device | Self::ExtensionOrNumber(_) => Some((cell.to_owned(), None)),
             Self::CucmLine if cell.is_empty() => None,
             Self::CucmLine => {
                 let (number, partition) = split_cucm_line(cell);

@@ -210,3 +210,14 @@ fn the_extension_of_an_hr_export_is_found() {
         assert_eq!(imported(format!("Name,{heading}\nAnna,5101\n"), ""), ["Anna||5101|"]);
     }
 }
+
+#[test]
+fn a_person_of_an_hr_export_may_have_only_a_direct_number() {
+    let table = |heading| format!("Name,Work Phone,{heading}\nA,+498912340,5101\nB,+498912345102,\nC,,\n");
+    for heading in ["Work Extension", "Work Ext.", "Phone Ext"] {
+        assert_eq!(imported(table(heading), ""), ["A||5101|", "B||5102|", "4 no_phone"]);
+    }
+    for (heading, choice) in [("Extension", ""), ("内線番号", ""), ("Work Ext.", "device=3")] {
+        assert_eq!(imported(table(heading), choice), ["A||5101|", "3 no_phone"]);
+    }
+}
