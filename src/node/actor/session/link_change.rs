@@ -4,7 +4,7 @@
 //! the former one has confirmed that it sends no more, and binds to the new one only then.
 
 use actix::{AsyncContext, Context, WrapFuture};
-use lyncpin_proto::csta::{Event, EventBody, Outcome};
+use lyncpin_proto::csta::{Event, EventBody, Outcome, Service};
 use lyncpin_proto::machine::input::Input;
 use lyncpin_proto::machine::server_choice::Seeker;
 use lyncpin_proto::machine::session::{Session, outdate_message_lamp};
@@ -73,7 +73,9 @@ impl SessionActor {
         let Some(other) = phone_links::replacement(&self.node, phone, present, Seeker::Running) else { return false };
 
         // Commands wait for the new link, as they do after a lost one. The record gets its name with the next step.
-        if self.node.links.by_name(present).is_some_and(|link| !link.is_given_up()) {
+        // A MonitorStart waits already, and would be granted at once without a link.
+        let awaits_monitor = self.session.waiting.iter().any(|one| matches!(one.service, Service::MonitorStart { .. }));
+        if !awaits_monitor && self.node.links.by_name(present).is_some_and(|link| !link.is_given_up()) {
             self.inputs.push_back(Input::LinkDown);
         }
         move_to(&mut self.session, other);
