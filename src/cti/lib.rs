@@ -1,16 +1,7 @@
 //! CTI links: the drivers for phone systems. A driver turns services into bytes, and bytes into answers and
 //! events. It does no I/O and contains no rule about sessions.
 //!
-//! To add a phone system:
-//!
-//! 1. Write a folder here with its [`Driver`]. A system without CSTA gets its services as
-//!    [`csta::Service`](lyncpin_proto::csta::Service), answers them with an `Outcome` and reports `Event`s, like the others.
-//!    One service may take several exchanges (return [`Output::WriteFor`] from `received`). Timers use `deadline` and
-//!    `tick`. Test it with byte transcripts, as `dmcc/tests.rs` does.
-//! 2. In that folder, state its scheme, ports and keys, as `dmcc/system.rs` does.
-//! 3. Add its `pub mod` line below.
-//!
-//! If it needs a setting that no other system has, that key goes into `src/proto/config/cti.rs`.
+//! "Add a phone system" in `CONTRIBUTING.md` lists every step for a new driver.
 //!
 //! This crate is internal: programs use `lyncpin`. It may use `lyncpin-proto` and `lyncpin-cluster`.
 

@@ -56,7 +56,7 @@ async fn readyz(State(state): Shared, uri: Uri) -> Response {
     }
 }
 
-/// Whether users can telephone, and could after a failover.
+/// Whether users can make calls, and could after a failover.
 #[utoipa::path(
     get, path = "/api/v1/health", operation_id = "health", tag = "Health",
     responses((status = 200, body = Verdict, description = "The state of the whole pair, with every problem.")),

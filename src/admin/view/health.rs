@@ -1,4 +1,4 @@
-//! The verdict: whether users can telephone, and could after a takeover.
+//! The verdict: whether users can make calls, and could after a takeover.
 
 use std::fmt;
 

@@ -1,6 +1,7 @@
 //! What one monitor has shown of its phone. A picture begins empty with each monitor.
 //!
-//! The picture only ever confirms a session's record. If the two differ, the phone system is asked.
+//! The picture only ever confirms a session's record. If both show an idle phone or the same setting, a session that
+//! starts needs no request. If the two differ, the phone system is asked.
 
 use lyncpin_cti::LinkFailed;
 use lyncpin_proto::csta::{EventBody, FORWARDING_TYPES, Failure, LocalState, Outcome, Service};
