@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Prints the folder with the files of an empty Debian machine, and creates it the first time. Usage: tests/setup/debian.sh 12|13
+# Prints the folder with the files of an empty Debian machine, and creates it the first time. All clones share it.
+# Usage: tests/setup/debian.sh 12|13
 set -euo pipefail
-cd "$(dirname "$0")/../.."
 case ${1:-} in
     12) suite=bookworm ;;
     13) suite=trixie ;;
@@ -11,9 +11,10 @@ esac
 packages=systemd,systemd-sysv,dbus,ca-certificates,iproute2,keepalived,procps
 # The tools of a patch night.
 packages+=,needrestart,openssh-server,python3
-system=$PWD/target/debian-$suite-$(cksum <<<$packages | cut -d ' ' -f 1)
+system=/var/tmp/lyncpin-debian/$suite-$(cksum <<<$packages | cut -d ' ' -f 1)
 if [ ! -e "$system" ]; then
     rm -rf "$system.new"
+    mkdir -p "$system.new"
     debootstrap --variant=minbase --include=$packages "$suite" "$system.new" >/dev/null
     mv "$system.new" "$system"
 fi

@@ -15,7 +15,7 @@ stay() {
 fail() {
     echo "$0: $*" >&2
     tail -n 15 "$work"/*.log >&2 || true
-    for machine in n1 n2 w; do on "$machine" journalctl --no-pager --lines 15 --output cat --unit 'lyncpin*' >&2 || true; done
+    for machine in $booted; do on "$machine" journalctl --no-pager --lines 15 --output cat --unit 'lyncpin*' >&2 || true; done
     # Again at the end, where a reader of a long log begins.
     echo "$0: $*" >&2
     stay
@@ -94,6 +94,14 @@ power_on() {
         kill -0 $supervisor || fail "$1 does not boot"
         sleep 0.1
     done
+}
+
+# Starts the unit of a connector for Cisco. The containers have no Java, so it runs another program.
+start_connector() {
+    local drop_ins=$work/$1/root/etc/systemd/system/lyncpin-cisco@cm1.service.d
+    mkdir -p "$drop_ins"
+    printf '[Service]\nExecStart=\nExecStart=sleep infinity\n' >"$drop_ins/no-java.conf"
+    on "$1" sh -c 'systemctl daemon-reload && systemctl enable --quiet --now lyncpin-cisco@cm1'
 }
 
 [ "$(id -u)" = 0 ] || { echo "$0: containers need root" >&2; exit 1; }
