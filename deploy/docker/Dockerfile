@@ -2,7 +2,7 @@
 # `--build-arg ORIGIN=release` in that of a release's archive.
 ARG ORIGIN
 
-FROM rust:1.90-bookworm AS sources
+FROM docker.io/library/rust:1.90-bookworm AS sources
 WORKDIR /src
 COPY . .
 # For `--version`, if the sources have no .git.
@@ -16,7 +16,7 @@ COPY bin/lyncpin /lyncpin
 # Podman 4.3 would skip the first stage if the default stood at the ARG.
 FROM ${ORIGIN:-sources} AS program
 
-FROM debian:bookworm-slim
+FROM docker.io/library/debian:bookworm-slim
 # The public authorities verify Microsoft Teams, mail servers and other services on the Internet. Old Lync servers need OpenSSL.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends ca-certificates libssl3 \

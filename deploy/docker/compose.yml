@@ -38,7 +38,7 @@ services:
     volumes: ["./node3:/etc/lyncpin:ro", "node3:/var/lib/lyncpin"]
     networks: { pair: { ipv4_address: 172.30.65.33 } }
   haproxy:
-    image: haproxy:2.6
+    image: docker.io/library/haproxy:2.6
     restart: always
     ports: ["5065:5065", "443:8443"]
     # haproxy.cfg is deploy/haproxy/tls.cfg, followed by phone.cfg from `defaults` on, with the addresses above.

@@ -459,7 +459,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: haproxy
-          image: haproxy:2.6
+          image: docker.io/library/haproxy:2.6
           command: [haproxy, -W, -db, -f, /config/haproxy.cfg]
           ports:
             - { name: sip, containerPort: 5065 }

@@ -26,7 +26,7 @@ graphroot = "{folder}/store"
 runroot = "{folder}/run"
 options.overlay.skip_mount_home = "true"
 """
-HAPROXY = """FROM debian:bookworm-slim
+HAPROXY = """FROM docker.io/library/debian:bookworm-slim
 RUN apt-get update && apt-get install --yes --no-install-recommends haproxy && rm -r /run/haproxy
 USER 99:99
 """
@@ -64,10 +64,10 @@ class Podman:
     def build_bases(self) -> None:
         system = self.output_of(ROOT / "tests/setup/debian.sh", "12")
         self.output_of("tar", "--create", "--file=base.tar", "--exclude=*.deb", "--directory", system, ".")
-        self.run("import", "base.tar", "debian:bookworm-slim")
+        self.run("import", "base.tar", "docker.io/library/debian:bookworm-slim")
         (self.folder / "balancer").mkdir()
         (self.folder / "balancer/Dockerfile").write_text(HAPROXY)
-        self.build("haproxy:2.6", "balancer")
+        self.build("docker.io/library/haproxy:2.6", "balancer")
 
     def build_from_release(self, program: Path) -> str:
         (self.folder / "release/bin").mkdir(parents=True, exist_ok=True)

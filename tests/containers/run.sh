@@ -5,6 +5,12 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+# Debian's Podman pulls no image by a short name. A run would not show that, because such a name also finds a local image.
+if grep --only-matching --perl-regexp '^ *(image:|FROM) \K(?!lyncpin\b|scratch\b|\$|[^/ ]+\.[^/ ]+/)\S+' \
+    deploy/docker/{Dockerfile,compose.yml} deploy/kubernetes/lyncpin.yaml; then
+    echo "these images lack the name of their registry" && exit 1
+fi
+
 tools=target/manifests
 if [ ! -x "$tools/bin/podman-compose" ]; then
     python3 -m venv "$tools"
