@@ -180,10 +180,10 @@ impl<'t> ImportTable<'t> {
     pub fn phones<'p>(&self, plan: &'p DialPlan) -> PhoneColumn<'p> {
         if self.is_address_book {
             PhoneColumn::WorkNumber(plan)
-        } else if self.is_hr_export {
-            PhoneColumn::ExtensionOrNumber(plan)
         } else if self.table.has(CUCM_LINE) && self.table.field(CUCM_LINE) == self.table.field(DEVICE) {
             PhoneColumn::CucmLine
+        } else if self.is_hr_export {
+            PhoneColumn::ExtensionOrNumber(plan)
         } else {
             PhoneColumn::Device
         }

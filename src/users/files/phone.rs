@@ -18,7 +18,7 @@ pub(super) enum PhoneColumn<'p> {
     CucmLine,
     /// The business number of an address book, whose extension names the phone.
     WorkNumber(&'p DialPlan),
-    /// The extension of an HR export. If its cell is empty, the business number serves.
+    /// The extension of an HR export. If its cell is empty or a placeholder such as `-`, the business number serves.
     ExtensionOrNumber(&'p DialPlan),
 }
 
@@ -28,6 +28,9 @@ impl PhoneColumn<'_> {
         let cell = table.value(record, DEVICE);
         match self {
             Self::ExtensionOrNumber(plan) if cell.is_empty() => Self::WorkNumber(plan).read(record, table),
+            Self::ExtensionOrNumber(plan) if Damage::find_in_text(cell) == Some(Damage::Placeholder) => {
+                Self::WorkNumber(plan).read(record, table).or_else(|| Self::Device.read(record, table))
+            }
             Self::Device | Self::ExtensionOrNumber(_) => Some((cell.to_owned(), None)),
             Self::CucmLine if cell.is_empty() => None,
             Self::CucmLine => {
