@@ -126,6 +126,10 @@ pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
     let mut matching = Matching::new(people, rows);
     matching.pair(|person, rows| matches!(&person.answer, Some(Answer::Same(address)) if *address == rows.address));
     matching.pair(|person, rows| person.identified_at.as_ref() == Some(&rows.address));
+    // After a column has slipped, a leaver and a colleague may have the same id.
+    matching.pair(|person, rows| {
+        key_of(person, rows) == Some(Key::EmployeeId) && !person.description.is_contradicted_by(&rows.description)
+    });
     matching.pair(|person, rows| key_of(person, rows) == Some(Key::EmployeeId));
     matching.pair_by_key(Description::is_repeated_by);
     matching.pair_by_key(Description::shares_name);

@@ -51,7 +51,7 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
     let confirmed_rows = BTreeSet::from_iter(confirmed.values());
     let similar_people = Resemblances::new(people.iter().map(|person| person.description.clone()).enumerate());
     let similar_rows = Resemblances::new(rows.iter().map(|rows| rows.description.clone()).enumerate());
-    for (holder, at) in doubtful {
+    for &(holder, at) in &doubtful {
         let (before, now) = (&people[holder].description, &rows[at].description);
         // The holder may have moved to the desk and the address of a namesake who has left.
         let others = if before.shares_name(now) { BTreeSet::new() } else { similar_people.find(now) };
@@ -67,6 +67,11 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
                 misplaced.extend([at, other]);
             }
         }
+    }
+    // In a column that has slipped, a leaver's id may stand in a newcomer's row.
+    if !misplaced.is_empty() {
+        doubtful.retain(|(holder, at)| people[*holder].description.has_entirely_other_name(&rows[*at].description));
+        misplaced.extend(doubtful.iter().map(|(_, at)| at));
     }
     misplaced
 }
