@@ -13,6 +13,7 @@ pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<TroubleVie
     let count = users_file.list().count;
     let message = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
     file_alert(AlertName::UsersFile, &message, &users_file.problems())
+        .or_else(|| file_alert(AlertName::UsersFile, "the users file applies in part", users_file.skipped().as_slice()))
 }
 
 pub(super) fn users_view(users_file: &DirectoryWatch, users: &UserList) -> UsersView {

@@ -8,6 +8,7 @@ from contextlib import closing
 
 import access
 import answers
+import bad_rows
 import caller_forms
 import contacts
 import cost
@@ -31,6 +32,7 @@ CASES: list[Callable[[Site], None]] = [
     *domain.CASES,
     *restores.CASES,
     *edits.CASES,
+    *bad_rows.CASES,
 ]
 CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
 CASES += missed_calls.CASES

@@ -1,25 +1,27 @@
 //! Reads users from a table: our own columns, or an export of Lync or Active Directory. Reports every wrong line.
 //!
-//! A row that does not control a phone is left out. A row whose cells may have shifted is a fault. A disabled person's
-//! row has no faults, because it only identifies the person.
+//! A row that does not control a phone is left out. A faulty row is returned with its fault, because it still identifies
+//! its person. So does a disabled person's row, which has no faults.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_proto::config::{Problem, SAVE_AS_UTF8, Text};
-use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::user_list::Person;
 use lyncpin_proto::text::plural::{counted, listed};
 
 use super::boolean::parse_boolean;
 use super::columns::{
     ACCOUNT_DISABLED, ACCOUNT_ENABLED, COLUMNS, CONTROLLED, DEVICE, ENABLED, EXTENSION, FULL_NAME, LICENSED, LINE,
-    NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, resolve_ambiguous,
+    MAIL, NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, resolve_ambiguous,
 };
+use super::load::FAULTS_MAX;
 use super::phone::PhoneColumn;
-use super::records::Record;
+use super::records::{BadLine, Malformed, Record};
 use super::row::{Absent, Place, Row};
-use super::table::{Table, folded, uncertain_name};
+use super::table::{Table, folded, problem_of, uncertain_name};
 use super::{employee_id, person};
 
 /// Columns whose text is used unchanged.
@@ -35,8 +37,6 @@ const DISABLED_STATES: &str = "disabled deactivated inactive suspended archived 
 const ENABLED_STATES: &str = "active enabled current employed onleave fulltime parttime aktiv aktiviert actif activo";
 /// Unknown states that the warning names.
 const STATES_NAMED_MAX: usize = 10;
-/// The cells with which a list states that a person has no phone, in lower case.
-const NO_PHONE: [&str; 10] = ["", "-", "--", "–", "—", "n/a", "none", "null", "nan", "keine"];
 
 /// Returns the enabled rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
 pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
@@ -97,22 +97,19 @@ pub(super) fn read_rows(
     let mut left_out = 0;
     let mut phoneless_lines = Vec::new();
     let mut unknown_states = BTreeSet::new();
-    let mut uncertain = None;
-    while rows.len() < rows_max && problems.len() < problems_max {
-        let Some(record) = table.next_row() else { break };
-        let record = match record {
-            Ok(record) => record,
-            Err(fault) => {
-                problems.push(in_file(fault));
-                continue;
-            }
-        };
+    let (mut uncertain, mut without_mail, mut faulty_count) = (None, None, 0);
+    let unended_line = (!text.text.ends_with('\n')).then(|| text.text.lines().count());
+    while rows.len() < rows_max && problems.len() < problems_max && faulty_count < FAULTS_MAX {
+        let Some((record, shift)) = next_record(&mut table, text) else { break };
         problems.extend(swallowed_rows(&record, &table).map(in_file));
 
-        let is_disabled = is_disabled(&record, &table, text);
-        let appearance = match user(&record, &table, phones, text) {
-            _ if is_disabled => disabled_user(&record, &table, phones),
-            Ok(Some(appearance)) if !NO_PHONE.contains(&appearance.device.to_lowercase().as_str()) => appearance,
+        let is_shifted = shift.is_some();
+        let cells = record.fields.len();
+        let open_cell = (unended_line == Some(record.line) && cells <= table.width()).then_some(cells);
+        let is_disabled = is_disabled(&record, &table, text, is_shifted) && !(is_shifted && open_cell.is_some());
+        let (appearance, fault) = match shift.map_or_else(|| user(&record, &table, phones, text), Err) {
+            _ if is_disabled => (unchecked_entry(&record, &table, phones), None),
+            Ok(Some(appearance)) if !appearance.device.is_empty() => (appearance, None),
             Ok(None) if matches!(phones, PhoneColumn::Device) => {
                 left_out += 1;
                 continue;
@@ -121,20 +118,28 @@ pub(super) fn read_rows(
                 phoneless_lines.push(record.line);
                 continue;
             }
-            Err(faults) => {
-                problems.extend(faults.into_iter().map(in_file));
-                continue;
-            }
+            Err(fault) => (unchecked_entry(&record, &table, phones), Some(in_file(fault.at(Some(record.line))))),
         };
 
-        let row = Row {
+        faulty_count += usize::from(fault.is_some());
+        let mut row = Row {
             absent: Absent { partition: absent.partition && appearance.partition.is_none(), ..absent },
             appearance,
             person: person::read(&record, &table),
             employee_id: employee_id::read(&record, &table),
             is_disabled,
+            fault: fault.map(Box::new),
+            open_cell,
             place: Place::Line { file: file.clone(), line: record.line, columns: columns.clone() },
         };
+        if is_shifted {
+            find_keys(&mut row, &record, &table);
+        }
+        // As a key, `TBD` would make this row another person.
+        if !row.person.mail.is_empty() && !row.person.mail.trim_matches('@').contains('@') {
+            let cell = std::mem::take(&mut row.person.mail);
+            without_mail.get_or_insert_with(|| in_cell(no_mail_address(&cell), &record, &table, MAIL));
+        }
         if !is_disabled {
             if uncertain.is_none() {
                 uncertain = uncertain_name(text, row.person.texts(), record.line);
@@ -148,7 +153,7 @@ pub(super) fn read_rows(
         }
     }
 
-    problems.extend(uncertain.map(in_file));
+    problems.extend(uncertain.into_iter().chain(without_mail).map(in_file));
     if !unknown_states.is_empty() {
         problems.push(in_file(with_unknown_states(&Vec::from_iter(unknown_states))));
     }
@@ -160,6 +165,21 @@ pub(super) fn read_rows(
     rows.append(&mut disabled);
     employee_id::remove_shared(&mut rows);
     (rows, problems)
+}
+
+/// The next row, and the fault by which its cells may be in the wrong columns.
+fn next_record(table: &mut Table<'_>, text: &Text) -> Option<(Record, Option<Problem>)> {
+    let fault = match table.next_row()? {
+        Ok(record) => match shifted(&record, table, text) {
+            // A quote of a later row has closed a stray one. The rows up to it must not be lost.
+            Some(_) if record.fields.iter().any(|field| field.contains('\n')) => {
+                problem_of(BadLine { line: record.line, reason: Malformed::OpenQuote })
+            }
+            shift => return Some((record, shift)),
+        },
+        Err(fault) => fault,
+    };
+    Some((table.reread_line(), Some(fault)))
 }
 
 /// The columns of a users file that this table has, each with its position from 1.
@@ -175,15 +195,45 @@ fn column_numbers(table: &Table<'_>) -> Arc<[(&'static str, usize)]> {
     numbers.into()
 }
 
-/// Whether the row states that its person is disabled. An unknown word does not, nor does a row with shifted cells.
-fn is_disabled(record: &Record, table: &Table<'_>, text: &Text) -> bool {
+/// Whether the row states that its person is disabled. An unknown word does not.
+fn is_disabled(record: &Record, table: &Table<'_>, text: &Text, is_shifted: bool) -> bool {
     let flag = |column: usize| parse_boolean(table.first_value(record, [column])?, text);
-    let status = table.first_value(record, [STATUS, ACCOUNT_ENABLED]).unwrap_or_default();
-    let is_marked = flag(ENABLED) == Some(false)
+    let is_state = |cell: &str| is_among(cell, DISABLED_STATES);
+    flag(ENABLED) == Some(false)
         || flag(ACCOUNT_ENABLED) == Some(false)
         || flag(ACCOUNT_DISABLED) == Some(true)
-        || is_among(status, DISABLED_STATES);
-    is_marked && shifted(record, table, text).is_none()
+        || table.first_value(record, [STATUS, ACCOUNT_ENABLED]).is_some_and(is_state)
+        || (is_shifted && nearest(record, table, STATUS, is_state).is_some())
+}
+
+/// The cell of this form that is nearest to its column.
+fn nearest(record: &Record, table: &Table<'_>, column: usize, has_form: impl Fn(&str) -> bool) -> Option<String> {
+    let field = table.field(column)?;
+    // The row may have another separator than the table.
+    let cells = record.fields.iter().flat_map(|cell| cell.split([',', ';', '\t'])).map(str::trim).enumerate();
+    let (_, cell) = cells.filter(|(_, cell)| has_form(cell)).min_by_key(|(at, _)| at.abs_diff(field))?;
+    Some(cell.to_owned())
+}
+
+/// Identifies the person of a row with shifted cells. An address and a number show by their form; a name and an id do not.
+fn find_keys(row: &mut Row, record: &Record, table: &Table<'_>) {
+    let [sip, mail] = [SIP, MAIL].map(|column| nearest(record, table, column, |cell| user_hash(cell).is_some()));
+    let is_phone =
+        |cell: &str| cell.contains(|c: char| c.is_ascii_digit()) && !cell.contains(['@', ':', '=', ',', ';']);
+    let phone = Some(row.appearance.device.clone()).filter(|cell| is_phone(cell));
+    let phone = phone.or_else(|| nearest(record, table, DEVICE, is_phone));
+    if sip.is_some() || mail.is_some() || phone.is_some() {
+        row.person = Person { mail: mail.unwrap_or_default(), ..Person::default() };
+        row.appearance = Appearance::new(sip.unwrap_or_default(), "", phone.unwrap_or_default());
+        row.employee_id = None;
+    }
+}
+
+fn no_mail_address(cell: &str) -> Problem {
+    Problem::warning("mail_address", "mail")
+        .value(format!("{cell:?}"))
+        .allowed("a cell without a mail address counts as empty, first this one")
+        .remedy("enter an address such as alice@contoso.com, or empty the cell")
 }
 
 fn is_among(status: &str, states: &str) -> bool {
@@ -214,8 +264,8 @@ fn disabled_rows(rows: usize) -> Problem {
         .remedy("if these people have not left, correct the column with their status")
 }
 
-/// The entry of a disabled person. It only identifies the person, so it needs no line or phone.
-fn disabled_user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Appearance {
+/// The entry of a disabled or faulty row. It only identifies the person, so it needs no line or phone.
+fn unchecked_entry(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Appearance {
     let line = table.value(record, LINE);
     let (mut device, partition) = phones.read(record, table).unwrap_or_default();
     if !table.has(DEVICE) {
@@ -299,32 +349,22 @@ fn user(
     table: &Table<'_>,
     phones: PhoneColumn<'_>,
     text: &Text,
-) -> Result<Option<Appearance>, Vec<Problem>> {
+) -> Result<Option<Appearance>, Problem> {
     let Some((mut device, partition)) = phones.read(record, table) else { return Ok(None) };
-    if let Some(problem) = shifted(record, table, text) {
-        return Err(vec![problem.at(Some(record.line))]);
-    }
-
-    let mut faults = Vec::new();
-    let licensed = read_flag(record, table, text, LICENSED, "licensed", &mut faults);
-    let is_controlled = read_flag(record, table, text, ENABLED, "enabled", &mut faults)
-        && read_flag(record, table, text, CONTROLLED, "remote call control", &mut faults);
+    let flag = |column: usize, name: &str| read_flag(record, table, text, column, name);
     let line = table.value(record, LINE);
     // Users of the pool who use only instant messaging have no line.
-    if !is_controlled || (line.is_empty() && table.is_alias(LINE)) {
-        return if faults.is_empty() { Ok(None) } else { Err(faults) };
+    if !flag(CONTROLLED, "remote call control")? || (line.is_empty() && table.is_alias(LINE)) {
+        return Ok(None);
     }
+    flag(ENABLED, "enabled")?;
+    let licensed = flag(LICENSED, "licensed")?;
 
-    for column in TEXTS {
-        let value = table.value(record, column);
-        if !text.is_certain(value) {
-            let problem = Problem::fault("csv_text", COLUMNS[column].name).value(format!("{value:?}"));
-            let problem = problem.allowed("the file's encoding is unknown, so these letters may be others");
-            faults.push(in_cell(problem.remedy(SAVE_AS_UTF8), record, table, column));
-        }
-    }
-    if !faults.is_empty() {
-        return Err(faults);
+    if let Some(column) = TEXTS.into_iter().find(|column| !text.is_certain(table.value(record, *column))) {
+        let problem = Problem::fault("csv_text", COLUMNS[column].name)
+            .value(format!("{:?}", table.value(record, column)))
+            .allowed("the file's encoding is unknown, so these letters may be others");
+        return Err(in_cell(problem.remedy(SAVE_AS_UTF8), record, table, column));
     }
 
     if !table.has(DEVICE) {
@@ -332,36 +372,26 @@ fn user(
             let problem = Problem::fault("no_device", "line")
                 .value(format!("{line:?}"))
                 .allowed("without `;ext=` the Line URI does not name the phone")
-                .remedy("add a column `device` with the call manager's names for the phones");
-            return Err(vec![in_cell(problem, record, table, LINE)]);
+                .remedy("add a column `device` with the call manager's names for all phones");
+            return Err(in_cell(problem, record, table, LINE));
         };
         device = extension;
     }
     Ok(Some(Appearance { licensed, ..entry(record, table, device, partition) }))
 }
 
-/// Reads a cell with true or false. An empty one counts as true. So does an unknown word, which also adds a fault.
-fn read_flag(
-    record: &Record,
-    table: &Table<'_>,
-    text: &Text,
-    column: usize,
-    name: &str,
-    faults: &mut Vec<Problem>,
-) -> bool {
+/// Reads a cell with true or false. An empty one counts as true.
+fn read_flag(record: &Record, table: &Table<'_>, text: &Text, column: usize, name: &str) -> Result<bool, Problem> {
     let word = table.value(record, column);
     if word.is_empty() {
-        return true;
+        return Ok(true);
     }
-    if let Some(flag) = parse_boolean(word, text) {
-        return flag;
-    }
-    let problem = Problem::fault("csv_licensed", name)
-        .value(format!("{word:?}"))
-        .allowed("allowed is true or false, in any language; nothing means true")
-        .remedy("write one of the two");
-    faults.push(in_cell(problem, record, table, column));
-    true
+    parse_boolean(word, text).ok_or_else(|| {
+        let problem = Problem::fault("csv_licensed", name)
+            .value(format!("{word:?}"))
+            .allowed("allowed is true or false, in any language; nothing means true");
+        in_cell(problem.remedy("write one of the two"), record, table, column)
+    })
 }
 
 /// Gives a problem the line and the column of its cell.
@@ -394,7 +424,10 @@ fn shifted(record: &Record, table: &Table<'_>, text: &Text) -> Option<Problem> {
     let is_absent = |&column: &usize| table.field(column).is_some_and(|field| field >= fields.len());
     let is_cut_off = table.has(LINE) && !table.is_alias(LINE) && [SIP, LINE, DEVICE].iter().any(is_absent);
     let is_too_long = fields.iter().skip(table.width()).any(|field| !field.is_empty());
-    if !(is_shifted || is_cut_off || is_too_long) {
+    // A cell before them is deleted, so a line stands below `sip`, or a mail address below the extensions.
+    let has_moved =
+        table.value(record, SIP).starts_with("tel:") || (!table.has(LINE) && table.value(record, DEVICE).contains('@'));
+    if !(is_shifted || is_cut_off || is_too_long || has_moved) {
         return None;
     }
     let problem = Problem::fault("csv_fields", "entry").value(format!("{} fields", fields.len()));

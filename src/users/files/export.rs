@@ -28,7 +28,12 @@ mod tests {
     use crate::files::import;
 
     fn person(name: &str) -> Person {
-        Person { name: name.into(), department: "R&D, \"Lab\"".into(), title: "-".into(), mail: "@alice".into() }
+        Person {
+            name: name.into(),
+            department: "R&D, \"Lab\"".into(),
+            title: "-".into(),
+            mail: "@alice@contoso.com".into(),
+        }
     }
 
     #[test]

@@ -1,13 +1,12 @@
-//! Reads a file of users that an administrator sends. Unlike the users file of the configuration, it may have faulty
-//! rows: they are reported, and all others can be used.
+//! Reads a file of users that an administrator sends.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Problem, Severity, Text, sort};
+use lyncpin_proto::config::{Problem, Text, sort};
 use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::directory::{Appearance, Directory, user_hash};
+use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Person};
 use serde::{Deserialize, Serialize};
@@ -16,16 +15,14 @@ use super::columns::SIP;
 use super::completion::{complete_line, is_generated, unused_address};
 use super::csv;
 use super::import_columns::{ColumnChoice, ImportTable};
-use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, problem_of, whole};
+use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, too_many_faults, whole};
 use super::row::{Absent, Place, Row};
-use super::skipped;
+use super::skipped::Skipped;
 use super::spreadsheet::is_error_value;
 use crate::identity::Description;
 use crate::view::ImportColumnView;
 
-/// Names of the row with which a spreadsheet ends a table.
-const TOTALS: [&str; 6] = ["total", "grand total", "sum", "summe", "gesamt", "合計"];
-/// Replaces a phone that cannot be used. Earlier versions skip such a row too, if it waits for an answer.
+/// Replaces the phone of a skipped row. Earlier versions skip such a row too, if it waits for an answer.
 const NO_VALUE: &str = "#N/A";
 
 /// The content of a file of users.
@@ -37,7 +34,7 @@ pub struct Import {
     pub problems: Vec<Problem>,
 }
 
-/// A valid row of a file.
+/// A row of a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportedRow {
     /// Without an id.
@@ -47,11 +44,14 @@ pub struct ImportedRow {
     pub is_disabled: bool,
     pub absent: Absent,
     pub line: Option<usize>,
+    /// The phone's cell of a skipped row. It can show whose row this is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub skipped_phone: Option<String>,
 }
 
 impl ImportedRow {
-    /// Whether the phone cannot be used. The row then only shows that its person has not left.
-    pub(crate) fn lacks_phone(&self) -> bool {
+    /// Whether the row cannot be used. It then only shows that its person has not left.
+    pub(crate) fn is_skipped(&self) -> bool {
         is_error_value(&self.user.appearance.device)
     }
 }
@@ -70,7 +70,7 @@ pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
     let rules =
         ImportRules { bytes_max: usize::MAX, users_max, columns: &ColumnChoice::default(), plan: &DialPlan::default() };
     let (mut rows, problems, _) = import_rows(name, bytes.to_vec(), &rules);
-    rows.retain(|row| !row.is_disabled && !row.lacks_phone());
+    rows.retain(|row| !row.is_disabled && !row.is_skipped());
     Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), problems }
 }
 
@@ -96,15 +96,9 @@ pub(crate) fn import_rows(
         let warning = found.table.field(SIP).is_none().then(without_addresses);
         let phones = found.phones(rules.plan);
         let (mut rows, mut problems) = csv::read_rows(found.table, phones, text, file, rows_max, problems_max);
-        // The formula that has failed for a phone often fills the cells from which an address is made.
-        for row in rows.iter_mut().filter(|row| is_error_value(&row.appearance.device)) {
-            for cell in [&mut row.appearance.sip, &mut row.person.name, &mut row.person.mail] {
-                if is_error_value(cell) {
-                    cell.clear();
-                }
-            }
+        if !found.is_users_file {
+            give_addresses(&mut rows);
         }
-        give_addresses(&mut rows, found.is_users_file);
         for row in &mut rows {
             complete(row, found.is_users_file, rules.plan);
         }
@@ -126,14 +120,14 @@ fn without_addresses() -> Problem {
 }
 
 /// Generates an address for each person who has none. Rows get the same one if they have the same employee id, or the
-/// same name and mail address. In the form of a users file, only a row that gives no phone may lack an address.
-fn give_addresses(rows: &mut [Row], is_users_file: bool) {
+/// same name and mail address.
+fn give_addresses(rows: &mut [Row]) {
     let generated = rows.iter().map(|row| &row.appearance.sip).filter(|sip| is_generated(sip));
     let mut taken = generated.filter_map(|sip| user_hash(sip)).collect();
     let mut first_rows = BTreeMap::new();
     for at in 0..rows.len() {
         let Row { appearance, person, employee_id, is_disabled, .. } = &rows[at];
-        if !appearance.sip.is_empty() || (is_users_file && !is_disabled && !is_error_value(&appearance.device)) {
+        if !appearance.sip.is_empty() {
             continue;
         }
         let key = match employee_id {
@@ -159,64 +153,44 @@ fn complete(row: &mut Row, is_users_file: bool, plan: &DialPlan) {
     }
 }
 
-/// Leaves out faulty and repeated rows, and adds their problems.
+/// Returns the usable rows, then the skipped and the disabled ones, and adds their problems.
 fn valid_rows(
     path: &Path,
     mut rows: Vec<Row>,
     mut problems: Vec<Problem>,
     users_max: usize,
 ) -> (Vec<ImportedRow>, Vec<Problem>) {
-    let refused = |rule, allowed: String, hint: &str| (Vec::new(), whole(path, rule, allowed, hint).1);
-    let disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
+    let mut disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
+    disabled.iter_mut().for_each(Row::clear_unusable_keys);
     if rows.len() > users_max {
         let allowed = format!("the file has more than users_max = {users_max} users");
-        return refused("too_many_users", allowed, "raise [users] users_max (up to 200000), or import fewer users");
+        let hint = "raise [users] users_max (up to 200000), or import fewer users";
+        return (Vec::new(), whole(path, "too_many_users", allowed, hint).1);
     }
 
-    let mut phoneless = skipped::take(&mut rows, &mut problems);
-    for row in &mut phoneless {
-        NO_VALUE.clone_into(&mut row.appearance.device);
-    }
-
-    rows.retain(|row| {
-        let before = problems.len();
-        if before < FAULTS_MAX {
-            problems.extend(faults_of_row(row));
-        }
-        problems.len() == before
-    });
+    let mut skipped = Skipped::take(&mut rows);
+    // Err: not for rows without faults.
+    let _ = skipped.take_repeated(&mut rows);
+    problems.extend(skipped.problems().into_iter().chain(skipped.cut_off));
     if problems.len() >= FAULTS_MAX {
-        let allowed = format!("{FAULTS_MAX} rows or more are faulty, so none is used");
-        return refused("too_many_faults", allowed, "check that this is a table of users");
+        return (Vec::new(), too_many_faults(path));
     }
-
-    // Only duplicates are left.
-    if let Err(twice) = Directory::new(rows.iter().map(|row| row.appearance.clone())) {
-        let repeated = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &rows));
-        problems.extend(repeated.map(|problem| Problem { severity: Severity::Warning, ..problem }));
-        let twice: BTreeSet<usize> = twice.iter().map(|entry| entry.row).collect();
-        let mut places = 0..;
-        rows.retain(|_| places.next().is_some_and(|n| !twice.contains(&n)));
-    }
-
     problems.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
     sort(&mut problems);
-    rows.extend(phoneless.into_iter().chain(disabled));
-    (rows.into_iter().map(imported_row).collect(), problems)
+
+    let skipped = skipped.rows.into_iter().map(imported_row).map(|mut row| {
+        row.skipped_phone = Some(std::mem::replace(&mut row.user.appearance.device, NO_VALUE.to_owned()));
+        row
+    });
+    let rows = rows.into_iter().map(imported_row).chain(skipped).chain(disabled.into_iter().map(imported_row));
+    (rows.collect(), problems)
 }
 
 fn imported_row(row: Row) -> ImportedRow {
     let line = row.line();
-    let user = ListedUser { id: String::new(), appearance: plain(row.appearance), person: row.person };
-    ImportedRow { user, employee_id: row.employee_id, is_disabled: row.is_disabled, absent: row.absent, line }
-}
-
-fn faults_of_row(row: &Row) -> Vec<Problem> {
-    if is_generated(&row.appearance.sip) && TOTALS.iter().any(|name| row.person.name.eq_ignore_ascii_case(name)) {
-        let fault = Problem::fault("total_row", "").value(&row.person.name).allowed("this row is a sum, not a person");
-        return vec![row.locate(fault.remedy("remove it"), Some("name"))];
-    }
-    row.faults()
+    let Row { appearance, person, employee_id, is_disabled, absent, .. } = row;
+    let user = ListedUser { id: String::new(), appearance: plain(appearance), person };
+    ImportedRow { user, employee_id, is_disabled, absent, line, skipped_phone: None }
 }
 
 /// An empty text means the same as none.
@@ -228,8 +202,9 @@ fn plain(appearance: Appearance) -> Appearance {
 /// The faults of one entry that is entered by hand. The key of each problem is its field.
 pub fn faults_of(appearance: &Appearance) -> Vec<Problem> {
     let place = Place::Line { file: "".into(), line: 0, columns: Arc::new([]) };
-    let (person, absent) = (Person::default(), Absent::default());
-    Row { appearance: appearance.clone(), person, employee_id: None, is_disabled: false, absent, place }.faults()
+    let (appearance, person, absent) = (appearance.clone(), Person::default(), Absent::default());
+    Row { appearance, person, employee_id: None, is_disabled: false, fault: None, open_cell: None, absent, place }
+        .faults()
 }
 
 #[cfg(test)]
@@ -251,7 +226,7 @@ mod tests {
         let (problems, users) = read("users.csv", text, 100);
         assert_eq!(
             problems,
-            ["3 sip sip_address", "5 entry rows_skipped", "5 line line_uri", "6 entry user_twice", "7 entry no_phone"]
+            ["3 entry rows_skipped", "3 sip sip_address", "5 line line_uri", "6 entry user_twice", "7 entry no_phone"]
         );
         assert_eq!(users, ["alice@contoso.com", "carol@contoso.com"]);
     }

@@ -5,15 +5,16 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
-use lyncpin_proto::config::{Config, Lines, Problem, SAVE_AS_UTF8, Text, files, sort};
+use lyncpin_proto::config::{Config, Lines, Problem, SAVE_AS_UTF8, Severity, Text, files, sort};
 use lyncpin_proto::machine::directory::{Directory, EntryFault, Fault};
 use lyncpin_proto::machine::user_list::People;
 
 use super::columns::in_code_page;
 use super::file_users::FileUsers;
 use super::row::{Offset, Row};
+use super::skipped::{Skipped, mark_words};
 use super::table::empty_file;
-use super::{csv, skipped, user_tables};
+use super::{csv, user_tables};
 
 /// The setting that names the users file.
 pub(super) const KEY: &str = "users.file";
@@ -38,7 +39,7 @@ pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
     load_after(config, lines, &FileUsers::default)
 }
 
-/// Loads the users like [`load`]. If a row's phone cannot be used, its person keeps the entries in `previous`.
+/// Loads the users like [`load`]. If a row cannot be used, its person keeps the entries in `previous`.
 pub fn load_after(config: &Config, lines: &Lines, previous: &dyn Fn() -> FileUsers) -> Result<Loaded, Vec<Problem>> {
     load_within(config, lines, Room::now(), previous)
 }
@@ -54,16 +55,21 @@ pub(super) fn load_within(
     let mut rows = Row::from_tables(&config.user, None, lines, Offset::default());
     let mut faults = Vec::new();
     let mut warnings = Vec::new();
+    let mut skipped = Skipped::default();
     if let Some(path) = &config.users.file {
         let rows_max = (users_max + 1).saturating_sub(rows.len());
         let (mut more, mut problems) = from_file(path, config.users.file_bytes_max, rows_max, room);
-        let mut skipped = Vec::new();
         // A file with too many rows is not read to its end, so it must remain too long.
         if more.len() < rows_max {
-            if more.iter().all(|row| row.unusable_phone().is_some()) {
-                problems.extend(more.drain(..).filter_map(|row| row.unusable_phone()).take(FAULTS_MAX));
-            }
-            skipped = skipped::take(&mut more, &mut problems);
+            mark_words(&mut more, previous);
+            skipped = Skipped::take(&mut more);
+        }
+        if skipped.reasons.iter().filter(|reason| reason.is_fault()).count() >= FAULTS_MAX {
+            return Err(too_many_faults(path));
+        }
+        if more.is_empty() || skipped.cut_off.is_some() {
+            let reasons = skipped.reasons.drain(..).chain(skipped.cut_off.take());
+            problems.extend(reasons.map(|reason| Problem { severity: Severity::Fault, ..reason }));
         }
         let mut size = ListSize::default();
         for row in &more {
@@ -73,10 +79,13 @@ pub(super) fn load_within(
         // The rows of the file are many, and are not copied.
         more.splice(..0, rows);
         rows = more;
-        if !skipped.is_empty() {
-            skipped::keep_entries(&mut rows, &skipped, &previous());
-        }
         (faults, warnings) = problems.into_iter().partition(Problem::is_fault);
+    }
+    for row in rows.iter_mut().chain(&mut skipped.rows) {
+        row.appearance.system = config.system_named(row.appearance.system.as_deref());
+    }
+    if !skipped.rows.is_empty() {
+        skipped.keep_entries(&mut rows, &previous());
     }
 
     if rows.len() > users_max {
@@ -86,11 +95,8 @@ pub(super) fn load_within(
         faults.push(rows[users_max].locate(problem, None));
         rows.truncate(users_max);
     }
-    for row in &mut rows {
-        row.appearance.system = config.system_named(row.appearance.system.as_deref());
-    }
 
-    let user_list = match Directory::new(rows.iter().map(|row| row.appearance.clone())) {
+    let user_list = match skipped.take_repeated(&mut rows) {
         Ok(user_list) => user_list,
         Err(more) => {
             faults.extend(more.iter().take(FAULTS_MAX).map(|entry| problem_of(entry, &rows)));
@@ -101,6 +107,7 @@ pub(super) fn load_within(
         return Err(shortened(faults));
     }
 
+    warnings.extend(skipped.problems().into_iter().map(|problem| Problem { severity: Severity::Warning, ..problem }));
     warnings.extend(shared_stations(&user_list, &rows));
     warnings.extend(systems(config, &user_list, &rows));
     warnings.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
@@ -283,6 +290,11 @@ pub(super) fn from_bytes(
     }
 }
 
+pub(super) fn too_many_faults(path: &Path) -> Vec<Problem> {
+    let allowed = format!("{FAULTS_MAX} rows or more are faulty, so none is used");
+    whole(path, "too_many_faults", allowed, "check that this is a table of users").1
+}
+
 /// No rows, and a fault of the file as a whole.
 pub(super) fn whole(path: &Path, rule: &'static str, allowed: String, hint: &str) -> (Vec<Row>, Vec<Problem>) {
     (Vec::new(), vec![fault_of_file(path, KEY, rule, allowed, hint)])
@@ -353,18 +365,16 @@ mod tests {
         let mut text =
             b"sip,line,device,licensed\nbob,5102,,maybe\nsip:bob@c.com,tel:1-800-FLOWERS,1\nbob,5102,5102,\n".to_vec();
         text.extend(b"sip:alice@contoso.com,tel:+14255550101;ext=5101,5101,true\nsip:\xff@c.com,tel:1,1,1\n");
-        assert_eq!(
-            problems("users.csv", &text),
-            ["2:4 licensed csv_licensed", "4:1 sip sip_address", "4:2 line line_uri", "6:1 sip csv_text"]
-        );
-        let twice = "sip,line,device\nsip:alice@contoso.com,tel:+14255550101;ext=5101,5101\nb,tel:1,1\n";
-        assert_eq!(
-            problems("users.csv", twice),
-            ["3:1 sip sip_address"],
-            "duplicates are looked for in good entries only"
-        );
-        let twice = "sip,line,device\nsip:alice@contoso.com,tel:+14255550101;ext=5101,5101\n";
-        assert_eq!(problems("users.csv", twice), ["2: entry user_twice"]);
+        let expected = [
+            "2: entry rows_skipped",
+            "2:4 licensed csv_licensed",
+            "3:2 line line_uri",
+            "4:1 sip sip_address",
+            "5: entry user_twice",
+            "6:1 sip csv_text",
+        ];
+        assert_eq!(problems("users.csv", &text), expected);
+        assert_eq!(users("users.csv", &text), []);
     }
 
     #[test]
@@ -488,7 +498,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_with_an_unusable_phone_keeps_its_person_and_no_leaver() {
+    fn an_unusable_row_keeps_its_person_and_no_leaver() {
         let read = |rows: &str, previous: &FileUsers| {
             let (_folder, config) = with_file("users.csv", format!("sip,line,device,name\n{rows}"));
             load_after(&config, &Lines::default(), &|| previous.clone()).map(|loaded| loaded.users)
@@ -503,11 +513,47 @@ mod tests {
             ("a@x.test,tel:1,1,Anna\na@x.test,TBD,TBD,Anna", vec!["1", "3"]),
             ("a@x.test,TBD,TBD,Successor", vec!["3"]),
             ("d@x.test,TBD,TBD,Dirk", vec!["3"]),
+            ("a@x.test,tel:1,Remote,Anna", vec!["3", "1"]),
+            ("a@x.test,tel:1,PJSIP/anna,Anna", vec!["PJSIP/anna", "3"]),
+            ("a@x.test,tel:1,ANNA-DESK,Anna", vec!["ANNA-DESK", "3"]),
+            ("a@x.test,tel:1,1,Anna\na@x.test,tel:1,anna,Anna", vec!["1", "anna", "3"]),
+            ("d@x.test,tel:4,reception,Dirk", vec!["reception", "3"]),
+            ("a.x.test,tel:1,1,Anna", vec!["3", "1"]),
+            ("d.x.test,tel:1,1,Successor", vec!["3"]),
+            ("a@x.test,tel:1,9,Berg, Anna", vec!["3", "1"]),
+            (",a@x.test,tel:1,1,Anna", vec!["3", "1"]),
+            ("tel:1,1,Anna,", vec!["3", "1"]),
+            ("a@x.test;tel:1;1;Anna", vec!["3", "1"]),
+            ("a@x.test,tel:1", vec!["3", "1"]),
+            ("a@x.test,tel:1,1,\"Anna", vec!["3", "1"]),
+            ("a@x.test,tel:1,1,Anna\na@x.test,tel:1,1,Anna", vec!["1", "3"]),
+            ("\"d@x.test\",\"tel:4\",\"4\",\"Dirk\n\"a@x.test\",\"tel:1\",\"1\",\"Anna\"", vec!["1", "3"]),
+            ("Total,,3", vec!["3"]),
+            ("Ask Bert about changes", vec!["3"]),
         ] {
             let users = read(&format!("{row}\n{carl}"), &previous).expect("usable");
             assert_eq!(Vec::from_iter(users.directory.iter().skip(1).map(|entry| entry.device)), expected, "{row}");
         }
         assert!(read("a@x.test,tel:1,#N/A,Anna\n", &previous).is_err(), "no row is usable");
+    }
+
+    #[test]
+    fn a_file_that_ends_within_a_row_is_refused() {
+        for (header, rest) in [
+            ("sip,line,device", "b@x"),
+            ("sip,line,device", "b@x.test,tel:2"),
+            ("sip,line,device", "b@x.test,tel:2,\"2"),
+            ("sip,line,device,licensed", "b@x.test,tel:2,2,tr"),
+        ] {
+            let text = format!("{header}\na@x.test,tel:1,1\n{rest}");
+            let (_folder, config) = with_file("users.csv", &text);
+            let faults = load(&config, &Lines::default()).expect_err(&text);
+            assert!(faults.iter().any(|fault| fault.rule == "cut_off"), "{faults:?}");
+            assert_eq!(users("users.csv", text + "\n").len(), 1);
+        }
+        for last in ["b,tel:2,2", "b@x.test,tel:2,#N/A", "b@x.test,tel:2,2,remark"] {
+            assert_eq!(users("users.csv", format!("sip,line,device\na@x.test,tel:1,1\n{last}")).len(), 1, "{last}");
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@
 //! * `contacts` reads people for the phone book, and `dial_plan` the rules for numbers.
 //! * `columns` names the columns of all these tables, and `person` and `phone` read their cells. `vcard` reads cards.
 //! * `records` and `table` parse separated text, and `workbook` converts Excel and LibreOffice files to it.
-//! * `loss` decides when a much shorter list is held back.
+//! * `skipped` takes out the rows that cannot be used, and `loss` decides when a much shorter list is held back.
 //!
 //! [`lyncpin_proto::machine::directory`] has the lookups, and `lyncpin_node::memory_limit` decides whether a list fits into memory.
 
@@ -62,6 +62,7 @@ pub use lyncpin_proto::machine::refusal::Refusal;
 pub use lyncpin_proto::text::csv_cell::csv_cell;
 pub use records::Record;
 pub use row::Absent;
+pub(crate) use skipped::{CUT_OFF, word_for_phone};
 pub(crate) use table::folded;
 pub use table::{Column, Table};
 pub use watch::{DirectoryWatch, NO_COPY, Reload, UsersList};

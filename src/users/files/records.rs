@@ -3,6 +3,7 @@
 //! The reader of the csv crate loses users silently. It takes `#N/A` for a remark, counts lines wrongly after
 //! empty ones, and reads the rest of the file as one field if a quote is not closed.
 
+use super::person::short;
 use super::spreadsheet::{is_error_value, plain_value};
 
 /// Longest quoted field in bytes. A longer one lacks its closing quote: a cell of a spreadsheet has at most
@@ -41,17 +42,28 @@ pub(super) struct Records<'t> {
     rest: &'t str,
     line: usize,
     separator: char,
+    /// The text from the first line of the last record on, and the number of that line.
+    last: (&'t str, usize),
 }
 
 impl<'t> Records<'t> {
     pub fn new(text: &'t str, separator: char) -> Self {
-        Self { rest: text, line: 1, separator }
+        Self { rest: text, line: 1, separator, last: (text, 1) }
     }
 
     /// The records from this line on. The line must be the first one of a record.
     pub fn starting_at(text: &'t str, separator: char, line: usize) -> Self {
         let before: usize = text.split_inclusive('\n').take(line - 1).map(str::len).sum();
-        Self { rest: &text[before..], line, separator }
+        Self { line, ..Self::new(&text[before..], separator) }
+    }
+
+    /// Splits the first line of the last record without regard to quotes. The next record begins below that line.
+    pub fn reread_line(&mut self, fields_max: usize) -> Record {
+        let (text, line) = self.last;
+        let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
+        (self.rest, self.line) = (rest, line + 1);
+        let fields = first.split(self.separator).take(fields_max);
+        Record { line, fields: fields.map(|field| short(field.trim_matches(['"', ' ']))).collect() }
     }
 
     fn skip(&mut self, bytes: usize) {
@@ -83,6 +95,7 @@ impl Iterator for Records<'_> {
                 continue;
             }
             let line = self.line;
+            self.last = (self.rest, line);
             let found = if is_short { split(self.rest, self.separator) } else { Err(Malformed::TooLong) };
             let (fields, bytes) = match found {
                 Ok(found) => found,

@@ -1,19 +1,23 @@
 //! An entry with its place in the configuration or in a file.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_proto::config::{Lines, Problem, Severity, UserEntry};
-use lyncpin_proto::machine::directory::{Appearance, Fault};
+use lyncpin_proto::machine::directory::{Appearance, Fault, user_hash};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
 use serde::{Deserialize, Serialize};
 
+use super::completion::{is_generated, unused_address};
 use super::person::short;
-use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros};
+use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros, is_error_value};
 use super::visible;
 
 /// The fields of an entry that a problem can name.
 const FIELDS: [&str; 5] = ["sip", "line", "device", "partition", "system"];
+/// Names of the row with which a spreadsheet ends a table.
+const TOTALS: [&str; 6] = ["total", "grand total", "sum", "summe", "gesamt", "合計"];
 
 /// The place of an entry.
 #[derive(Clone, Debug)]
@@ -43,6 +47,10 @@ pub(super) struct Row {
     pub employee_id: Option<String>,
     /// The file marks this person as disabled. The entry may be incomplete.
     pub is_disabled: bool,
+    /// Why the row cannot be used, if its entry does not show that.
+    pub fault: Option<Box<Problem>>,
+    /// The cell of this row, counted from 1, in which the file ends without a line break.
+    pub open_cell: Option<usize>,
     pub absent: Absent,
     pub place: Place,
 }
@@ -92,6 +100,8 @@ impl Row {
                 },
                 employee_id: None,
                 is_disabled: false,
+                fault: None,
+                open_cell: None,
                 absent: Absent {
                     address: false,
                     line: false,
@@ -220,23 +230,37 @@ impl Row {
         problems
     }
 
-    /// The fault of the cell that makes the phone unusable. `None` also without a valid address, which shows whose it is.
-    pub fn unusable_phone(&self) -> Option<Problem> {
-        let faults: Vec<Fault> = self.appearance.faults().collect();
-        if faults.iter().any(|fault| fault.field() == Some("sip")) {
-            return None;
+    /// Why this row of a file is skipped. It is only a warning if the row lacks nothing but a usable phone.
+    pub fn unusable(&self) -> Option<Problem> {
+        if let Some(problem) = self.fault.as_deref().cloned().or_else(|| self.damaged_device()) {
+            return Some(problem);
         }
-        if let Some(problem) = self.damaged_device().or_else(|| self.control_character("device")) {
-            return Some(Problem { severity: Severity::Fault, ..problem });
+        let Appearance { sip, line, device, .. } = &self.appearance;
+        if is_generated(sip) && TOTALS.iter().any(|name| self.person.name.eq_ignore_ascii_case(name)) {
+            let fault = Problem::fault("total_row", "").value(&self.person.name).remedy("remove it");
+            return Some(self.locate(fault.allowed("this row is a sum, not a person"), Some("name")));
         }
-        let fault = faults.iter().find(|fault| matches!(fault.field(), Some("line" | "device")))?;
         // A line that is made from the phone has no cell of its own.
-        if self.absent.line && self.appearance.line.is_empty() {
-            let problem = Problem::fault("no_number", "").value(format!("{:?}", self.appearance.device));
+        if (self.absent.line && line.is_empty()) || !device.contains(char::is_alphanumeric) {
             let remedy = "enter the extension; if this is the phone's name, give its number in a column `line`";
-            return Some(self.locate(problem.allowed("this is not a number").remedy(remedy), Some("device")));
+            return Some(self.device_warning("no_number", "this is not a number".to_owned(), remedy));
         }
-        Some(self.problem(fault, None))
+        let fault = self.faults().into_iter().next()?;
+        let is_of_phone = fault.key.ends_with("line") || fault.key.ends_with("device");
+        Some(if is_of_phone { Problem { severity: Severity::Warning, ..fault } } else { fault })
+    }
+
+    /// Leaves only the cells that can show whose row this is. A remark in the phone's cell often fills further ones.
+    pub fn clear_unusable_keys(&mut self) {
+        for cell in [&mut self.person.name, &mut self.person.mail] {
+            if is_error_value(cell) || *cell == self.appearance.device {
+                cell.clear();
+            }
+        }
+        if user_hash(&self.appearance.sip).is_none() {
+            self.appearance.sip = unused_address(&self.person.name, &self.appearance, &mut BTreeSet::new());
+            self.absent.address = true;
+        }
     }
 
     fn control_character(&self, field: &str) -> Option<Problem> {
@@ -249,8 +273,7 @@ impl Row {
         Some(self.locate(problem.remedy("write it in one line"), Some(field)))
     }
 
-    /// Warns if a program has damaged a value. A fault would reject the whole file, with the changes of all other
-    /// users.
+    /// Warns if a program has damaged a value of a row that is used.
     pub fn damage(&self) -> Option<Problem> {
         if let Some(problem) = self.damaged_device().or_else(|| self.lost_zeros()).or_else(|| self.lost_letters()) {
             return Some(problem);

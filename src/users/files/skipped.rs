@@ -1,69 +1,152 @@
-//! Skips the rows whose phone cannot be used, so that the other rows apply. A listed person keeps the present phone.
+//! Skips the rows that cannot be used, so that the other rows apply. A skipped row only shows that its person has not
+//! left: a listed person with its key stays unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::config::{Problem, Severity};
-use lyncpin_proto::machine::directory::{Appearance, user_hash};
+use lyncpin_proto::machine::directory::{Appearance, Directory, EntryFault, Fault, user_hash};
 use lyncpin_proto::text::plural::counted;
 
 use super::file_users::FileUsers;
-use super::row::Row;
-use super::spreadsheet::is_error_value;
-use crate::identity::Description;
+use super::load::problem_of;
+use super::row::{Place, Row};
+use crate::identity::{Description, Key, Resemblances};
 
-/// Skipped rows that are named with their cells. More would displace the other warnings.
+/// The rule of the warning that counts the skipped rows.
+pub(super) const ROWS_SKIPPED: &str = "rows_skipped";
+/// The rule of the fault that the rest of the file may be missing. Such a file must remove no person.
+pub(crate) const CUT_OFF: &str = "cut_off";
+/// Rows without a usable phone that are named with their cells. More would displace the other warnings.
 const NAMED_MAX: usize = 20;
 
-/// Takes these rows out, and returns them. Adds warnings that count and name them.
-pub(super) fn take(rows: &mut Vec<Row>, problems: &mut Vec<Problem>) -> Vec<Row> {
-    let mut skipped = Vec::from_iter(rows.extract_if(.., |row| row.unusable_phone().is_some()));
-    let Some(first) = skipped.first() else { return skipped };
-    let named = skipped.iter().take(NAMED_MAX).filter_map(Row::unusable_phone);
-    problems.extend(named.map(|problem| Problem { severity: Severity::Warning, ..problem }));
-    let warning = Problem::warning("rows_skipped", "")
-        .value(counted(skipped.len(), "row"))
-        .allowed("rows whose phone cannot be used are skipped, first this one")
-        .remedy("a listed person keeps the present phone; to take it away, empty the cell and replace the list");
-    problems.push(first.locate(warning, None));
+/// The rows that were taken out of a list.
+#[derive(Default)]
+pub(super) struct Skipped {
+    pub rows: Vec<Row>,
+    /// One for each row. It is a warning if only the phone is unusable, or if the row repeats another one.
+    pub reasons: Vec<Problem>,
+    pub cut_off: Option<Problem>,
+}
 
-    // The text in the phone's cell often fills further cells, and must not count as a key.
-    for Row { appearance, person, .. } in &mut skipped {
-        for cell in [&mut person.name, &mut person.mail] {
-            if is_error_value(cell) || *cell == appearance.device {
-                cell.clear();
+impl Skipped {
+    pub fn take(rows: &mut Vec<Row>) -> Self {
+        let mut skipped = Self::default();
+        for mut row in rows.extract_if(.., |row| row.unusable().is_some()) {
+            let reason = row.unusable().expect("it was extracted for this reason");
+            let is_at_end = row.open_cell.is_some_and(|cell| reason.column.is_none_or(|column| column == cell));
+            // No part of a valid row reads as `TBD`, or as the name of a sum.
+            if is_at_end && !["device", "name"].contains(&reason.key.as_str()) {
+                let fault = Problem::fault(CUT_OFF, "").allowed("the file ends within a row, so people may be missing");
+                let remedy = "export it again; if it is complete, correct this row or end it with a line break";
+                skipped.cut_off = Some(row.locate(fault.remedy(remedy), None));
+            }
+            row.clear_unusable_keys();
+            skipped.reasons.push(reason);
+            skipped.rows.push(row);
+        }
+        skipped
+    }
+
+    /// Takes out the rows of a file that repeat an earlier entry, and returns the list of the others.
+    pub fn take_repeated(&mut self, rows: &mut Vec<Row>) -> Result<Directory, Vec<EntryFault>> {
+        let list_of = |rows: &[Row]| Directory::new(rows.iter().map(|row| row.appearance.clone()));
+        let faults = match list_of(rows) {
+            Ok(list) => return Ok(list),
+            Err(faults) => faults,
+        };
+        let mut repeated = BTreeSet::new();
+        for entry in faults.iter().filter(|entry| !matches!(rows[entry.row].place, Place::Table { file: None, .. })) {
+            if let Fault::Duplicate { .. } = entry.fault {
+                self.reasons.push(Problem { severity: Severity::Warning, ..problem_of(entry, rows) });
+                repeated.insert(entry.row);
+            }
+        }
+        let mut places = 0..;
+        rows.retain(|_| places.next().is_some_and(|at| !repeated.contains(&at)));
+        list_of(rows)
+    }
+
+    /// The problems that name the rows, and a warning that counts them.
+    pub fn problems(&self) -> Vec<Problem> {
+        let Some(first) = self.reasons.first() else { return Vec::new() };
+        let place = |reason: &Problem| format!("line {} ({})", reason.line.unwrap_or_default(), reason.key);
+        let places = Vec::from_iter(self.reasons.iter().take(NAMED_MAX).map(place)).join(", ");
+        let count = Problem::warning(ROWS_SKIPPED, "entry")
+            .value(counted(self.reasons.len(), "row"))
+            .allowed(format!("rows that cannot be used are skipped, and their people stay unchanged: {places}"))
+            .remedy("correct them; to take a phone away, empty its cell and replace the list");
+        let (faults, warnings): (Vec<_>, Vec<_>) = self.reasons.iter().cloned().partition(Problem::is_fault);
+        let count = Problem { file: first.file.clone(), line: first.line, ..count };
+        faults.into_iter().chain(warnings.into_iter().take(NAMED_MAX)).chain([count]).collect()
+    }
+
+    /// Gives the people of the skipped rows of a users file their `previous` entries, unless a row has that phone.
+    pub fn keep_entries(&self, rows: &mut Vec<Row>, previous: &FileUsers) {
+        let similar = Resemblances::new(self.rows.iter().map(describe).enumerate());
+        let stated = positions_by_user(rows);
+        for (at, entry) in previous.directory.iter().enumerate() {
+            let (person, employee_id) = (previous.people.get(at), previous.employee_id(at));
+            let before = Description { employee_id: employee_id.clone(), ..Description::new(&entry.into(), &person) };
+            // A leaver may have a namesake, so a name needs the phone beside it.
+            let has_key = |row: &&Row| match before.shared_key(&describe(row)) {
+                Some(Key::Name) => before.shares_phone(&describe(row)),
+                key => key.is_some(),
+            };
+            let Some(row) = similar.find(&before).into_iter().map(|at| &self.rows[at]).find(has_key) else { continue };
+
+            // The address may now be a successor's, who inherits no phone.
+            let mut at_address = stated.get(&user_hash(entry.sip)).into_iter().flatten().map(|at| &rows[*at]);
+            if at_address.all(|other| has_key(&other) && !other.appearance.device.eq_ignore_ascii_case(entry.device)) {
+                let appearance = Appearance { licensed: entry.licensed && row.appearance.licensed, ..entry.into() };
+                rows.push(Row { appearance, person, employee_id, ..row.clone() });
             }
         }
     }
-    skipped
 }
 
-/// Gives the people of the `skipped` rows of a users file their `previous` entries, unless a row has that phone.
-pub(super) fn keep_entries(rows: &mut Vec<Row>, skipped: &[Row], previous: &FileUsers) {
-    let skipped = BTreeMap::from_iter(skipped.iter().map(|row| (user_hash(&row.appearance.sip), row)));
-    let mut stated = BTreeSet::new();
-    for Row { appearance, .. } in rows.iter() {
-        let user = user_hash(&appearance.sip);
-        if skipped.contains_key(&user) {
-            stated.insert((user, appearance.device.to_lowercase()));
+/// Marks the rows of a users file in which [a word replaces a phone](word_for_phone).
+pub(super) fn mark_words(rows: &mut [Row], previous: &dyn Fn() -> FileUsers) {
+    if !rows.iter().any(|row| is_word(&row.appearance.device)) {
+        return;
+    }
+    let previous = previous();
+    for own in positions_by_user(rows).into_values() {
+        let present = previous.directory.appearances_of(&rows[own[0]].appearance.sip);
+        let present = Vec::from_iter(present.map(|entry| entry.device.to_owned()));
+        let stated = Vec::from_iter(own.iter().map(|at| rows[*at].appearance.device.clone()));
+        for (at, device) in own.into_iter().zip(&stated) {
+            if let Some(warning) = word_for_phone(device, &present, &stated) {
+                let warning = rows[at].locate(warning, Some("device"));
+                rows[at].fault.get_or_insert(Box::new(warning));
+            }
         }
     }
-    for (at, entry) in previous.directory.iter().enumerate() {
-        let user = user_hash(entry.sip);
-        let Some(row) = skipped.get(&user) else { continue };
-        let appearance = Appearance { licensed: entry.licensed && row.appearance.licensed, ..entry.into() };
-        let kept = Row {
-            appearance,
-            person: previous.people.get(at),
-            employee_id: previous.employee_id(at),
-            ..(*row).clone()
-        };
-        // A successor at the same address inherits no phone.
-        if describe(&kept).shared_key(&describe(row)).is_some()
-            && !stated.contains(&(user, entry.device.to_lowercase()))
-        {
-            rows.push(kept);
-        }
+}
+
+/// A warning if `device` is a plain word, and would replace a phone whose name is none. `TBD` and `reception` look alike,
+/// so only this change shows a remark. `present`: the person's phones. `stated`: those in the person's rows.
+pub(crate) fn word_for_phone(device: &str, present: &[String], stated: &[String]) -> Option<Problem> {
+    let has = |phones: &[String], phone: &str| phones.iter().any(|other| other.eq_ignore_ascii_case(phone));
+    if !is_word(device) || has(present, device) || present.iter().all(|phone| is_word(phone) || has(stated, phone)) {
+        return None;
     }
+    let warning = Problem::warning("word_for_phone", "device")
+        .value(format!("{device:?}"))
+        .allowed("a plain word does not replace a phone, so this row is skipped")
+        .remedy("if it is a phone's name, list it once in a further row, beside the row with the present phone");
+    Some(warning)
+}
+
+fn is_word(device: &str) -> bool {
+    !device.contains(|c: char| c.is_ascii_digit() || "/-_@".contains(c))
+}
+
+fn positions_by_user(rows: &[Row]) -> BTreeMap<Option<u64>, Vec<usize>> {
+    let mut positions = BTreeMap::<_, Vec<usize>>::new();
+    for (at, row) in rows.iter().enumerate() {
+        positions.entry(user_hash(&row.appearance.sip)).or_default().push(at);
+    }
+    positions
 }
 
 fn describe(row: &Row) -> Description {

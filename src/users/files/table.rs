@@ -184,6 +184,11 @@ impl<'t> Table<'t> {
         self.records.clone().next()?.ok()
     }
 
+    /// See [`Records::reread_line`].
+    pub(super) fn reread_line(&mut self) -> Record {
+        self.records.reread_line(self.header.len())
+    }
+
     /// The next row, or the problem of an unreadable line.
     pub fn next_row(&mut self) -> Option<Result<Record, Problem>> {
         Some(self.records.next()?.map_err(problem_of))
@@ -254,7 +259,7 @@ pub(crate) fn folded(name: &str) -> String {
     letters.filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-fn problem_of(BadLine { line, reason }: BadLine) -> Problem {
+pub(super) fn problem_of(BadLine { line, reason }: BadLine) -> Problem {
     let problem = match reason {
         Malformed::OpenQuote => Problem::fault("csv_quote", "entry")
             .allowed("a quote is opened here and never closed")

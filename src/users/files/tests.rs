@@ -188,8 +188,12 @@ fn the_users_file_and_its_copy_have_ids_and_no_disabled_people() {
 
 #[test]
 fn a_row_without_a_phone_is_skipped() {
-    for driver in ["Dave,", "Dave", "Dave,-", "Dave,N/A", "Dave,NULL"] {
-        assert_eq!(imported(format!("Name,Extension\n{driver}\nAnna,5101\n"), ""), ["Anna||5101|", "2 no_phone"]);
+    let read = |driver: &str| imported(format!("Name,Extension\n{driver}\nAnna,5101\n"), "");
+    for driver in ["Dave,", "Dave"] {
+        assert_eq!(read(driver), ["Anna||5101|", "2 no_phone"]);
+    }
+    for driver in ["Dave,-", "Dave,–", "Dave,N/A", "Dave,keine", "Dave,TBD"] {
+        assert_eq!(read(driver)[..3], ["Anna||5101|", "Dave||#N/A|", "2 rows_skipped"], "{driver}");
     }
 }
 
@@ -217,6 +221,12 @@ fn a_person_of_an_hr_export_may_have_only_a_direct_number() {
     for heading in ["Work Extension", "Work Ext.", "Phone Ext"] {
         assert_eq!(imported(table(heading), ""), ["A||5101|", "B||5102|", "4 no_phone"]);
     }
+    assert_eq!(
+        imported("Name,Work Phone,Work Ext.\nA,+498912345101,-\nB,+498912345102,N/A\n", ""),
+        ["A||5101|", "B||5102|"]
+    );
+    let cucm = "Name,Primary Extension 1,Work Extension,Telephone Number\nA,5101 in Internal,,\n";
+    assert_eq!(imported(cucm, ""), ["A||5101|Internal"]);
     for (heading, choice) in [("Extension", ""), ("内線番号", ""), ("Work Ext.", "device=3")] {
         assert_eq!(imported(table(heading), choice), ["A||5101|", "3 no_phone"]);
     }

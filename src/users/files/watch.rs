@@ -14,9 +14,10 @@ use parking_lot::Mutex;
 
 use super::copy;
 use super::file_users::FileUsers;
-use super::load::{KEY, Loaded, load, load_after, load_within};
+use super::load::{KEY, Loaded, load_after, load_within};
 use super::loss::Loss;
 use super::seen_file::{PollOutcome, SeenFile, pair_ms};
+use super::skipped::ROWS_SKIPPED;
 
 /// Result of one check of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,6 +73,8 @@ pub struct DirectoryWatch {
     digest: AtomicU64,
     /// Faults of the present file; empty if it is in use.
     problems: ArcSwap<Vec<Problem>>,
+    /// The warning that names the skipped rows of the file in use.
+    skipped: Mutex<Option<Problem>>,
     copies: Option<LastGood>,
     config: Config,
     /// Locked while the file is read, so only the readers of the file use it.
@@ -86,8 +89,9 @@ impl DirectoryWatch {
     /// Loads the user list for the first time. After an `Err` the gateway should not start.
     pub fn open(config: &Config, lines: &Lines) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
-        let Loaded { users, warnings } = load(config, lines)?;
-        Ok((Self::new(config, seen, users, Vec::new()), warnings))
+        let Loaded { users, warnings } =
+            load_after(config, lines, &|| read_copy(&LastGood::of(config)).unwrap_or_default())?;
+        Ok((Self::new(config, seen, users, &warnings), warnings))
     }
 
     /// Like `open`, for a node that has a copy of its last valid users. If the file has faults, the node
@@ -95,14 +99,11 @@ impl DirectoryWatch {
     /// no copy either.
     pub fn begin(config: &Config, lines: &Lines, copies: LastGood) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
-        let read_copy = || copies.read(COPY).ok().and_then(|bytes| copy::read(&bytes));
-        let (watch, mut reported) = match load_after(config, lines, &|| read_copy().unwrap_or_default()) {
-            Ok(Loaded { users, warnings }) => (Self::new(config, seen, users, Vec::new()), warnings),
-            Err(problems) => {
-                let Some(copy) = read_copy() else { return Err(problems) };
-                (Self::new(config, seen, copy, problems.clone()), problems)
-            }
+        let (users, mut reported) = match load_after(config, lines, &|| read_copy(&copies).unwrap_or_default()) {
+            Ok(Loaded { users, warnings }) => (users, warnings),
+            Err(problems) => (read_copy(&copies).ok_or_else(|| problems.clone())?, problems),
         };
+        let watch = Self::new(config, seen, users, &reported);
         let (watch, problem) = watch.keeping(copies);
         reported.extend(problem);
         Ok((watch, reported))
@@ -169,11 +170,13 @@ impl DirectoryWatch {
         Loss::detect_in_users_file(seen.shared.unwrap_or_else(|| self.current().len()), after)
     }
 
-    fn new(config: &Config, file: SeenFile, users: FileUsers, problems: Vec<Problem>) -> Self {
+    /// `reported`: the warnings of a file that is in use, or the faults of one that is not.
+    fn new(config: &Config, file: SeenFile, users: FileUsers, reported: &[Problem]) -> Self {
         Self {
             digest: AtomicU64::new(copy::digest(users.directory.iter())),
             current: ArcSwap::from_pointee(users),
-            problems: ArcSwap::from_pointee(problems),
+            problems: ArcSwap::from_pointee(reported.iter().filter(|problem| problem.is_fault()).cloned().collect()),
+            skipped: Mutex::new(skipped_rows(reported)),
             copies: None,
             config: config.clone(),
             replaced: Mutex::default(),
@@ -201,6 +204,11 @@ impl DirectoryWatch {
     /// Faults of the present file while an older user list is in use; empty if there are none.
     pub fn problems(&self) -> Arc<Vec<Problem>> {
         self.problems.load_full()
+    }
+
+    /// The warning that names the skipped rows of the file in use.
+    pub(crate) fn skipped(&self) -> Option<Problem> {
+        self.skipped.lock().clone()
     }
 
     /// The folder of the last valid files; `None`: this node writes no copies.
@@ -267,6 +275,7 @@ impl DirectoryWatch {
                 }
                 self.current.store(Arc::new(read));
                 self.problems.store(Arc::default());
+                *self.skipped.lock() = skipped_rows(&warnings);
                 if self.digest.swap(digest, Ordering::Relaxed) != digest {
                     *self.replaced.lock() = Some(Instant::now());
                 }
@@ -300,6 +309,14 @@ impl DirectoryWatch {
             }
         }
     }
+}
+
+fn read_copy(copies: &LastGood) -> Option<FileUsers> {
+    copy::read(&copies.read(COPY).ok()?)
+}
+
+fn skipped_rows(warnings: &[Problem]) -> Option<Problem> {
+    warnings.iter().find(|warning| warning.rule == ROWS_SKIPPED).cloned()
 }
 
 /// Log lines name places and rules, never the telephone numbers found there.

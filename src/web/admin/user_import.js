@@ -71,9 +71,7 @@ function preview(view) {
     !user || is_generated(user) ? name || "No name" : address(user);
   const left_out = view.faults
     ? `${count(view.faults, "row")} cannot be used and ${view.faults === 1 ? "is" : "are"} left out`
-    : noun === "user"
-      ? "Every row can be used, with warnings"
-      : "Warnings";
+    : "Warnings";
   const changes = view.changes
     .slice(0, ROWS_MAX)
     .map((one) => el("li", {}, el("b", {}, one.change), ` ${who(one)}: ${one.details.join(", ")}`));
@@ -110,8 +108,6 @@ function preview(view) {
  */
 function obstacle(view) {
   const replaces = by("import-replace").checked;
-  if (replaces && view.faults > 0 && noun === "user")
-    return "Users of faulty rows would be removed. Correct the rows, or keep the other users.";
   // A file may have only disabled people.
   if (view.users === 0 && (replaces || view.removed === 0)) return `The file has no valid ${noun}.`;
   if (view.held_back) return "Answer the questions above first.";

@@ -22,7 +22,7 @@ fn a_hangup_reloads_the_users_and_a_quit_stops_in_order() {
     fs::write(&users, [HEAD, ALICE, BOB].concat()).unwrap();
     node.signal("HUP");
     node.until_logged("reloaded: 2 users");
-    fs::write(&users, [HEAD, ALICE, "x\n"].concat()).unwrap();
+    fs::write(&users, [HEAD, ALICE, "x"].concat()).unwrap();
     node.signal("HUP");
     node.until_logged("not reloaded: ");
     // Other programs reopen their log on these signals.

@@ -79,10 +79,10 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
             assert_eq!(refusals.as_array().map(Vec::len), Some(1), "{refusals:#}");
         }
 
-        // An operator who adds an invalid row gets the error at once.
+        // An operator whose file is cut off gets the error at once.
         let file = pair.folder().join("users.csv");
         let good = std::fs::read_to_string(&file).unwrap();
-        std::fs::write(&file, format!("{good}new,tel:+1,1,,true\n")).unwrap();
+        std::fs::write(&file, format!("{good}new,tel:+1")).unwrap();
         let (is_done, output) = pair.ctl(1, &["reload"]).await;
         let why = output["error"].as_str().unwrap_or_default();
         assert!(!is_done && why.contains("the old one stays in use") && why.contains("line 6"), "{output:#}");
@@ -90,8 +90,8 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         let (is_done, output) = pair.ctl(1, &["reload"]).await;
         assert!(is_done && output["done"].as_str().is_some_and(|done| done.starts_with("4 users")), "{output:#}");
 
-        // A row without a user. Both nodes are restarted with this file, as happens by design after fencing.
-        std::fs::write(&file, format!("{good}x\n")).unwrap();
+        // Both nodes are restarted with this file, as happens by design after fencing.
+        std::fs::write(&file, format!("{good}x")).unwrap();
         for id in [1, 2] {
             pair.kill(id);
             pair.restart(id).await;
@@ -227,7 +227,7 @@ fn a_broken_users_file_is_no_obstacle_to_an_upgrade() {
         let is_ready = |status: &Value| status["cluster"]["ready_for_upgrade"]["is_so"] == true;
         pair.until_status(1, is_ready).await;
         let file = pair.folder().join("users.csv");
-        std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + "x\n").unwrap();
+        std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + "x").unwrap();
         assert!(!pair.ctl(1, &["reload"]).await.0);
         pair.until_status(1, |status| is_ready(status) && status["node"]["troubles"][0]["what"] == "users_file").await;
         pair.stop();

@@ -92,16 +92,15 @@ async fn an_import_is_previewed_then_entered_without_its_faulty_rows() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replacing_import_removes_no_user_because_of_a_faulty_row() {
     let rig = AdminRig::open(None).await;
-    let refused = import(&rig, "replace=true", "sip:erin@contoso.com,tel:5105,5105\nbob,tel:5102,5102\n");
-    assert!(
-        refused.status == 409 && refused.body["error"].to_string().contains("would be removed"),
-        "{}",
-        refused.body
-    );
+    let cut = import(&rig, "replace=true", "sip:erin@contoso.com,tel:5105,5105\nsip:ca");
+    assert!(cut.status == 409 && cut.body["error"].to_string().contains("ends within a row"), "{}", cut.body);
     assert_eq!(import(&rig, "replace=true", "").status, 409, "an empty file");
     assert_eq!(names(&rig), ["sip:alice", "sip:bob", "sip:carol", "sip:dave"]);
+    let faulty =
+        import(&rig, "replace=true", "sip:erin@contoso.com,tel:5105,5105\nsip:bob@contoso.com,tel:5102\n").body;
+    assert_eq!(counts(&faulty), [&json!(true), &json!(1), &json!(0), &json!(0), &json!(0), &json!(1)]);
     let done = import(&rig, "replace=true", "sip:erin@contoso.com,tel:5105,5105\n").body;
-    assert_eq!(counts(&done), [&json!(true), &json!(1), &json!(0), &json!(0), &json!(1), &json!(0)]);
+    assert_eq!(counts(&done), [&json!(true), &json!(0), &json!(0), &json!(1), &json!(1), &json!(0)]);
     assert_eq!(names(&rig), ["sip:alice", "sip:carol", "sip:dave", "sip:erin"]);
 }
 

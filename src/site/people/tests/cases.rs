@@ -343,6 +343,23 @@ async fn ids_that_slip_into_other_rows_give_no_account_another_phone() {
 }
 
 #[tokio::test]
+async fn a_newcomer_inherits_nothing_by_an_id_that_counts_the_rows() {
+    let table = |rows: &str| format!("Employee ID,Name,Extension,E-Mail\n{rows}\n");
+    let people = imported(&table("1,Bert,5102,b@x.test\n2,Carl,5103,c@x.test\n3,Anna,5101,a@x.test")).await;
+    people.publish(Source::Entered, &table("1,Carl,5103,c@x.test\n2,Dora,5104,d@x.test\n3,Emil,5105,e@x.test")).await;
+    assert_eq!(people.phones_of("anna"), NO_PHONE);
+}
+
+#[tokio::test]
+async fn the_advice_about_a_move_by_name_gives_both_namesakes_their_phones() {
+    let people = imported("Name,Extension\nMüller,5101\n").await;
+    for rows in ["Müller,5102", "Müller,5101", "Müller,5101\nMüller,5102"] {
+        people.import_table(&format!("Name,Extension\n{rows}\n"), false, &Answers::default()).await;
+    }
+    assert_eq!((people.phones_of("anna").concat().as_str(), people.users_at("5102").len()), ("5101", 1));
+}
+
+#[tokio::test]
 async fn a_marriage_a_new_address_and_a_namesake_keep_their_ids() {
     let table = |rows: &str| format!("Employee ID,Name,Extension,E-Mail\n{rows}\n");
     for (next, phone) in [

@@ -17,8 +17,24 @@ pub struct Employee {
     pub is_omitted: bool,
     /// The person whose id has slipped into this person's rows.
     pub id_of: Option<usize>,
-    /// The text that stands in the cells of this person's phones.
-    pub typed: Option<&'static str>,
+    pub mistake: Option<Mistake>,
+}
+
+/// A mistake in the rows of one person.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Mistake {
+    /// This text stands in the cells of the phone and its line.
+    Typed(&'static str),
+    /// It stands only in the phone's cell.
+    TypedBesideLine(&'static str),
+    /// The first address of the row lacks its `@`.
+    Address,
+    /// A further cell stands before the others.
+    Shifted,
+    OpenQuote,
+    Twice,
+    /// A further row with this text follows.
+    Remark(&'static str),
 }
 
 impl Employee {
@@ -192,7 +208,15 @@ impl Company {
                 if lines.is_empty() {
                     lines.push(headings.join(";"));
                 }
-                lines.push(cells.join(";"));
+                let line = cells.join(";");
+                lines.push(match one.mistake {
+                    Some(Mistake::Address) => line.replacen('@', ".", 1),
+                    Some(Mistake::Shifted) => format!("new;{line}"),
+                    Some(Mistake::OpenQuote) => format!("\"{line}"),
+                    Some(Mistake::Twice) => format!("{line}\n{line}"),
+                    Some(Mistake::Remark(text)) => format!("{line}\n{text}"),
+                    _ => line,
+                });
             }
         }
         lines.join("\n") + "\n"
@@ -210,10 +234,14 @@ impl Company {
             };
             cells.push((self.layout.names, name));
         }
-        let phone = self.staff[id].typed.map_or(phone, str::to_owned);
+        let (line, phone) = match self.staff[id].mistake {
+            Some(Mistake::Typed(text)) => (text, text),
+            Some(Mistake::TypedBesideLine(text)) => (phone.as_str(), text),
+            _ => (phone.as_str(), phone.as_str()),
+        };
         match address {
-            Some(address) => cells.push(("sip;line;device", format!("{address};tel:{phone};{phone}"))),
-            None => cells.push(("Extension", phone)),
+            Some(address) => cells.push(("sip;line;device", format!("{address};tel:{line};{phone}"))),
+            None => cells.push(("Extension", phone.to_owned())),
         }
         if let Some(mail) = mail {
             cells.push(("mail", mail));

@@ -2,7 +2,7 @@
 
 use lyncpin_proto::machine::user_list::Source;
 
-use super::company::{Column, Company, Employee, Layout};
+use super::company::{Column, Company, Employee, Layout, Mistake};
 
 const STEPS: usize = 8;
 /// Steps that are drawn for one history. The undecidable ones are discarded.
@@ -71,48 +71,69 @@ pub fn draw(seed: u64) -> History {
             break;
         }
     }
-    type_into_cell(dice, &mut history);
+    spoil_row(dice, &mut history);
     misplace_ids(dice, &mut history);
     history
 }
 
-/// One person's phone is overwritten with a text while another person leaves. The next table has the phone again.
-fn type_into_cell(dice: &mut Dice, history: &mut History) {
+/// One person's rows have a mistake while another person leaves. A script publishes the table twice, then it is corrected.
+fn spoil_row(dice: &mut Dice, history: &mut History) {
     let mut next = history[history.len() - 1].1.clone();
     let (layout, people) = (next.layout, next.exported());
     if layout.source == Source::ActiveDirectory || !(layout.has_address || layout.has_mail) || people.len() < 3 {
         return;
     }
     next.staff[people[0]].has_left = true;
-    let mut typed = next.clone();
-    typed.staff[dice.pick(&people[1..])].typed = Some(dice.pick(&["TBD", "Remote", "NA", "?", "#N/A", "4.93E+11"]));
+    let text = dice.pick(&["TBD", "Remote", "NA", "?", "-", "#N/A", "4.93E+11"]);
+    let mut spoilt = next.clone();
+    spoilt.staff[dice.pick(&people[1..])].mistake = Some(dice.pick(&[
+        Mistake::Typed(text),
+        Mistake::TypedBesideLine(text),
+        Mistake::Address,
+        Mistake::Shifted,
+        Mistake::OpenQuote,
+        Mistake::Twice,
+        Mistake::Remark("Total;16"),
+        Mistake::Remark("Ask HR about changes"),
+    ]));
     if is_decidable(history, &next) {
-        history.extend([(Event::Accident, typed), (Event::People, next)]);
+        history.extend([(Event::Accident, spoilt.clone()), (Event::Accident, spoilt), (Event::People, next)]);
     }
 }
 
 /// Two ids are exchanged, and then the first person leaves and the column slips. A script publishes each table twice.
+/// The column is then corrected, and gets the same mistake again.
 fn misplace_ids(dice: &mut Dice, history: &mut History) {
-    let mut next = history[history.len() - 1].1.clone();
-    let (layout, people) = (next.layout, next.exported());
+    let mut right = history[history.len() - 1].1.clone();
+    let (layout, people) = (right.layout, right.exported());
     // Without addresses, namesakes who exchange their ids look as if they had exchanged their desks.
     if layout.source == Source::ActiveDirectory || !(layout.has_address || layout.has_mail) || people.len() < 2 {
         return;
     }
-    next.layout.has_id = true;
-    history.push((Event::People, next.clone()));
+    right.layout.has_id = true;
+    history.push((Event::People, right.clone()));
+    let mut publish = |tables: &[&Company]| history.extend(tables.iter().map(|one| (Event::Accident, (*one).clone())));
 
-    next.rotate_ids(&[people[0], dice.pick(&people[1..])]);
-    history.extend([(Event::Accident, next.clone()), (Event::Accident, next.clone())]);
+    let mut wrong = right.clone();
+    wrong.rotate_ids(&[people[0], dice.pick(&people[1..])]);
+    publish(&[&wrong, &wrong, &right, &wrong, &right, &right]);
 
-    // One of two namesakes with the other's id looks as if the other had taken over the address and the desk.
-    let name = |id: usize| next.rows(id).remove(0).name;
+    // If the only other person is the leaver's namesake, the table is the same as if that person had left, and the
+    // holder of the id had taken over the address and the desk. No rule can tell these apart.
+    let name = |id: usize| right.rows(id).remove(0).name;
     if people.len() == 2 && name(people[0]).is_some() && name(people[0]) == name(people[1]) {
         return;
     }
-    next.rotate_ids(&people);
-    next.staff[people[0]].has_left = true;
-    history.extend([(Event::Accident, next.clone()), (Event::Accident, next)]);
+    let mut wrong = right.clone();
+    wrong.rotate_ids(&people);
+    for table in [&mut wrong, &mut right] {
+        table.staff[people[0]].has_left = true;
+    }
+    publish(&[&wrong, &wrong]);
+    // A single row whose id changes to an unknown one is a new person by the rule of keys.
+    if people.len() > 2 {
+        publish(&[&right, &right, &wrong]);
+    }
 }
 
 fn draw_source(dice: &mut Dice) -> Source {

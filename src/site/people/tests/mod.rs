@@ -58,7 +58,14 @@ impl People {
         }
     }
 
+    /// The plan for a table without faults.
     fn preview(&self, table: &str, replace: bool, answers: &Answers) -> Plan {
+        let plan = self.plan(table, replace, answers);
+        assert_eq!(plan.view.faults, 0, "{:?}", plan.view.problems);
+        plan
+    }
+
+    fn plan(&self, table: &str, replace: bool, answers: &Answers) -> Plan {
         let rules = ImportRules {
             bytes_max: usize::MAX,
             users_max: 1_000,
@@ -66,9 +73,7 @@ impl People {
             plan: &Default::default(),
         };
         let terms = Terms { replace, accept_loss: true, ..Terms::default() };
-        let plan = Plan::new(&self.present_list(), ("users.csv", table.into()), &rules, answers, terms).unwrap();
-        assert_eq!(plan.view.faults, 0, "{:?}", plan.view.problems);
-        plan
+        Plan::new(&self.present_list(), ("users.csv", table.into()), &rules, answers, terms).unwrap()
     }
 
     async fn import_table(&self, table: &str, replace: bool, answers: &Answers) {

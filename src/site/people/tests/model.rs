@@ -86,10 +86,14 @@ impl Site {
         }
         let mut answers = Answers::default();
         if self.reads_previews {
-            let questions = self.people.preview(&table, layout.replaces, &answers).questions;
+            let questions = self.people.plan(&table, layout.replaces, &answers).questions;
             answers = self.truthful_answers(company, &questions)?;
         }
-        self.people.import_table(&table, layout.replaces, &answers).await;
+        self.people.update().await.unwrap();
+        let plan = self.people.plan(&table, layout.replaces, &answers);
+        let has_mistake = company.staff.iter().any(|one| one.mistake.is_some());
+        assert!(plan.obstacle.is_none() && (has_mistake || plan.view.faults == 0), "{:?}", plan.view.problems);
+        self.people.import(plan).await.unwrap();
         Ok(())
     }
 

@@ -184,7 +184,7 @@ mod tests {
         let [(alice, person)] = &read.users[..] else { panic!("{read:?}") };
         assert_eq!((alice.device.as_str(), person.name.as_str()), ("5101", "Weiß, \"Zoë\""));
         let faults: Vec<_> = read.problems.iter().map(|problem| (problem.line, problem.key.as_str())).collect();
-        assert_eq!(faults, [(Some(5), "sip")]);
+        assert_eq!(faults, [(Some(5), "entry"), (Some(5), "sip")]);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Passes the rows of an import through [`compare`], and turns its results into changes of the entered users.
 
+use std::borrow::Cow;
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -91,7 +92,11 @@ fn with_address(user: &ListedUser, employee_id: Option<String>) -> Description {
 fn describe(rows: &[ImportedRow], positions: &[usize]) -> Description {
     let mut description = Description::default();
     for row in positions.iter().map(|at| &rows[*at]) {
-        description.add(&with_address(&row.user, row.employee_id.clone()));
+        let mut user = Cow::Borrowed(&row.user);
+        if let Some(phone) = &row.skipped_phone {
+            user.to_mut().appearance.device.clone_from(phone);
+        }
+        description.add(&with_address(&user, row.employee_id.clone()));
         if row.absent.address {
             description.address = None;
         }
@@ -227,7 +232,7 @@ impl Sides {
             .at(*self.misplaced_lines.first()?)
             .value(counted(self.misplaced_lines.len(), "row"))
             .allowed("an id is ignored if it has slipped into another person's row, first in this one")
-            .remedy("give each person their own id again; the column must not count the rows, or be sorted alone");
+            .remedy("give each person their own id again, because the next import stores the ids that it has");
         Some(warning)
     }
 
@@ -268,7 +273,7 @@ impl Sides {
             let (before, now) = (&person.description, &self.groups[groups[0]].description);
             let row = &rows[self.positions[groups[0]][0]];
             let is_move_by_name =
-                !row.lacks_phone() && !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
+                !row.is_skipped() && !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
             if is_move_by_name && person.without_row == WithoutRow::Stays && person.stake != Stake::Nothing {
                 let warning = Problem::warning("moved_by_name", "name")
                     .at(row.line)
@@ -300,7 +305,7 @@ impl Sides {
             let groups = match result {
                 MatchResult::Same(groups) => groups.as_slice(),
                 MatchResult::Replaced(_) if !is_only_entered => continue,
-                MatchResult::Replaced(at) if !rows[self.positions[*at][0]].lacks_phone() => std::slice::from_ref(at),
+                MatchResult::Replaced(at) if !rows[self.positions[*at][0]].is_skipped() => std::slice::from_ref(at),
                 MatchResult::HeldBack(groups) => {
                     for at in self.rows_of(groups) {
                         is_left_out[at] = true;
@@ -315,12 +320,14 @@ impl Sides {
                 }
             };
 
-            // Rows without an address get that of their person, unless other rows of the file state it.
-            let keeps_address = self.groups[groups[0]].lack_address && !stated.contains_key(&person.address);
+            // Rows without an address get that of their person, unless other rows of the file state it. So do skipped ones.
+            let are_skipped = self.rows_of(groups).all(|at| rows[at].is_skipped());
+            let lack_address = self.groups[groups[0]].lack_address || are_skipped;
+            let keeps_address = lack_address && !stated.contains_key(&person.address);
             let of_rows = &rows[self.positions[groups[0]][0]].user.appearance.sip;
             let next = if keeps_address { self.sips[&person.address].clone() } else { of_rows.clone() };
             for at in self.rows_of(groups) {
-                if is_generated(&rows[at].user.appearance.sip) {
+                if are_skipped || is_generated(&rows[at].user.appearance.sip) {
                     rows[at].user.appearance.sip.clone_from(&next);
                 }
             }

@@ -211,11 +211,5 @@ fn objection(Plan { view, obstacle, .. }: &Plan, replace: bool) -> Option<String
         let first = view.problems.first().map(|first| format!(": {}; {}", first.says, first.remedy));
         return Some(format!("the file has no valid user{}", first.unwrap_or_default()));
     }
-    if replace && view.faults > 0 {
-        return Some(format!(
-            "{} rows are faulty, and their users would be removed; correct the rows, or import without replacing",
-            view.faults
-        ));
-    }
     obstacle.as_ref().map(|obstacle| format!("{}; {}", obstacle.allowed, obstacle.remedy))
 }

@@ -18,7 +18,9 @@ use lyncpin_proto::text::plural::listed;
 
 use super::identities::{Identities, Sides};
 use crate::entered::EmployeeIds;
-use crate::files::{Absent, Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
+use crate::files::{
+    Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated, word_for_phone,
+};
 use crate::identity::{Answer, AnswerError, Answers, Extent, Question, Stake, first_names};
 use crate::machine::UserImport;
 use crate::source_rows::{self, SourceRow};
@@ -64,7 +66,7 @@ pub struct Plan {
     pub users: Vec<ListedUser>,
     pub view: ImportView,
     pub entered_after: usize,
-    /// Why it must not be carried out: the users do not fit into memory, or most would be removed without consent.
+    /// Why it must not be carried out: the users do not fit into memory, or people would be removed by accident.
     pub obstacle: Option<Problem>,
 }
 
@@ -142,22 +144,21 @@ impl Plan {
         terms: Terms<'_>,
     ) -> Self {
         let results = sides.compare(&rows, answered);
-        let valid = rows.iter().filter(|row| !row.is_disabled && !row.lacks_phone()).count();
+        let valid = rows.iter().filter(|row| !row.is_disabled && !row.is_skipped()).count();
         problems.extend(sides.moves_by_name(&results, &rows));
         problems.extend(sides.misplaced_ids_warning());
         let (extent, misplaced_lines) = (sides.extent, mem::take(&mut sides.misplaced_lines));
         let identities = sides.apply(results, &mut rows);
 
         let mut employee_ids: EmployeeIds = identities.replaced.iter().map(|user| (*user, None)).collect();
-        for row in &mut rows {
+        for row in rows.iter_mut().filter(|row| !row.is_skipped()) {
             // The person's former id ends too. Otherwise the same table would be a stranger's row the next time.
             if row.employee_id.is_some() || misplaced_lines.contains(&row.line) {
                 employee_ids.insert(key(&row.user), row.employee_id.take());
             }
         }
 
-        let has_faults = problems.iter().any(Problem::is_fault);
-        let mut diff = Diff { terms, identities, rows, problems, has_faults, ..Diff::default() };
+        let mut diff = Diff { terms, identities, rows, problems, ..Diff::default() };
         let mut users = diff.read_rows();
         diff.read_list(list, &mut users);
         diff.compare_all(list, users);
@@ -173,8 +174,7 @@ pub(super) fn key(user: &ListedUser) -> u64 {
 #[derive(Default)]
 struct User {
     rows: Vec<usize>,
-    /// A further row has an error instead of a phone.
-    lacks_phone: bool,
+    has_skipped_row: bool,
     /// Number of entered lines.
     entered_count: usize,
     /// Those that are read so far.
@@ -203,8 +203,11 @@ struct Diff<'d> {
     existing: BTreeSet<usize>,
     /// Those of them that are not entered, so that their source stays in charge.
     skipped: BTreeSet<usize>,
+    /// The rows in which a word would replace a phone.
+    words: BTreeSet<usize>,
     problems: Vec<Problem>,
-    has_faults: bool,
+    /// The phones in the skipped rows, in lower case.
+    skipped_phones: BTreeSet<String>,
     /// Lines that the file does not have, and that stay because an unusable or waiting row may be one of them.
     retained: Vec<ListedUser>,
     /// Warnings that a row overrules another source.
@@ -221,11 +224,12 @@ struct Diff<'d> {
 }
 
 impl Diff<'_> {
-    /// Groups the rows by their users, and takes out those without a phone.
+    /// Groups the rows by their users, and takes out the skipped ones.
     fn read_rows(&mut self) -> BTreeMap<u64, User> {
         let mut users: BTreeMap<u64, User> = BTreeMap::new();
-        for row in self.rows.extract_if(.., |row| row.lacks_phone()) {
-            users.entry(key(&row.user)).or_default().lacks_phone = true;
+        for row in self.rows.extract_if(.., |row| row.is_skipped()) {
+            users.entry(key(&row.user)).or_default().has_skipped_row = true;
+            self.skipped_phones.extend(row.skipped_phone.map(|phone| phone.to_lowercase()));
         }
         for (at, row) in self.rows.iter().enumerate() {
             users.entry(key(&row.user)).or_default().rows.push(at);
@@ -346,8 +350,9 @@ impl Diff<'_> {
 
     /// Compares the rows of a user with all lines that were entered for the user.
     fn compare(&mut self, key: u64, user: &User) {
-        let rows = self.rows_to_enter(user);
+        let mut rows = self.rows_to_enter(user);
         let is_replaced = self.identities.replaced.contains(&key);
+        let has_skipped_row = (!is_replaced && self.skip_words(user, &mut rows)) || user.has_skipped_row;
         let mut inheritable = user.entered.clone();
         for entry in &mut inheritable {
             entry.appearance.sip = self.identities.next_address(entry).unwrap_or_default().to_owned();
@@ -378,13 +383,29 @@ impl Diff<'_> {
         }
 
         for at in import.surplus.into_iter().chain(import.others) {
-            if (self.has_faults || user.lacks_phone) && !is_replaced {
+            // A skipped row with a faulty address may be this user's second line.
+            let is_in_skipped_row = self.skipped_phones.contains(&inheritable[at].appearance.device.to_lowercase());
+            if (has_skipped_row || is_in_skipped_row) && !is_replaced {
                 self.note_staying(&inheritable[at]);
                 self.retained.push(inheritable[at].clone());
             } else {
                 self.report(Change::Removed, &user.entered[at], &user.entered[at]);
             }
         }
+    }
+
+    /// Takes out the rows in which a word would replace a phone. Returns whether there was one.
+    fn skip_words(&mut self, user: &User, rows: &mut Vec<usize>) -> bool {
+        let present = Vec::from_iter(user.entered.iter().map(|entry| entry.appearance.device.clone()));
+        let stated = Vec::from_iter(rows.iter().map(|at| self.rows[*at].user.appearance.device.clone()));
+        rows.retain(|at| {
+            let row = &self.rows[*at];
+            let Some(warning) = word_for_phone(&row.user.appearance.device, &present, &stated) else { return true };
+            self.problems.push(warning.at(row.line));
+            self.words.insert(*at);
+            false
+        });
+        rows.len() < stated.len()
     }
 
     /// Skips rows that another source has, too. An entered copy would outlive the entry there, such as a disabled account.
@@ -409,17 +430,20 @@ impl Diff<'_> {
             let problem = problem.allowed(format!(
                 "this row overrules {source}: the user keeps this phone, even if removed or disabled there"
             ));
-            self.overruling.push(problem.remedy(format!("if that is not meant, remove the row and change {source}")));
+            let remedy =
+                format!("if that is not meant, remove the row and any entry made from it, and change {source}");
+            self.overruling.push(problem.remedy(remedy));
         }
         user.rows.clone()
     }
 
     /// `valid_count` includes the rows that wait.
     fn finish(self, valid_count: usize, extent: Extent) -> Plan {
-        let Self { terms, identities, problems, before_count: before, others: mut after, .. } = self;
+        let Self { terms, identities, mut problems, before_count: before, others: mut after, .. } = self;
         let [removed, changed, new] = self.counts;
-        let unchanged = self.rows.len() - new - changed;
-        let rows = self.rows.into_iter().enumerate().filter(|(at, _)| !self.skipped.contains(at));
+        let unchanged = self.rows.len() - self.words.len() - new - changed;
+        let rows =
+            self.rows.into_iter().enumerate().filter(|(at, _)| !self.skipped.contains(at) && !self.words.contains(at));
         let mut users: Vec<ListedUser> = rows.map(|(_, row)| row.user).collect();
         users.extend(self.retained);
 
@@ -433,14 +457,15 @@ impl Diff<'_> {
             loss = Some(Loss { before, after: before.saturating_sub(removed) });
         }
         let loss = if terms.accept_loss { None } else { loss.map(held_back) };
-        let obstacle = after.too_large(new, changed, terms.voters).or(loss);
+        let cut_off = problems.extract_if(.., |problem| problem.rule == CUT_OFF).next().filter(|_| terms.replace);
+        let obstacle = after.too_large(new, changed, terms.voters).or(cut_off).or(loss);
 
         let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
         let skipped = skipped(self.skipped.len());
         let urgent = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&self.overruling);
         let problems = urgent.chain(warnings).chain(&self.sharing);
         let view = ImportView {
-            users: valid_count,
+            users: valid_count - self.words.len(),
             new,
             changed,
             unchanged,

@@ -58,7 +58,7 @@ fn an_import_that_would_exceed_the_memory_limit_of_the_node_is_refused() {
 
 #[test]
 fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_good_ones_stay() {
-    let long = ["x".repeat(128).as_str(); 4].join(",");
+    let long = ["x@xx".repeat(32).as_str(); 4].join(",");
     let large = |header: &str, row: fn(usize) -> String| {
         (0..32_000).fold(format!("{header},name,department,title,mail\n"), |text, n| text + &row(n) + &long + "\n")
     };
