@@ -70,7 +70,9 @@ def corrected_import(site: Site) -> None:
 
 def stray_quotes(site: Site) -> None:
     table = 'sip,line,device,name\na@contoso.com,tel:5101,5101,"Bob\nb@contoso.com,tel:5102,5102,Carl\nc@contoso.com,tel:5103,5103,Room 27"\n'
-    assert "2 rows" in str(site.import_users(table, "dry_run=true")["problems"])
+    preview = site.import_users(table, "dry_run=true")
+    assert (preview["new"], preview["faults"], preview["problems"][0]["line"]) == (2, 1, 2), preview
+    assert "2 rows" in str(site.import_users(table.replace("name", "note"), "dry_run=true")["problems"])
 
 
 def invisible_marks(site: Site) -> None:

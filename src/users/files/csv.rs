@@ -14,8 +14,8 @@ use lyncpin_proto::text::plural::{counted, listed};
 
 use super::boolean::parse_boolean;
 use super::columns::{
-    ACCOUNT_DISABLED, ACCOUNT_ENABLED, COLUMNS, CONTROLLED, DEVICE, ENABLED, EXTENSION, FULL_NAME, LICENSED, LINE,
-    MAIL, NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, resolve_ambiguous,
+    ACCOUNT_DISABLED, ACCOUNT_ENABLED, COLUMNS, CONTROLLED, DEVICE, DISPLAY_NAME, ENABLED, EXTENSION, FULL_NAME,
+    LAST_NAME, LICENSED, LINE, MAIL, NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, resolve_ambiguous,
 };
 use super::load::FAULTS_MAX;
 use super::phone::PhoneColumn;
@@ -170,13 +170,17 @@ pub(super) fn read_rows(
 /// The next row, and the fault by which its cells may be in the wrong columns.
 fn next_record(table: &mut Table<'_>, text: &Text) -> Option<(Record, Option<Problem>)> {
     let fault = match table.next_row()? {
-        Ok(record) => match shifted(&record, table, text) {
-            // A quote of a later row has closed a stray one. The rows up to it must not be lost.
-            Some(_) if record.fields.iter().any(|field| field.contains('\n')) => {
-                problem_of(BadLine { line: record.line, reason: Malformed::OpenQuote })
+        Ok(record) => {
+            let shift = shifted(&record, table, text);
+            let has_lines = shift.is_some() && record.fields.iter().any(|field| field.contains('\n'));
+            let mut keys =
+                TEXTS.into_iter().chain(DISPLAY_NAME..=LAST_NAME).chain([MAIL]).map(|key| table.value(&record, key));
+            if !has_lines && !keys.any(|cell| cell.contains('\n') && cell.contains(table.separator)) {
+                return Some((record, shift));
             }
-            shift => return Some((record, shift)),
-        },
+            // A quote of a later row has closed a stray one. The rows up to it must not be lost.
+            problem_of(BadLine { line: record.line, reason: Malformed::OpenQuote })
+        }
         Err(fault) => fault,
     };
     Some((table.reread_line(), Some(fault)))
