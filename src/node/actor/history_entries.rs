@@ -17,6 +17,10 @@ const TEXT_CHARS_MAX: usize = 64;
 
 impl Node {
     pub fn record_refusal(&self, user: &str, reason: &str, invite: &Message) {
+        self.record_refusal_as("the sign-in was refused", user, reason, invite);
+    }
+
+    pub(crate) fn record_refusal_as(&self, text: &str, user: &str, reason: &str, invite: &Message) {
         let cut = |text: &str| text.chars().take(TEXT_CHARS_MAX).collect();
         let line = line_of(invite);
         let name = (self.name_of)(&line);
@@ -26,7 +30,7 @@ impl Node {
             number: cut(&line),
             name,
             reason: reason.to_owned(),
-            ..Entry::problem(Kind::Refusal, "the sign-in was refused")
+            ..Entry::problem(Kind::Refusal, text)
         });
     }
 

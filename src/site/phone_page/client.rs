@@ -50,8 +50,9 @@ pub(super) struct PhoneClient {
     state: Mutex<State>,
     /// Something has changed on which the session depends.
     nudge: Notify,
-    /// When a page or a command last needed this client.
-    used: Mutex<Instant>,
+    /// When a page or a command last needed this client. `None`: it was started for a closed page.
+    used: Mutex<Option<Instant>>,
+    started: Instant,
     /// The phone's settings must be read now.
     pub refresh: Notify,
     /// The phone's settings must be read when it is this phone's turn.
@@ -100,7 +101,8 @@ impl PhoneClient {
             first_view: Once::new(),
             state: Mutex::default(),
             nudge: Notify::new(),
-            used: Mutex::new(Instant::now()),
+            used: Mutex::default(),
+            started: Instant::now(),
             refresh: Notify::new(),
             poll: Notify::new(),
             dialling: tokio::sync::Mutex::default(),
@@ -147,8 +149,9 @@ impl PhoneClient {
         self.first_view.call_once(|| self.show_own());
     }
 
-    fn touch(&self) {
-        *self.used.lock() = Instant::now();
+    /// Notes that a page or a command needs this client.
+    pub fn touch(&self) {
+        *self.used.lock() = Some(Instant::now());
     }
 
     /// For how long no page has been open.
@@ -156,7 +159,12 @@ impl PhoneClient {
         if self.published.receiver_count() > 0 {
             self.touch();
         }
-        self.used.lock().elapsed()
+        self.used.lock().unwrap_or(self.started).elapsed()
+    }
+
+    /// Whether a page or a command has needed this client within this time.
+    pub fn was_used_within(&self, time: Duration) -> bool {
+        self.idle() <= time && self.used.lock().is_some()
     }
 
     /// The person's record has changed: perhaps another phone was chosen.

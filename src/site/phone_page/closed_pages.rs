@@ -17,7 +17,8 @@ use super::PhonePage;
 use crate::people::machine::AddressRecord;
 use crate::people::register;
 
-/// A client ends this long after its last page was closed, unless this node keeps watch for all.
+/// A page counts as closed after this time, which is longer than the interval of an open page's polls. Its client then
+/// yields the phone to Lync, and ends unless this node keeps watch for all.
 const LINGER: Duration = Duration::from_secs(60);
 /// Pause before each client of a closed page starts. After a takeover, the users of Lync and open pages come first.
 const START_DELAY: Duration = Duration::from_millis(5);
@@ -148,6 +149,14 @@ impl PhonePage {
                 break;
             }
         }
+    }
+
+    /// Whether this person's client runs only for a closed page. A program that needs its call events keeps the phone.
+    pub(super) fn is_closed_page(&self, user: &str) -> bool {
+        let mut only_tokens = self.record(user);
+        only_tokens.end(|_| true);
+        !self.is_signed_in(user, &only_tokens)
+            && self.clients().get(&key(user)).is_none_or(|one| !one.client.was_used_within(LINGER))
     }
 
     /// Ends the other clients if no page has used them for [`LINGER`].

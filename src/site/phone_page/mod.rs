@@ -30,9 +30,11 @@ pub mod tokens;
 mod view;
 
 use std::collections::{BTreeMap, HashMap};
+use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{AccountStore, NotDone, PhoneError, PhoneProblem, PhoneStatus};
 use lyncpin_node::actor::node::Node;
@@ -109,6 +111,16 @@ impl PhoneChoices {
 
     async fn run(self: Arc<Self>) {
         let Some(phones) = &self.phones else { return follow_choices(&self.node, |_| {}).await };
+        let page = Arc::downgrade(phones);
+        self.node.refusals.free_phone.get_or_init(|| {
+            AssertUnwindSafe(Box::new(move |phone: Appearance| -> BoxFuture<'static, bool> {
+                let page = page.upgrade();
+                Box::pin(async move {
+                    let Some(page) = page else { return false };
+                    shared_phone::take_for_lync(&page, phone).await
+                })
+            }))
+        });
         let serving = async {
             tokio::join!(
                 phones.inner.stay_reachable(&self.node),

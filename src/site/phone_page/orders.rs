@@ -95,6 +95,8 @@ impl PhonePage {
         let deadline = deadline.at.min(now.after_ms(SEND_TIMEOUT_MS));
 
         let client = self.client(user)?;
+        // A page that is open at the other node shows itself only by its polls.
+        client.touch();
         let carrying_out = async || match action {
             PhoneAction::Choose(choice) => Ok(self.choose_phone(user.to_owned(), choice).await?),
             PhoneAction::Dial { number, key } => self

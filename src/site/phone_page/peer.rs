@@ -6,11 +6,12 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::{OrderError, PhoneOrder};
 use lyncpin_node::store::peers::is_unknown_request;
+use lyncpin_proto::machine::directory::Appearance;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::PhonePage;
 use super::mirror::Cursor;
+use super::{PhonePage, shared_phone};
 
 /// Begins every request. The messages of sessions begin differently.
 pub const BEGIN: &[u8] = b"{\"phone_page\":";
@@ -34,6 +35,8 @@ pub(super) enum Request {
         #[serde(default)]
         knows_codes: bool,
     },
+    /// Answered with whether the phone of this entry is free now.
+    TakeForLync { phone: Appearance },
 }
 
 /// Marks a request between the nodes as one for the phone page.
@@ -71,6 +74,7 @@ pub fn answer(phones: Option<Arc<PhonePage>>, message: &[u8]) -> BoxFuture<'stat
         match phone_page {
             Request::Changes { since, may_wait } => encoded(phones.changes(since, may_wait).await),
             Request::Views { users } => encoded(Ok(phones.views(&users))),
+            Request::TakeForLync { phone } => encoded(Ok(shared_phone::take_for_lync(&phones, phone).await)),
             Request::Order { user, order, knows_codes } => {
                 let result = phones.order_here(&user, order).await;
                 encoded(Ok(if knows_codes { result } else { result.map_err(OrderError::in_released_form) }))
@@ -83,7 +87,10 @@ pub fn answer(phones: Option<Arc<PhonePage>>, message: &[u8]) -> BoxFuture<'stat
 impl PhonePage {
     pub(super) async fn ask<T: DeserializeOwned>(&self, node: &str, request: Request) -> Result<T, PeerError> {
         let pair = self.node.pair.as_ref().ok_or(PeerError::NotSupported)?;
-        let time_max = if matches!(request, Request::Order { .. }) { ORDER_TIMEOUT } else { READ_TIMEOUT };
+        let time_max = match request {
+            Request::Order { .. } | Request::TakeForLync { .. } => ORDER_TIMEOUT,
+            Request::Changes { .. } | Request::Views { .. } => READ_TIMEOUT,
+        };
         let mut message = serde_json::to_vec(&Envelope { phone_page: request }).map_err(|_| PeerError::NotNow)?;
         // Without the line break, version 0.1.0 does not report that the request is unknown.
         message.push(b'\n');

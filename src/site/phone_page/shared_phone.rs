@@ -8,13 +8,17 @@ use lyncpin_admin::{NotDone, PhoneError, PhoneProblem};
 use lyncpin_node::actor::node::recent_attempts::PAGE_AGENT;
 use lyncpin_node::actor::personal_phone::users_of_phone;
 use lyncpin_node::clock::now_ms;
+use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use lyncpin_proto::machine::session::Session;
 use tokio::time::{sleep, timeout};
+use tracing::info;
 
 use super::PhonePage;
+use super::home::Location;
+use super::peer::Request;
 
 /// The longest wait until the former person's session has ended.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -45,55 +49,78 @@ pub(super) fn has_yielded(page: &PhonePage, user: &str, record: &PersonalPhone) 
     })
 }
 
-/// The colleague who has this person's phone on the phone page.
-pub(super) fn holder(page: &PhonePage, user: &str) -> Option<String> {
-    let signed_in =
-        colleagues(page, &page.own_phone(user).ok()?).filter(|(record, other)| page.is_signed_in(other, record));
-    signed_in.max_by_key(|(record, _)| record.shift).map(|(_, other)| other)
+/// The colleague who has this person's phone, on the phone page or in Lync.
+pub(super) async fn holder(page: &PhonePage, user: &str) -> Option<String> {
+    let (_, holder) = page.rival_sessions(user, &page.own_phone(user).ok()?).await.pop()?;
+    Some(holder)
 }
 
-/// Frees one of the person's phones by signing the others out, and returns them. `choice`: `None` for the present phone.
-pub(super) async fn take(page: &PhonePage, user: &str, choice: Option<Choice>) -> Result<Vec<String>, PhoneError> {
+/// Frees one of the person's phones by signing the others out. `choice`: `None` for the present phone.
+pub(super) async fn take(page: &PhonePage, user: &str, choice: Option<Choice>) -> Result<(), PhoneError> {
     let phone = match choice {
         Some(choice) => page.node.rules.load().directory.entry_of(user, &choice),
         None => page.own_phone(user).ok(),
     };
-    let phone = phone.ok_or_else(|| PhoneProblem::NotYourPhone.refused())?;
+    take_from(page, &phone.ok_or_else(|| PhoneProblem::NotYourPhone.refused())?, |_| true).await
+}
+
+/// Frees a phone for Lync if the pages of its other people are closed. Only the home node can see that, so the other
+/// node asks it. False: the phone stays taken.
+pub(super) async fn take_for_lync(page: &PhonePage, phone: Appearance) -> bool {
+    let location = page.home.location.borrow().clone();
+    match location {
+        Location::Here => take_from(page, &phone, |other| page.is_closed_page(other)).await.is_ok(),
+        Location::At(node) => page.ask(&node, Request::TakeForLync { phone }).await.unwrap_or(false),
+        Location::Unknown => false,
+    }
+}
+
+/// Signs the other people at the phone of this entry out, if each of them `yields`.
+async fn take_from(page: &PhonePage, phone: &Appearance, yields: impl Fn(&str) -> bool) -> Result<(), PhoneError> {
     let records = &page.node.records;
     records.store().catch_up().await.map_err(NotDone::failed)?;
-    let rivals = page.rival_sessions(user, &phone).await;
+    let rivals = page.rival_sessions(&phone.sip, phone).await;
     // A colleague who waits for the phone would get it first, so they are signed out too.
     let wants_it = |other: &str| page.own_phone(other).is_ok_and(|own| own.phone_hash() == phone.phone_hash());
-    let waiting =
-        colleagues(page, &phone).filter(|(record, other)| wants_it(other) && page.is_signed_in(other, record));
+    let waiting = colleagues(page, phone).filter(|(record, other)| wants_it(other) && page.is_signed_in(other, record));
     let mut others: Vec<String> = waiting.map(|(_, other)| other).collect();
-    for key in &rivals {
+    for (key, holder) in &rivals {
         let Some(session) = records.load::<Session>(key).map_err(NotDone::failed)? else { continue };
-        let Session { dialog, calls, appearance, .. } = session.value;
+        let Session { dialog, calls, .. } = session.value;
         // Lync would sign in again at once.
         if !dialog.user_agent.starts_with(PAGE_AGENT) {
-            return Err(PhoneProblem::PhoneInLync.refused());
+            return Err(refuse(&phone.sip, holder, PhoneProblem::PhoneInLync));
         }
         if !calls.is_empty() {
-            return Err(PhoneProblem::PhoneInCall.refused());
+            return Err(refuse(&phone.sip, holder, PhoneProblem::PhoneInCall));
         }
-        if !others.contains(&appearance.sip) {
-            others.push(appearance.sip);
+        if !others.contains(holder) {
+            others.push(holder.clone());
         }
+    }
+    if !others.iter().all(|other| yields(other)) {
+        return Err(PhoneProblem::PhoneTaken.refused());
     }
     for other in &others {
         page.change_record(other, |record| record.end(|_| true)).await?;
     }
-    begin_shift(page, &phone).await?;
+    begin_shift(page, phone).await?;
     // A client that still runs for a program notices the new shift by this change.
     for other in &others {
         page.change_record(other, |record| record.shift = None).await?;
     }
     let released = async {
-        while rivals.iter().any(|key| records.store().read(key).is_some()) {
+        while rivals.iter().any(|(key, _)| records.store().read(key).is_some()) {
             sleep(RELEASE_POLL).await;
         }
     };
     timeout(RELEASE_TIMEOUT, released).await.map_err(|_| PhoneProblem::TryAgain.failed())?;
-    Ok(others)
+    info!(target: AUDIT, user = phone.sip, from = others.join(" "), "audit: a person took a shared phone");
+    Ok(())
+}
+
+/// Logs which colleague keeps a phone that `user` has asked for.
+pub(super) fn refuse(user: &str, holder: &str, problem: PhoneProblem) -> PhoneError {
+    info!(user, holder, ?problem, "a shared phone stays with its present user");
+    problem.refused()
 }

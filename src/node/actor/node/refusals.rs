@@ -1,9 +1,13 @@
 //! The latest refused sign-ins. They show an administrator why a user cannot sign in.
 
 use std::collections::VecDeque;
+use std::panic::AssertUnwindSafe;
+use std::sync::OnceLock;
 
+use futures_util::future::BoxFuture;
 use lyncpin_proto::csta::{Payload, Service, decode};
 use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::sip::Message;
 use parking_lot::Mutex;
 
@@ -12,6 +16,9 @@ use super::recent_attempts::RecentAttempts;
 const RETAINED_MAX: usize = 256;
 /// Limit for a text that a client has sent.
 const TEXT_BYTES_MAX: usize = 256;
+
+/// Frees the phone of this entry if only closed phone pages have it. False: it stays taken.
+type FreePhone = Box<dyn Fn(Appearance) -> BoxFuture<'static, bool> + Send + Sync>;
 
 /// One refused sign-in, from Lync or at the phone page: its user, the requested line, and the reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,7 +36,11 @@ pub struct RefusedSignIn {
 /// A node's latest refused sign-ins, and its recent attempts.
 #[derive(Default)]
 pub struct Refusals {
-    retained: Mutex<VecDeque<RefusedSignIn>>,
+    /// Each with its cause in words, which may be empty.
+    retained: Mutex<VecDeque<(RefusedSignIn, String)>>,
+    /// Called before Lync is refused a phone that a phone page has. Not set: the phone page is off.
+    #[doc(hidden)]
+    pub free_phone: OnceLock<AssertUnwindSafe<FreePhone>>,
     #[doc(hidden)]
     pub attempts: RecentAttempts,
 }
@@ -37,26 +48,36 @@ pub struct Refusals {
 impl Refusals {
     /// `invite`: the refused request.
     pub fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message) {
+        self.add_with_cause(at, user, reason, invite, String::new());
+    }
+
+    pub(crate) fn add_with_cause(&self, at: Moment, user: &str, reason: &'static str, invite: &Message, cause: String) {
         let agent = cut(invite.headers.get("User-Agent").unwrap_or_default());
-        self.push(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, agent });
+        self.push(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, agent }, cause);
     }
 
     /// A refusal at the phone page. It replaces an equal one, so that guessed passwords displace no other user.
     #[doc(hidden)]
     pub fn add_of_page(&self, at: Moment, user: &str, reason: &'static str, agent: &str) {
         let user = cut(user);
-        self.retained.lock().retain(|refused| refused.user != user || refused.reason != reason);
-        self.push(RefusedSignIn { at, user, line: String::new(), reason, agent: agent.to_owned() });
+        self.retained.lock().retain(|(refused, _)| refused.user != user || refused.reason != reason);
+        self.push(RefusedSignIn { at, user, line: String::new(), reason, agent: agent.to_owned() }, String::new());
     }
 
-    fn push(&self, refused: RefusedSignIn) {
+    fn push(&self, refused: RefusedSignIn, cause: String) {
         let mut retained = self.retained.lock();
         retained.truncate(RETAINED_MAX - 1);
-        retained.push_front(refused);
+        retained.push_front((refused, cause));
     }
 
     /// Newest first.
     pub fn latest(&self) -> Vec<RefusedSignIn> {
+        self.retained.lock().iter().map(|(refused, _)| refused.clone()).collect()
+    }
+
+    /// Newest first, each with its cause in words.
+    #[doc(hidden)]
+    pub fn latest_with_causes(&self) -> Vec<(RefusedSignIn, String)> {
         self.retained.lock().iter().cloned().collect()
     }
 }

@@ -3,17 +3,20 @@
 //!
 //! A sign-in is relayed if this node accepts no more users, or if another node has a better link to the user's phone
 //! system. The client gets its 200 only after the commit. The record's claims decide between competing sign-ins: a copy
-//! of the INVITE goes to the session that was committed first, and another user of a claimed phone is refused.
+//! of the INVITE goes to the session that was committed first, and another user of a claimed phone is refused, unless
+//! only a closed phone page has it.
 //! A *claim* is a name that the store grants only to one holder, here that of the dialog or of the phone.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures_util::future::{FutureExt, ready};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::attempts::Repeats;
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::out_of_dialog::{Outside, SESSIONS_ONLY, outside};
+use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::refusal::{Refusal, TryLater};
 use lyncpin_proto::machine::routing::Accepted;
 use lyncpin_proto::machine::session::{Context, Session};
@@ -92,13 +95,22 @@ fn commit_and_start(
     node.routes.sign_ins(|sign_ins| sign_ins.begin(session.id.clone(), invite_key(&invite)));
     let commit = node.records.commit(&key, 0, record::claims(&session), &*session);
     let commit = match commit.now() {
+        Ok(done) if is_taken_by_page(node, &done) => ready(done).left_future(),
         Ok(done) => return finish_sign_in(node, flow, &session, effects, (&open, invite), done),
-        Err(pending) => pending,
+        Err(pending) => pending.right_future(),
     };
     let (node, flow) = (node.clone(), flow.clone());
     tasks::spawn("sign-in", async move {
         let signing_in = async {
-            let done = settle_commit(&node, &session, commit.await).await;
+            let mut done = settle_commit(&node, &session, commit.await).await;
+            if is_taken_by_page(&node, &done)
+                && !is_own_client(&session.dialog.user_agent)
+                && let Some(free_phone) = node.refusals.free_phone.get()
+                && (free_phone.0)(session.appearance.clone()).await
+            {
+                let commit = node.records.commit(&key, 0, record::claims(&session), &*session);
+                done = settle_commit(&node, &session, commit.await).await;
+            }
             finish_sign_in(&node, &flow, &session, effects, (&open, invite), done);
         };
         if has_panicked("sign-in", signing_in).await {
@@ -106,6 +118,13 @@ fn commit_and_start(
             node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
         }
     });
+}
+
+/// Whether a commit was refused because another person's phone page has the phone.
+fn is_taken_by_page(node: &Node, done: &Result<u64, CommitRefused>) -> bool {
+    let Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, holder_key, .. })) = done else { return false };
+    let Ok(Some(holder)) = node.records.load::<Session>(holder_key) else { return false };
+    claim.starts_with("station/") && is_phone_page(&holder.value.dialog.user_agent)
 }
 
 /// After an unsettled failure, the record may exist nevertheless. Then the commit counts as successful.
@@ -241,6 +260,7 @@ fn finish_sign_in(
     if done.is_err() {
         node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
     }
+    let client = if is_taken_by_page(node, &done) { "on the phone page" } else { "in Lync" };
     match done {
         Ok(version) => {
             let Some(sessions) = node.sessions.get() else { return };
@@ -263,8 +283,10 @@ fn finish_sign_in(
                 node.refusals.attempts.succeeded(&Attempt::LyncSignIn, &session.appearance.sip);
             }
         }
-        Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, .. })) if claim.starts_with("station/") => {
-            refuse_phone_in_use(node, flow, session, open, &invite);
+        Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, holder, .. })) if claim.starts_with("station/") => {
+            let (name, address) = ((node.name_of)(&holder), holder.trim_start_matches("sip:"));
+            let who = if name.is_empty() { address.to_owned() } else { format!("{name} ({address})") };
+            refuse_phone_in_use(node, flow, session, (open, &invite), &format!("the phone is used by {who} {client}"));
         }
         // A copy of this INVITE was committed first, on another flow or at another node. This copy gets the
         // recorded answer.
@@ -280,18 +302,24 @@ fn finish_sign_in(
     }
 }
 
-/// Refuses a sign-in that the user list allows, because another user is signed in at the phone.
-fn refuse_phone_in_use(node: &Node, flow: &FlowHandle, session: &Session, open: &OpenRequest, invite: &Message) {
+/// Refuses a sign-in that the user list allows, because another user is signed in at the phone. `cause` names that user.
+fn refuse_phone_in_use(
+    node: &Node,
+    flow: &FlowHandle,
+    session: &Session,
+    (open, invite): (&OpenRequest, &Message),
+    cause: &str,
+) {
     let refusal = Refusal::StationInUseByAnotherUser;
     let reason = refusal.name();
     let rules = node.rules.load();
     let cx = Context { rules: &rules, now: node.clock.now() };
     let user = session.appearance.sip.clone();
     node.counters.count("sign_in_refused", reason);
-    node.refusals.add(cx.now, &user, reason, invite);
-    node.record_refusal(&user, reason, invite);
+    node.refusals.add_with_cause(cx.now, &user, reason, invite, cause.to_owned());
+    node.record_refusal_as(&format!("the sign-in was refused: {cause}"), &user, reason, invite);
     let device = masked(&session.appearance.device);
-    warn!(user = %user, device, reason, "sign-in refused");
+    warn!(user = %user, device, reason, cause, "sign-in refused");
     if let SignIn::Refused { response, .. } = refuse(cx, open, refusal, user) {
         flow.outgoing.push(response.to_bytes());
     }

@@ -31,7 +31,7 @@ use serde::Deserialize;
 use tokio::sync::watch;
 
 use self::listing::{ListedPhone, Listing};
-use super::{PhonePage, USER_AGENT};
+use super::{PhonePage, USER_AGENT, shared_phone};
 use crate::phone_check::question::{ask_about, ask_link};
 
 /// Phones of one person that are asked whether they are registered.
@@ -53,8 +53,8 @@ impl PhonePage {
         // The default is stored without its name. It stays the default after a swap, and has one claim.
         let is_default = phone.is_some_and(|phone| listing.is_default(phone));
         let stored = Choice::of(if is_default { &entry } else { &appearance });
-        if !self.sessions_of_others(&user, &appearance, listing).await.is_empty() {
-            return Err(PhoneProblem::PhoneTaken.refused());
+        if let Some((_, holder)) = self.sessions_of_others(&user, &appearance, listing).await.first() {
+            return Err(shared_phone::refuse(&user, holder, PhoneProblem::PhoneTaken));
         }
         self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
         Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))
@@ -256,13 +256,18 @@ struct Controlled {
 }
 
 impl PhonePage {
-    /// The keys of other people's sessions at this phone. Reads every session.
-    pub(super) async fn rival_sessions(&self, user: &str, phone: &Appearance) -> Vec<Arc<str>> {
+    /// The keys and users of other people's sessions at this phone. Reads every session.
+    pub(super) async fn rival_sessions(&self, user: &str, phone: &Appearance) -> Vec<(Arc<str>, String)> {
         let listing = self.listing(&phone.without_phone()).await.unwrap_or_default();
         self.sessions_of_others(user, phone, listing).await
     }
 
-    async fn sessions_of_others(&self, user: &str, appearance: &Appearance, listing: Listing) -> Vec<Arc<str>> {
+    async fn sessions_of_others(
+        &self,
+        user: &str,
+        appearance: &Appearance,
+        listing: Listing,
+    ) -> Vec<(Arc<str>, String)> {
         let records = self.node.records.clone();
         let user = user.to_owned();
         let wanted = appearance.clone();
@@ -278,7 +283,7 @@ impl PhonePage {
                     && other.system == wanted.system;
                 let is_same_phone = is_same_device || (!listing.0.is_empty() && listing.is_same_phone(&wanted, other));
                 if is_same_phone && Address::of(&other.sip) != Address::of(&user) {
-                    rivals.push(session.key);
+                    rivals.push((session.key, session.value.appearance.sip));
                 }
             }
             rivals

@@ -11,10 +11,8 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::{Done, PhoneError, Role};
-use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::machine::personal_phone::Choice;
 use serde::{Deserialize, Serialize};
-use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
@@ -30,7 +28,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
 
 #[derive(Serialize, ToSchema)]
 struct PhoneHolderView {
-    /// From the phone book. Empty: it is not known, or no colleague is signed in on the phone page.
+    /// From the phone book. Empty: it is not known, or no colleague is signed in.
     name: String,
 }
 
@@ -51,10 +49,12 @@ impl RequestBody for WantedPhone {
     responses((status = 200, body = PhoneHolderView, description = "The colleague."), Refused, Failed),
 )]
 async fn holder(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    json_or_problem(state.page().map(|page| {
-        let name = shared_phone::holder(&page, &owner.user).map(|holder| page.name_of(&holder));
-        PhoneHolderView { name: name.unwrap_or_default() }
-    }))
+    let looking = async {
+        let page = state.page()?;
+        let name = shared_phone::holder(&page, &owner.user).await.map(|holder| page.name_of(&holder));
+        Ok::<_, PhoneError>(PhoneHolderView { name: name.unwrap_or_default() })
+    };
+    json_or_problem(looking.await)
 }
 
 /// Take a shared phone, and sign its other people out. Refused during a call, and while one of them uses Lync.
@@ -69,8 +69,7 @@ async fn take(
     JsonBody(WantedPhone { choice }): JsonBody<WantedPhone>,
 ) -> Response {
     let taking = async move {
-        let from = shared_phone::take(&*state.page()?, &owner.user, choice).await?.join(" ");
-        info!(target: AUDIT, user = owner.user, from, "audit: a person took a shared phone");
+        shared_phone::take(&*state.page()?, &owner.user, choice).await?;
         Ok::<_, PhoneError>(Done::new("the phone is free for you"))
     };
     answer(run_detached(taking).await)
