@@ -72,6 +72,7 @@ impl People {
 
     /// Leavers lose their entries and their access before any row is written, so an interruption grants nothing.
     async fn write_plan(&self, mut plan: Plan, outdated: &[Question]) -> Result<(), NotDone> {
+        self.unlicense_leavers(&mut plan).await;
         let identities = std::mem::take(&mut plan.identities);
         let mut leavers = BTreeMap::new();
         let mut others = BTreeMap::new();

@@ -176,7 +176,7 @@ impl Holder {
 
     /// Whether sign-ins and tokens are refused although the person may be listed, as they are for an unreadable record.
     pub fn is_closed(&self) -> bool {
-        self.closed_since_ms.is_some()
+        self.closed_since_ms.is_some() || self.disputed.has_left()
     }
 
     /// All addresses with their times, the present one last.

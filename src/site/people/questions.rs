@@ -137,6 +137,7 @@ impl People {
         self.review().await?;
         let mut decisions = BTreeMap::new();
         if let Some(address) = self.list.address_of_entry(id) {
+            self.unmark_leaver(&address).await?;
             let holder = self.register.address_record(&address).holder;
             if holder.state != State::Vacant {
                 decisions.insert(holder.id, Decision::HasLostEntry);

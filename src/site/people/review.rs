@@ -153,6 +153,10 @@ fn next_step(
     }
 
     let (mut questions, listing) = follow(list, &Mask::new(&yielding.questions), &context, decisions, &mut draft);
+    let revisions = older::leavers::missing_exceptions(list, &mut draft);
+    if !revisions.is_empty() {
+        return Step::Revise(Yielding { revisions, ..Yielding::default() });
+    }
     questions.extend(yielding.questions);
     // The sort is stable, so a person's first question stays.
     questions.sort_by(|one, other| one.address.cmp(&other.address));

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
-use std::mem;
 
 use lyncpin_admin::NotDone;
 use lyncpin_node::calls::{CALL_BACKS, PhoneCall};
@@ -19,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::people::People;
 use crate::people::lync_access::people_at;
-use crate::people::machine::{AWAY_MS_MAX, AddressPeriod, AddressRecord, Holder};
+use crate::people::machine::{AWAY_MS_MAX, AddressPeriod, AddressRecord};
 
 /// The calls of one phone that were credited to a person during a question.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -47,7 +46,7 @@ pub struct DisputedCalls {
     pub passed: Vec<KeptCalls>,
     /// The phones that this person has left, according to an answer, although a source still lists the person there.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    left_phones: Vec<u64>,
+    pub(super) left_phones: Vec<u64>,
 }
 
 /// The people who shared one of a person's phones before a question.
@@ -90,18 +89,15 @@ impl DisputedCalls {
                 && people.iter().any(|person| calls.newcomers.contains(person))
         })
     }
-}
 
-/// Hides the earlier calls of a leaver's remaining row, and of an address that had the rows of several people.
-pub(super) fn withhold_calls_of_others(holder: &mut Holder, now_ms: u64) {
-    let has_left = !mem::take(&mut holder.disputed.left_phones).is_empty();
-    let was_shared = mem::take(&mut holder.is_contested) && super::describe(holder).has_several_people();
-    if has_left || was_shared {
-        holder.disputed.withheld.push(WithheldCalls {
-            from_ms: 0,
-            until_ms: now_ms,
-            newcomers: vec![holder.id.clone()],
-        });
+    /// Whether an answer has marked this person as having left. See [`super::leavers`].
+    pub fn has_left(&self) -> bool {
+        !self.left_phones.is_empty()
+    }
+
+    /// Hides all calls that were credited to this person until now.
+    pub(super) fn withhold_calls_of(&mut self, person: PersonId, now_ms: u64) {
+        self.withheld.push(WithheldCalls { from_ms: 0, until_ms: now_ms, newcomers: vec![person] });
     }
 }
 

@@ -5,8 +5,10 @@
 //! | 0.5 | a row of the users file, and no description | the row describes the person |
 //! | 0.6 | a doubtful row as a new person, who is the former one's candidate | with the same key, the two become one |
 //! | 0.7 | a doubtful row outside the list, and a closed page | the row applies, and [`calls`] follow their phone |
+//! | 0.7 | the answer "The former has left" | [`leavers`] get an exception without a licence |
 
 pub(crate) mod calls;
+pub(super) mod leavers;
 
 use std::collections::BTreeMap;
 
@@ -52,13 +54,17 @@ pub(super) fn convert(draft: &mut Draft, questions: &[Question]) {
     let mut candidates = Vec::new();
     for AddressRecord { address, holder, .. } in draft.records.values_mut() {
         // The week of a missing person did not pass during a question.
-        if holder.left_ms.is_some() && (holder.is_closed() || !holder.candidates.is_empty()) {
+        if holder.left_ms.is_some() && (holder.closed_since_ms.is_some() || !holder.candidates.is_empty()) {
             holder.left_ms = Some(draft.now_ms);
         }
-        if holder.is_closed() && !questions.iter().any(|one| !one.is_held_back && one.address == *address) {
+        if holder.closed_since_ms.is_some() && !questions.iter().any(|one| !one.is_held_back && one.address == *address)
+        {
             holder.closed_since_ms = None;
         }
-        calls::withhold_calls_of_others(holder, draft.now_ms);
+        // The address had the rows of several people.
+        if std::mem::take(&mut holder.is_contested) && describe(holder).has_several_people() {
+            holder.disputed.withhold_calls_of(holder.id.clone(), draft.now_ms);
+        }
         candidates.extend(holder.candidates.drain(..).map(|candidate| (address.clone(), candidate)));
     }
     join_candidates(draft, candidates);

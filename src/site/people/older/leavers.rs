@@ -1,0 +1,109 @@
+//! Keeps out the people for whom version 0.7 has stored the answer "The former has left".
+//!
+//! The answer is a mark in the register, which names the phones and closes the person's page. If a source lists the
+//! person at such a phone, an exception without a licence replaces that row, so Lync is refused too.
+//!
+//! | the mark ends when | so that |
+//! |---|---|
+//! | an administrator licenses or removes the exception | the person has access again |
+//! | the person's entries have only other phones | a mere move locks no person out |
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+
+use lyncpin_admin::NotDone;
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::user_list::Source;
+use lyncpin_users::UserList;
+use lyncpin_users::routes::import::Plan;
+use lyncpin_users::source_rows::{self, SourceRow};
+use tracing::warn;
+
+use crate::people::People;
+use crate::people::machine::{AddressRecord, Holder};
+use crate::people::moves::Draft;
+
+fn has_left_phone(holder: &Holder, row: &Appearance) -> bool {
+    // A row may name the default phone system, which the mark does not.
+    let hashes = [row.phone_hash(), Appearance { system: None, ..row.clone() }.phone_hash()];
+    hashes.iter().any(|hash| holder.disputed.left_phones.contains(hash))
+}
+
+/// The calls that were credited to the person so far were the successor's.
+fn end_mark(holder: &mut Holder, now_ms: u64) {
+    holder.disputed.left_phones.clear();
+    holder.disputed.withhold_calls_of(holder.id.clone(), now_ms);
+}
+
+/// Returns the exceptions that are missing, by id, and ends the marks as in the table above.
+pub(in crate::people) fn missing_exceptions(list: &UserList, draft: &mut Draft) -> Vec<(String, Option<SourceRow>)> {
+    let marked = draft.records.values().filter(|record| record.holder.disputed.has_left());
+    let mut leavers: BTreeMap<Address, Vec<SourceRow>> = marked.map(|one| (one.address.clone(), Vec::new())).collect();
+    if leavers.is_empty() {
+        return Vec::new();
+    }
+    for row in source_rows::all(list) {
+        // The first source overrides the others.
+        if let Some(rows) = leavers.get_mut(&row.address())
+            && rows.first().is_none_or(|first| first.source == row.source)
+        {
+            rows.push(row);
+        }
+    }
+
+    let (now_ms, mut exceptions) = (draft.now_ms, Vec::new());
+    // The mark of a person without a row stays, because the row may return.
+    for (address, rows) in leavers.into_iter().filter(|(_, rows)| !rows.is_empty()) {
+        let holder = draft.holder(&address);
+        let at_left_phones = Vec::from_iter(rows.iter().filter(|row| has_left_phone(holder, &row.user.appearance)));
+        if at_left_phones.iter().any(|row| row.is_exception != Some(true)) {
+            warn!(user = address.as_str(), "this user was marked as having left, and gets an entry without a licence");
+            exceptions.extend(rows.into_iter().map(|row| exception(holder, row)));
+        } else if at_left_phones.iter().all(|row| row.user.appearance.licensed) {
+            end_mark(holder, now_ms);
+        }
+    }
+    exceptions
+}
+
+/// The entry that replaces one of a leaver's rows. Both nodes give it the same id.
+fn exception(holder: &Holder, mut row: SourceRow) -> (String, Option<SourceRow>) {
+    if row.source != Source::Entered {
+        let Appearance { sip, line, .. } = &row.user.appearance;
+        let identity = format!("{sip} {line} {}", row.user.appearance.phone_hash());
+        row.user.id = format!("left.{:016x}", fingerprint(identity.as_bytes()));
+    }
+    row.user.appearance.licensed &= !has_left_phone(holder, &row.user.appearance);
+    row.is_exception = Some(true);
+    (row.user.id.clone(), Some(row))
+}
+
+impl People {
+    /// Withdraws the licence of the leavers' rows in an import, which would otherwise overwrite their exceptions.
+    pub(in crate::people) async fn unlicense_leavers(&self, plan: &mut Plan) {
+        let register = self.register.clone();
+        let marked = run_blocking(move || Vec::from_iter(register.all().filter(|one| one.holder.disputed.has_left())));
+        for AddressRecord { address, holder, .. } in marked.await {
+            let next = plan.identities.moves.get(&address).and_then(Option::as_deref).map_or(address, Address::of);
+            for row in plan.users.iter_mut().map(|user| &mut user.appearance) {
+                row.licensed &= Address::of(&row.sip) != next || !has_left_phone(&holder, row);
+            }
+        }
+    }
+
+    /// Ends the mark at this address. Call it before an entry is removed, or the next review adds it again.
+    pub(in crate::people) async fn unmark_leaver(&self, address: &Address) -> Result<(), NotDone> {
+        if !self.register.address_record(address).holder.disputed.has_left() {
+            return Ok(());
+        }
+        self.prepare_change().await?;
+        let unmark = |record: &mut AddressRecord| {
+            end_mark(&mut record.holder, self.clock.now().0);
+            Ok::<_, Infallible>(())
+        };
+        self.register.edit(std::slice::from_ref(address), unmark).await.map_err(NotDone::failed)
+    }
+}
