@@ -112,7 +112,8 @@ impl ImportOptions {
             return Some(Failed::Reason(format!("{reason}; answer with --same, --successor or --colleague")));
         }
         match view.faults {
-            0 => None,
+            // A dry run fails too if all rows lack a usable phone.
+            0 if noun != "user" || view.users + view.removed > 0 || view.problems.is_empty() => None,
             _ if view.users == 0 => {
                 Some(self.failed(&format!("it has no valid {noun}; correct it and import it again")))
             }
