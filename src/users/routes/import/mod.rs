@@ -58,7 +58,7 @@ struct ImportOptions {
     #[serde(default)]
     #[param(default = false, example = false)]
     dry_run: bool,
-    /// Remove entered users that are not in the file. Refused if the file has faulty rows.
+    /// Remove entered users that are not in the file. Refused if the file ends within a faulty row.
     #[serde(default)]
     #[param(default = false)]
     replace: bool,
@@ -89,8 +89,8 @@ fn csv() -> String {
 
 /// Enter the users of a file, or show what that would change.
 ///
-/// The file has all lines of its users; other users stay. Faulty rows are left out and listed, and then no line is
-/// removed. Rows that Active Directory or the users file has too are skipped, and count as unchanged. If many
+/// The file has all lines of its users; other users stay. Faulty rows are left out and listed, and their people stay
+/// unchanged. Rows that Active Directory or the users file has too are skipped, and count as unchanged. If many
 /// people would lose their keys, their rows wait at `/api/v1/questions`, the other rows apply, and the status is 409.
 #[utoipa::path(
     post, path = "/api/v1/users/import", operation_id = "importUsers", tag = "Act",
