@@ -70,7 +70,13 @@ impl IcwsDriver {
         }
         let Some(job) = self.jobs.remove(&ticket) else { return };
         let outcome = match self.phones.get_mut(&job.device) {
-            Some(phone) => finished(&job, phone, body, &self.statuses),
+            Some(phone) => {
+                // An answer can overtake a message, or arrive after a newer one. So it only sets the first status.
+                if phone.status.id.is_empty() && matches!(job.finish, Finish::Forwarding | Finish::DoNotDisturb) {
+                    phone.status_changed(&job.device, body, &self.statuses, outputs);
+                }
+                finished(&job, phone, body, &self.statuses)
+            }
             None => Outcome::Failed(Failure::resource_out_of_service()),
         };
         outputs.push(Output::Received(Received::Answer { ticket, outcome }));
@@ -153,14 +159,8 @@ fn finished(job: &Job, phone: &mut Phone, body: &Value, statuses: &super::Status
             initiated.map_or_else(unreadable, |initiated| Outcome::ConsultationCall { initiated })
         }
         Finish::SwitchOff(setting) => done(*setting),
-        Finish::Forwarding => {
-            phone.status.apply(body);
-            Outcome::GetForwarding { list: statuses.forward_list(&phone.status) }
-        }
-        Finish::DoNotDisturb => {
-            phone.status.apply(body);
-            Outcome::GetDoNotDisturb { on: statuses.is_do_not_disturb(&phone.status) }
-        }
+        Finish::Forwarding => Outcome::GetForwarding { list: statuses.forward_list(&phone.status.after(body)) },
+        Finish::DoNotDisturb => Outcome::GetDoNotDisturb { on: statuses.is_do_not_disturb(&phone.status.after(body)) },
     }
 }
 

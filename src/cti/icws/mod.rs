@@ -42,7 +42,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_proto::config::Cti;
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, Failure, MonitorObject, Outcome, Service};
+use lyncpin_proto::csta::{ConnectionId, Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket, Unreadable};
 use serde_json::Value;
@@ -293,19 +293,7 @@ impl IcwsDriver {
             if phone.station.follow(status) && phone.stage == Stage::In {
                 moved.push(name.clone());
             }
-            let before = phone.status.clone();
-            phone.status.apply(status);
-            let device = DeviceRef::device(&**name);
-            let on = self.statuses.is_do_not_disturb(&phone.status);
-            if on != self.statuses.is_do_not_disturb(&before) {
-                phone.report(&EventBody::DoNotDisturb { device: device.clone(), on }, outputs);
-            }
-            let (was, is) = (self.statuses.forwarded_to(&before), self.statuses.forwarded_to(&phone.status));
-            if was != is {
-                let (forwarding_type, to) =
-                    (lyncpin_proto::csta::FORWARDING_TYPES[0].to_owned(), is.map(str::to_owned));
-                phone.report(&EventBody::Forwarding { device, forwarding_type, on: to.is_some(), to }, outputs);
-            }
+            phone.status_changed(name, status, &self.statuses, outputs);
         }
         // The messages of the user's own session show whether it has ended, and why.
         outputs.extend(moved.iter().map(|device| self.keep_alive(device)));

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::csta::{
-    CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, Outcome, PartyInSnapshot, Service,
+    CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, FORWARDING_TYPES, Failure, LocalState, Outcome,
+    PartyInSnapshot, Service,
 };
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::Ticket;
@@ -13,7 +14,7 @@ use super::queue::{Leg, Legs, Queue, is_disconnected};
 use super::refusal::Refusal;
 use super::report::{Ending, Endings, events};
 use super::station::Station;
-use super::status::UserStatus;
+use super::status::{Statuses, UserStatus};
 use super::wire::segment;
 use super::{Output, Received};
 
@@ -143,6 +144,22 @@ impl Phone {
     pub fn report(&self, body: &EventBody, outputs: &mut Vec<Output>) {
         let of = |xref: &String| Output::Received(Received::Event(Event { xref: xref.clone(), body: body.clone() }));
         outputs.extend(self.xrefs.iter().map(of));
+    }
+
+    /// Applies a message about the user's status, and reports the changes.
+    pub fn status_changed(&mut self, device: &str, message: &Value, statuses: &Statuses, outputs: &mut Vec<Output>) {
+        let after = self.status.after(message);
+        let before = std::mem::replace(&mut self.status, after);
+        let device = DeviceRef::device(device);
+        let on = statuses.is_do_not_disturb(&self.status);
+        if on != statuses.is_do_not_disturb(&before) {
+            self.report(&EventBody::DoNotDisturb { device: device.clone(), on }, outputs);
+        }
+        let to = statuses.forwarded_to(&self.status);
+        if to != statuses.forwarded_to(&before) {
+            let (forwarding_type, to) = (FORWARDING_TYPES[0].to_owned(), to.map(str::to_owned));
+            self.report(&EventBody::Forwarding { device, forwarding_type, on: to.is_some(), to }, outputs);
+        }
     }
 
     /// Applies a message about the user's queue, and reports the changes.

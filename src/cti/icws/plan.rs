@@ -259,8 +259,7 @@ impl Planner<'_> {
 
     /// The request that switches the setting off, if it is on in this answer about the user's status.
     pub fn switch_off(&self, setting: Setting, answer: &Value) -> Result<Option<Step>, Failure> {
-        let mut status = self.phone.status.clone();
-        status.apply(answer);
+        let status = self.phone.status.after(answer);
         self.statuses.is_on(setting, &status).then(|| self.set_status(self.statuses.free(&status))).transpose()
     }
 

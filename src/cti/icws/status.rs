@@ -26,15 +26,13 @@ pub enum Setting {
 }
 
 impl UserStatus {
-    /// Applies the members that a message has. Missing ones have not changed.
-    pub fn apply(&mut self, message: &Value) {
-        if message["statusId"].as_str().is_some_and(|id| id != self.id) {
-            self.before.clone_from(&self.id);
-        }
-        for (member, value) in [("statusId", &mut self.id), ("forwardNumber", &mut self.forward_number)] {
-            if let Some(text) = message[member].as_str() {
-                text.clone_into(value);
-            }
+    /// The status after a message. Members that the message lacks have not changed.
+    pub fn after(&self, message: &Value) -> Self {
+        let id = message["statusId"].as_str().unwrap_or(&self.id);
+        Self {
+            id: id.to_owned(),
+            forward_number: message["forwardNumber"].as_str().unwrap_or(&self.forward_number).to_owned(),
+            before: if id == self.id { &self.before } else { &self.id }.clone(),
         }
     }
 }

@@ -5,7 +5,7 @@ mod sessions;
 mod set_status;
 mod subscriptions;
 
-use lyncpin_proto::csta::LocalState;
+use lyncpin_proto::csta::{DeviceRef, EventBody, LocalState};
 use lyncpin_proto::machine::centre::CentreStatus;
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use serde_json::{Value, json};

@@ -1,5 +1,7 @@
 //! Users' sessions and subscriptions that the contact centre ends.
 
+use lyncpin_proto::csta::Event;
+
 use super::*;
 
 const POLL: &str = "GET /messaging/messages";
@@ -18,7 +20,7 @@ fn service(is_in: bool) -> Output {
     let (device, cause) = (DeviceRef::device("5101"), None);
     let body =
         if is_in { EventBody::BackInService { device, cause } } else { EventBody::OutOfService { device, cause } };
-    Output::Received(Received::Event(lyncpin_proto::csta::Event { xref: "1".into(), body }))
+    Output::Received(Received::Event(Event { xref: "1".into(), body }))
 }
 
 fn stays_out() -> [Output; 2] {
@@ -132,6 +134,26 @@ fn subscriptions_that_cannot_be_renewed_are_requested_again() {
     talk.tick();
     talk.next("5101", POLL);
     talk.next("", QUEUE);
+}
+
+/// The answer comes in the user's session, and the message in the gateway's, so either may be first.
+#[test]
+fn a_changed_status_is_reported_once_also_if_the_answer_to_a_question_shows_it_first() {
+    let status = |id: &str| json!({"userId": "ann", "statusId": id});
+    let message = |id: &str| json!({"__type": "userStatusMessage", "userStatusList": [status(id)]});
+    let is_on = answer(2, Outcome::GetDoNotDisturb { on: true });
+    let body = EventBody::DoNotDisturb { device: DeviceRef::device("5101"), on: true };
+    let event = Output::Received(Received::Event(Event { xref: "1".into(), body }));
+    for was_known in [true, false] {
+        let (mut talk, stream) = in_service();
+        if was_known {
+            assert_eq!(talk.message(stream, message("Available")), []);
+        }
+        talk.send(2, &Service::GetDoNotDisturb { device: "5101".into() });
+        let mut outputs = talk.answer("5101", "GET /status/user-statuses/ann", 200, status("At Lunch"));
+        outputs.extend(talk.message(stream, message("At Lunch")));
+        assert_eq!(outputs, if was_known { [is_on.clone(), event.clone()] } else { [event.clone(), is_on.clone()] });
+    }
 }
 
 #[test]
