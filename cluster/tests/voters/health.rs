@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use lyncpin_cluster::FencedStore;
 use lyncpin_cluster::health::Obstacle;
+use lyncpin_cluster::timers::Timers;
 use openraft::async_runtime::WatchReceiver;
 use tokio::time::{Instant, sleep};
 
@@ -46,6 +47,20 @@ async fn an_idle_node_whose_large_packets_are_lost_is_replaced_and_returns_after
             lab.lose_large(&[]);
             lab.until("it has a lease again", || lab.replica(lost).may_act()).await;
         }
+    }
+}
+
+/// The node does not learn of its fence, because that entry waits behind an unanswered one.
+#[tokio::test(start_paused = true)]
+async fn heartbeats_do_not_renew_the_lease_of_a_fenced_node_whose_answers_are_lost() {
+    let lab = Simulated::start().await;
+    lab.lose_answers(2);
+    lab.lose_entries(&[(1, 2)]);
+    lab.until("node 2 is fenced", || lab.replica(1).members().len() == 1).await;
+    sleep(Timers::DEFAULT.lease() + Duration::from_millis(10)).await;
+    for _ in 0..100 {
+        assert!(!lab.may_act(2) && lab.may_act(1));
+        sleep(Duration::from_millis(50)).await;
     }
 }
 

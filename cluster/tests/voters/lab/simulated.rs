@@ -142,6 +142,11 @@ impl Simulated {
         *self.network.stuck.lock().unwrap() = ways.iter().copied().collect();
     }
 
+    /// From now on, this voter receives the leader's messages, but its answers and its probes' echoes are lost.
+    pub fn lose_answers(&self, id: u64) {
+        *self.network.mute.lock().unwrap() = Some(id);
+    }
+
     /// Sets the round trip between the witness and each data node.
     pub fn move_witness(&self, round_trip: Duration) {
         self.move_away(WITNESS, round_trip);
@@ -245,6 +250,7 @@ struct Network {
     appends: Arc<Mutex<BTreeMap<u64, usize>>>,
     lossy: Arc<Mutex<BTreeSet<(u64, u64)>>>,
     stuck: Arc<Mutex<BTreeSet<(u64, u64)>>>,
+    mute: Arc<Mutex<Option<u64>>>,
     from: u64,
     to: u64,
 }
@@ -252,6 +258,10 @@ struct Network {
 impl Network {
     fn is_lossy(&self, to: u64) -> bool {
         self.lossy.lock().unwrap().contains(&(self.from, to))
+    }
+
+    fn is_mute(&self, id: u64) -> bool {
+        *self.mute.lock().unwrap() == Some(id)
     }
 
     fn distance(&self, to: u64) -> Duration {
@@ -268,6 +278,10 @@ impl Network {
         let gone = || RPCError::Unreachable(Unreachable::new(&io::Error::from(io::ErrorKind::NotConnected)));
         let replica = self.voters.lock().unwrap().get(&self.to).cloned().ok_or_else(gone)?;
         let answered = timeout(Duration::from_secs(2), tokio::spawn(answer(replica))).await;
+        if self.is_mute(self.to) {
+            sleep(Duration::from_secs(2)).await;
+            return Err(gone());
+        }
         sleep(STEP + self.distance(self.to)).await;
         answered.ok().and_then(Result::unwrap).ok_or_else(gone)
     }
@@ -295,7 +309,8 @@ impl Peers for Network {
     }
 
     fn probe(&self, to: u64, probe: Probe) -> BoxFuture<'static, bool> {
-        let arrives = self.voters.lock().unwrap().contains_key(&to) && !(probe.is_large() && self.is_lossy(to));
+        let is_lost = self.is_mute(to) || self.is_mute(self.from) || (probe.is_large() && self.is_lossy(to));
+        let arrives = self.voters.lock().unwrap().contains_key(&to) && !is_lost;
         let round_trip = (STEP + self.distance(to)) * 2;
         Box::pin(async move {
             sleep(if arrives { round_trip } else { Duration::from_secs(2) }).await;
