@@ -22,6 +22,9 @@ const BACK_OFF_US: u64 = 15_000_000;
 /// A takeover has started its monitors this long after the last fault, as I4 requires.
 const AFTER_FAULT_US: u64 = 5_000_000;
 
+/// A node that is fenced may act for up to one lease longer (`cluster/src/lease.rs`).
+const LEASE_US: u64 = 1_000_000;
+
 /// The services of a watch. If its phone has a second session, each has an owner of its own.
 const OF_WATCHES: [&str; 4] = ["MonitorStart", "SnapshotDevice", "GetDoNotDisturb", "GetForwarding"];
 
@@ -38,10 +41,29 @@ fn may_delay_takeover(fault: &FaultSeen, at_us: u64) -> bool {
     fault.contains(at_us, 0, if loses_link(fault.kind) { BACK_OFF_US } else { AFTER_FAULT_US })
 }
 
+/// When each actor has sent its first and its last command, for any user.
+fn commands(history: &History) -> BTreeMap<Actor, Acts> {
+    let mut commands = BTreeMap::new();
+    for (at_us, asked) in
+        history.asked().filter(|(_, asked)| asked.user.is_some() && !alone::is_reading(&asked.service))
+    {
+        let first = Acts { first_us: at_us, last_us: at_us };
+        commands.entry((asked.node, asked.incarnation)).or_insert(first).last_us = at_us;
+    }
+    commands
+}
+
+/// Whether the other node's process has stopped serving permanently, as a fenced one does. A fault does not tell which
+/// node is fenced: a one-way cut of the leader can fence its follower.
+fn is_other_node_gone(commands: &BTreeMap<Actor, Acts>, node: u32, at_us: u64) -> bool {
+    let mut others = commands.iter().filter(|((other, _), acts)| *other != node && acts.first_us < at_us);
+    others.all(|(_, acts)| acts.last_us <= at_us + LEASE_US)
+}
+
 /// Whether `node` has a reason to get sessions back at this time: from a handover, or from a takeover after it has
 /// given them away.
-fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u64) -> bool {
-    let may_take_over = faults.iter().any(|fault| may_delay_takeover(fault, at_us));
+fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u64, is_other_gone: bool) -> bool {
+    let may_take_over = is_other_gone && faults.iter().any(|fault| may_delay_takeover(fault, at_us));
     for fault in faults {
         if loses_link(fault.kind) && hits_another(fault, node) && fault.contains(at_us, 0, BACK_OFF_US) {
             return true;
@@ -53,18 +75,12 @@ fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u
         }
 
         let may_have_moved_sessions = (loses_link(fault.kind) || is_switchover) && fault.began_us < at_us;
-        let mut further = faults.iter().filter(|other| other.began_us < at_us && other.began_us != fault.began_us);
-        if may_have_moved_sessions && may_take_over && further.any(|other| hits_another(other, node)) {
+        let has_further = faults.iter().any(|other| other.began_us < at_us && other.began_us != fault.began_us);
+        if may_have_moved_sessions && may_take_over && has_further {
             return true;
         }
     }
     false
-}
-
-/// Whether `node` has had such a reason between these two times.
-fn may_have_got_sessions(history: &History, faults: &[FaultSeen], node: u32, from_us: u64, to_us: u64) -> bool {
-    let mut times = faults.iter().map(|fault| (fault.began_us + 1).clamp(from_us, to_us));
-    times.any(|at_us| may_get_sessions(history, faults, node, at_us))
 }
 
 /// When an actor was first and last seen in a session.
@@ -80,7 +96,7 @@ pub fn check(history: &History) -> Checked {
     let (mut observed, mut breaches) = check_writers(history);
     let mut preparing = BTreeSet::new();
     let mut returns: BTreeMap<(&str, Option<&str>, Actor), usize> = BTreeMap::new();
-    let faults = history.faults();
+    let (faults, commands) = (history.faults(), commands(history));
     // In these runs a link also follows the other node's phones: as a standby, or because its stops are still queued.
     let has_spare_monitors =
         history.run.is_simulated && matches!(&*history.run.scenario, "capacity" | "servers" | "unserved");
@@ -119,7 +135,9 @@ pub fn check(history: &History) -> Checked {
         observed += 1;
         let actor = (asked.node, asked.incarnation);
         let is_monitor = asked.service == "MonitorStart";
-        if is_monitor && may_get_sessions(history, &faults, asked.node, at_us) {
+        let is_other_gone = is_other_node_gone(&commands, asked.node, at_us);
+        let may_return_at = |at_us| may_get_sessions(history, &faults, asked.node, at_us, is_other_gone);
+        if is_monitor && may_return_at(at_us) {
             for (_, actors) in sessions.iter_mut().filter(|((own, _), _)| *own == user) {
                 actors.remove(&actor);
             }
@@ -137,7 +155,7 @@ pub fn check(history: &History) -> Checked {
         if has_spare_monitors
             && let Some(last_us) = actors.values().map(|acts| acts.last_us).max()
             && actors.get(&actor).is_some_and(|own| own.last_us < last_us)
-            && may_have_got_sessions(history, &faults, asked.node, last_us, at_us)
+            && faults.iter().any(|fault| may_return_at((fault.began_us + 1).clamp(last_us, at_us)))
         {
             let count = returns.entry((user, asked.session.as_deref(), actor)).or_default();
             *count += 1;
@@ -244,6 +262,17 @@ mod tests {
         };
         holds(check, &returned(4_000));
         broken(check, &returned(6_000), "came from node 1");
+    }
+
+    #[test]
+    fn a_session_returns_by_a_takeover_only_from_a_node_that_has_stopped_whichever_node_the_fault_names() {
+        for named in [1, 2] {
+            let lost = Golden::default().pbx_asked((1, 1), "10001").fault(Kind::LinkRefused, &[1]);
+            let moved = lost.pbx_asked((2, 1), "10001").healed(1).wait_ms(20_000).fault(Kind::CutOneWay, &[named]);
+            let returned = moved.monitored((1, 1), "10001").wait_ms(2_000);
+            holds(check, &returned.clone().pbx_asked((2, 2), "10002"));
+            broken(check, &returned.pbx_asked((2, 1), "10002"), "came from node 1");
+        }
     }
 
     #[test]
