@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) use self::call_backs::LostCall;
 pub use self::call_backs::{call_back_key, keep_call_back, keeps_call_backs};
 pub use self::feed::CallFeed;
-pub use self::payload::payload;
+pub use self::payload::{CallEventBody, payload};
 pub(crate) use self::privacy::anonymous;
 pub use self::writer::Queue as UnwrittenCalls;
 use crate::store::RecordBody;

@@ -1,50 +1,98 @@
-//! A call event as other programs receive it. docs/features/recent-calls.md describes the members.
+//! A call event as other programs receive it. docs/reference/call-events.md explains the members.
 
+use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
 use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::tel::Tel;
+use serde::Serialize;
 use serde_json::{Value, json};
+use utoipa::ToSchema;
 
-use super::CallEvent;
+use super::{CallEvent, PhoneCall};
 use crate::clock::utc;
 
+/// The body of a webhook, and the data of an event in the stream of call events.
+#[derive(Serialize, ToSchema)]
+pub struct CallEventBody<'a> {
+    /// `call.ringing`, `call.answered`, `call.changed`, `call.ended` or `call.completed`.
+    r#type: String,
+    #[schema(format = DateTime)]
+    timestamp: String,
+    data: CallEventData<'a>,
+}
+
+/// A call at one phone, or the whole call in `call.completed`. A member is `None` until its value is known.
+#[derive(Serialize, ToSchema)]
+struct CallEventData<'a> {
+    id: &'a str,
+    /// Identifies the whole call.
+    key: Option<&'a str>,
+    pbx_id: Option<&'a str>,
+    users: Vec<String>,
+    line: &'a str,
+    /// `incoming` or `outgoing`.
+    direction: &'a str,
+    /// Of the other party, like `name`. Empty if it is withheld.
+    number: &'a str,
+    name: &'a str,
+    called: Option<&'a str>,
+    group: Option<&'a str>,
+    #[schema(format = DateTime)]
+    started_at: String,
+    #[schema(format = DateTime)]
+    answered_at: Option<String>,
+    #[schema(format = DateTime)]
+    ended_at: Option<String>,
+    duration_s: Option<u64>,
+    result: Option<CallResult>,
+    answered_by: Option<&'a str>,
+    failure: Option<CallFailure>,
+    is_estimated: bool,
+    /// Only in `call.completed`: the key of the call that this consultation has joined.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    joined: Option<Option<&'a str>>,
+    /// Only in `call.completed`: the customer, or `None` if the call began as an internal one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outside_party: Option<Option<OutsideParty<'a>>>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct OutsideParty<'a> {
+    number: &'a str,
+    name: &'a str,
+}
+
 pub fn payload(event: &CallEvent) -> Value {
-    let call = &event.call;
-    let talked_s = |ended: u64| ended.saturating_sub(call.answered_ms.unwrap_or(ended)) / 1_000;
-    let mut payload = json!({
-        "type": format!("call.{}", event.stage.name()),
-        "timestamp": timestamp(event.at_ms()),
-        "data": {
-            "id": call.id,
-            "users": call.users,
-            "line": call.line,
-            "direction": if call.is_outgoing { "outgoing" } else { "incoming" },
-            "number": plain(&call.number),
-            "name": call.name,
-            "started_at": timestamp(call.started_ms),
-            "answered_at": call.answered_ms.map(timestamp),
-            "ended_at": call.ended_ms.map(timestamp),
-            "duration_s": call.ended_ms.map(talked_s),
-            "result": call.ended_ms.map(|_| call.result()),
-            "key": given(&call.key),
-            "pbx_id": given(&call.pbx_id),
-            "called": given(plain(&call.called)),
-            "group": given(&call.group),
-            "answered_by": given(plain(&call.answered_by)),
-            "failure": call.ended_ms.and(call.failure),
-            "is_estimated": call.is_estimated,
-        },
-    });
-    if let Some(whole) = &call.whole {
-        payload["data"]["users"] = json!(whole.users);
-        payload["data"]["joined"] = json!(given(&whole.joined));
-        payload["data"]["outside_party"] = match &whole.outside_party {
-            Some(party) if call.is_outgoing => json!({ "number": plain(&party.number), "name": party.name }),
-            // The entry has the caller from the reports of both nodes.
-            Some(_) => json!({ "number": plain(&call.number), "name": call.name }),
-            None => Value::Null,
-        };
-    }
-    payload
+    let (call, whole) = (&event.call, event.call.whole.as_ref());
+    let data = CallEventData {
+        id: &call.id,
+        key: given(&call.key),
+        pbx_id: given(&call.pbx_id),
+        users: whole.map_or_else(|| call.users.clone(), |whole| whole.users.iter().cloned().collect()),
+        line: &call.line,
+        direction: if call.is_outgoing { "outgoing" } else { "incoming" },
+        number: plain(&call.number),
+        name: &call.name,
+        called: given(plain(&call.called)),
+        group: given(&call.group),
+        started_at: timestamp(call.started_ms),
+        answered_at: call.answered_ms.map(timestamp),
+        ended_at: call.ended_ms.map(timestamp),
+        duration_s: call.ended_ms.map(|ended| ended.saturating_sub(call.answered_ms.unwrap_or(ended)) / 1_000),
+        result: call.ended_ms.map(|_| call.result()),
+        answered_by: given(plain(&call.answered_by)),
+        failure: call.ended_ms.and(call.failure),
+        is_estimated: call.is_estimated,
+        joined: whole.map(|whole| given(&whole.joined)),
+        outside_party: whole.map(|_| outside_party(call)),
+    };
+    json!(CallEventBody { r#type: format!("call.{}", event.stage.name()), timestamp: timestamp(event.at_ms()), data })
+}
+
+fn outside_party(call: &PhoneCall) -> Option<OutsideParty<'_>> {
+    let party = call.whole.as_ref()?.outside_party.as_ref()?;
+    // The call itself has the caller from the reports of both nodes.
+    let (number, name) = if call.is_outgoing { (&party.number, &party.name) } else { (&call.number, &call.name) };
+    Some(OutsideParty { number: plain(number), name })
 }
 
 fn given(text: &str) -> Option<&str> {
@@ -69,7 +117,7 @@ fn timestamp(at_ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::calls::{PhoneCall, Stage};
+    use crate::calls::Stage;
 
     #[test]
     fn the_example_in_the_guide_is_true() {

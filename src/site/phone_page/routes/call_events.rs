@@ -16,6 +16,7 @@ use lyncpin_admin::http::stream::{event_stream, too_many};
 use lyncpin_admin::http::stream_limit::{Reader, StreamLimit};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::{Access, RouteTable};
+use lyncpin_node::calls::CallEventBody;
 use lyncpin_proto::machine::api_token::TokenScope;
 use serde::Deserialize;
 use tokio::time::timeout;
@@ -67,7 +68,7 @@ impl Subscription {
     get, path = "/api/v1/phone/call-events", operation_id = "callEvents", tag = "Phone",
     params(Parameters),
     responses(
-        (status = 200, body = Object, content_type = "text/event-stream", description = "Each is a webhook's body."),
+        (status = 200, body = CallEventBody, content_type = "text/event-stream", description = "A webhook's body."),
     ),
 )]
 async fn call_events(
