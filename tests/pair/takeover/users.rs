@@ -226,7 +226,7 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
 fn an_import_is_refused_if_another_voter_has_too_little_memory() {
     run(async {
         let pair = Pair::start(1).await;
-        let long = ["x".repeat(128).as_str(); 4].join(",");
+        let long = ["x@xx".repeat(32).as_str(); 4].join(",");
         let rows = (0..48_000).map(|n| format!("u{n}@contoso.com,tel:7{n},7{n},{long}\n"));
         let file = pair.folder().join("large.csv");
         fs::write(&file, "sip,line,device,name,department,title,mail\n".to_owned() + &rows.collect::<String>())
