@@ -103,6 +103,8 @@ class AsteriskWithSpare(RealAsterisk):
         self.until_registered_as_meant(phone)
 
     def kill_primary(self) -> None:
+        """Asterisk commits its database once a second, so a kill alone could bring back a setting that was just turned off."""
+        self.primary.ask('cli database query "COMMIT; BEGIN"')
         self.primary.ask("kill")
         self.running = [self.spare]
 
@@ -113,10 +115,6 @@ class AsteriskWithSpare(RealAsterisk):
         self.primary.ask(f"expire {' '.join(set(self.phones) - lasting)}")
         self.primary.ask("start")
         self.running = list(self.servers)
-        # Asterisk stores a registration only after a second, so the kill may have lost the latest ones.
-        for phone in self.registered[self.primary]:
-            if not self.primary.ask(f"variable PJSIP_AOR({phone},contact)")["value"]:
-                self.register(phone, self.primary)
 
     def ring_through(self, server: Asterisk, number: str, caller: str) -> HangUp:
         """The provider sends a call to this server."""
