@@ -147,6 +147,9 @@ impl Gateway {
         let (mode, records) = membership.join(&config, site_file).await?;
         let pair = membership.pair().cloned();
         let serves_alone = mode == Mode::Alone;
+        if !serves_alone && let Some(settings) = &membership.settings {
+            settings.seed(&records).await;
+        }
         let name = Cluster::voter_name(config.node.id);
         let read = FileRead::AtStart { modified_ms: users_file.modified_ms() };
         let users =

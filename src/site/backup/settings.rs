@@ -39,12 +39,6 @@ pub(super) async fn restore(
         restored.versions.skip(Skip::Unreadable, &record.key);
         return Ok(restored);
     };
-    // A node that has just started may not have stored its own version yet. With that number, the backup's version would
-    // seem to be in use already.
-    let in_use = settings.in_use().version.clone();
-    if in_use.number > 0 && versions::newest(records).is_none() {
-        versions::append(records, &in_use).await?;
-    }
     let stored = versions::all(records);
     let present = stored.last().cloned().unwrap_or_default();
     let name = format!("version {}", saved.number);

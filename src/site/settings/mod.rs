@@ -111,7 +111,7 @@ impl Settings {
         }];
         nodes.extend(self.settings_of_peers(settings).await.into_iter().map(peers::node_view));
         nodes.sort_by(|one, other| one.name.cmp(&other.name));
-        let newest = versions::newest(&self.node.records).unwrap_or_else(|| in_use.version.clone());
+        let newest = versions::all(&self.node.records).pop().unwrap_or_else(|| in_use.version.clone());
         Ok(SettingsView {
             version: newest.number,
             sections: in_use.file.over(newest.sections),

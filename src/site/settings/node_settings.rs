@@ -5,12 +5,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use lyncpin_admin::TroubleView;
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::Records;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::site::{ConfigFile, Merged, SettingsFolder};
 use lyncpin_proto::config::{Checked, Problem};
 use parking_lot::Mutex;
 use tracing::{error, info, warn};
 
+use super::versions;
 use super::view::DifferenceView;
 use super::visitors::Visitors;
 
@@ -56,6 +58,14 @@ impl NodeSettings {
 
     pub fn in_use(&self) -> Arc<Merged> {
         self.in_use.lock().clone()
+    }
+
+    /// Stores the version in use if the store is new. Backups, restores and rollbacks look for it there.
+    pub async fn seed(&self, records: &Records) {
+        if versions::newest_record(records).is_none() && self.in_use().version.number > 0 {
+            // Err: the rollout tries again.
+            let _ = versions::append(records, &self.in_use().version).await;
+        }
     }
 
     /// The gateway runs with these settings. So does the next start of the process.

@@ -54,10 +54,7 @@ impl Settings {
             let in_use = settings.in_use();
             let file = settings.file.lock().clone();
             let Some(record) = versions::newest_record(records) else {
-                if in_use.version.number > 0 {
-                    // The store is new. Err: the next round tries again.
-                    let _ = versions::append(records, &in_use.version).await;
-                }
+                settings.seed(records).await;
                 continue;
             };
             if key_in_use.as_ref() == Some(&record.key) && Arc::ptr_eq(&file, &in_use.file) {

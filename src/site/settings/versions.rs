@@ -20,10 +20,6 @@ pub(crate) fn all(records: &Records) -> Vec<Version> {
     records.store().scan(PREFIX).iter().filter_map(decode).collect()
 }
 
-pub(crate) fn newest(records: &Records) -> Option<Version> {
-    decode(&newest_record(records)?)
-}
-
 pub(super) fn newest_record(records: &Records) -> Option<Record> {
     records.store().scan(PREFIX).pop()
 }

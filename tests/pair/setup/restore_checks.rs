@@ -103,6 +103,7 @@ fn check_backup_accepts_only_a_whole_backup_with_its_key() {
         let name = unused_address().to_string();
         let (site, _) = Machine::set_up(&["init", "--name", &name]).await;
         let output = lyncpin(&["check-backup", &back_up(&site, "plain").await], &[]).await.unwrap();
+        assert!(output.contains("version 1 of the settings"), "also right after `init`: {output}");
         assert!(output.contains("1 account") && output.contains("needs no recovery key"), "{output}");
 
         // The only secret is outside the settings.
