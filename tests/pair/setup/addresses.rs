@@ -4,8 +4,14 @@ use std::net::IpAddr;
 
 use serde_json::Value;
 
-use super::machine::{Machine, POLL, unused_address};
+use super::machine::{Machine, POLL, tokens_in, unused_address};
 use crate::support::voters::run;
+
+const LIST: &str = "data/pair/machines.json";
+
+fn stored_list(machine: &Machine) -> Vec<Value> {
+    serde_json::from_str(&machine.read(LIST)).unwrap()
+}
 
 /// The machine must be stopped.
 async fn start_at(machine: &mut Machine, address: IpAddr, arguments: &[&str]) {
@@ -15,6 +21,7 @@ async fn start_at(machine: &mut Machine, address: IpAddr, arguments: &[&str]) {
     machine.start();
 }
 
+/// Waits until each machine shows the addresses, and has copied them to the list that `set-address` reads.
 async fn until_listed(machines: &[Machine]) {
     let wanted: Vec<String> = machines.iter().map(|machine| format!("{}:7400", machine.address)).collect();
     let is_listed = |cluster: &Value| {
@@ -23,11 +30,13 @@ async fn until_listed(machines: &[Machine]) {
     };
     for machine in machines {
         machine.until("/api/v1/cluster", is_listed).await;
+        let is_stored = || stored_list(machine).iter().map(|one| one["address"].as_str().unwrap()).eq(&wanted);
+        POLL.until("the machine has stored the addresses", is_stored).await;
     }
 }
 
 async fn assert_refusals(machine: &Machine, other: IpAddr) {
-    let files = || [machine.read("lyncpin.toml"), machine.read("data/pair/machines.json")];
+    let files = || [machine.read("lyncpin.toml"), machine.read(LIST)];
     let before = files();
     let (other, free) = (other.to_string(), unused_address().to_string());
     let unknown = format!("node7={free}");
@@ -96,5 +105,35 @@ fn one_machine_and_all_three_get_new_addresses() {
         }
         until_listed(&machines).await;
         assert_eq!(ids(machines[0].until_redundant().await), before, "each has kept its store");
+    });
+}
+
+#[test]
+fn a_machine_that_has_missed_a_join_moves_with_the_others() {
+    run(async {
+        let (first, welcome) = Machine::set_up(&["init"]).await;
+        let tokens = tokens_in(&welcome);
+        let (second, _) = Machine::set_up(&["join", &tokens[0]]).await;
+        let (witness, _) = Machine::set_up(&["join", &tokens[1]]).await;
+        let mut machines = [first, second, witness];
+        machines[0].until_redundant().await;
+        until_listed(&machines).await;
+        machines.iter_mut().for_each(Machine::kill);
+        // As after a power cut within a second of the last join.
+        for node in &machines[..2] {
+            std::fs::write(node.path(LIST), serde_json::to_string(&stored_list(node)[..2]).unwrap()).unwrap();
+        }
+
+        let addresses = [(); 3].map(|()| unused_address());
+        let line = [0, 1, 2].map(|n| format!("node{}={}", n + 1, addresses[n]));
+        let line = line.each_ref().map(String::as_str);
+        for (node, address) in machines[..2].iter_mut().zip(addresses) {
+            let refusal = node.set_address(&line).await.unwrap_err().stderr;
+            assert!(refusal.contains("\"node3\"") && refusal.contains("omit it"), "{refusal}");
+            start_at(node, address, &line[..2]).await;
+        }
+        start_at(&mut machines[2], addresses[2], &line).await;
+        until_listed(&machines).await;
+        machines[0].until_redundant().await;
     });
 }

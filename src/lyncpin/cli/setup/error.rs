@@ -69,7 +69,7 @@ pub(super) enum SetupError {
     Loopback(IpAddr),
     #[error("two machines would have the address {0}. If the other one moves too, name both: node1=IP node2=IP")]
     SharedAddress(IpAddr),
-    #[error("the pair has no machine {name:?}; `lyncpin ctl status` lists the names")]
+    #[error("the pair has no machine {name:?}; see `lyncpin ctl status`. If it has just joined, omit it here")]
     UnknownMachine { name: String },
     #[error("{name} is given two addresses; name the other machines, as in node2=IP")]
     NamedTwice { name: String },
