@@ -115,9 +115,11 @@ fn what_a_phone_without_remote_control_changes_is_named() {
 #[test]
 #[ignore = "needs Asterisk and root"]
 fn the_test_asks_who_may_forward_until_the_site_has_decided_and_warns_of_the_local_channel() {
-    for cti in ["", "forward_outside = [\"none\"]\ndial_channel = \"local\""] {
+    let decided = "forward_outside = [\"none\"]\ndial_channel = \"local\"\nside_effects = [\"redirect\", \"transfer\"]";
+    for cti in ["", decided] {
         let (_, report) = check(shared(), Wanted { cti, ..Wanted::default() }, numbers(1).start, "");
         assert_eq!(report.contains("who may forward calls to outside numbers"), cti.is_empty(), "{report}");
-        assert!(report.contains("would pass such a bar") && !report.contains("side_effects lacks"), "{report}");
+        assert_eq!(report.contains("To allow it, add"), cti.is_empty(), "{report}");
+        assert!(report.contains("would pass such a bar"), "{report}");
     }
 }
