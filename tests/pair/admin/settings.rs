@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::single_node::SingleNode;
 use crate::support::http::Request;
 use crate::support::pair::{self, Beside, PATIENCE, Pair};
+use crate::support::retry::sign_in;
 use crate::support::voters::{Phones, device};
 use crate::support::wait::{WAIT, Wait, accept_if};
 
@@ -71,7 +72,7 @@ fn files_move_into_the_store_and_a_change_reaches_both_nodes_during_a_call() {
         let mut pair = Pair::start(3).await;
         let (users, at) = (pair.users(3, 1).await, pair.admin_address(1));
         for user in &users {
-            user.sign_in().await.unwrap();
+            sign_in(user).await;
         }
         let tags: Vec<_> = users.iter().map(RccUser::remote_tag).collect();
         workload::talk(&users[0], &users[1], PATIENCE).await.unwrap();
