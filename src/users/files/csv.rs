@@ -107,7 +107,7 @@ pub(super) fn read_rows(
         let cells = record.fields.len();
         let open_cell = (unended_line == Some(record.line) && cells <= table.width()).then_some(cells);
         let is_disabled = is_disabled(&record, &table, text, is_shifted) && !(is_shifted && open_cell.is_some());
-        let (appearance, fault) = match shift.map_or_else(|| user(&record, &table, phones, text), Err) {
+        let (appearance, fault) = match shift.map(Box::new).map_or_else(|| user(&record, &table, phones, text), Err) {
             _ if is_disabled => (unchecked_entry(&record, &table, phones), None),
             Ok(Some(appearance)) if !appearance.device.is_empty() => (appearance, None),
             Ok(None) if matches!(phones, PhoneColumn::Device) => {
@@ -353,7 +353,7 @@ fn user(
     table: &Table<'_>,
     phones: PhoneColumn<'_>,
     text: &Text,
-) -> Result<Option<Appearance>, Problem> {
+) -> Result<Option<Appearance>, Box<Problem>> {
     let Some((mut device, partition)) = phones.read(record, table) else { return Ok(None) };
     let flag = |column: usize, name: &str| read_flag(record, table, text, column, name);
     let line = table.value(record, LINE);
@@ -368,7 +368,7 @@ fn user(
         let problem = Problem::fault("csv_text", COLUMNS[column].name)
             .value(format!("{:?}", table.value(record, column)))
             .allowed("the file's encoding is unknown, so these letters may be others");
-        return Err(in_cell(problem.remedy(SAVE_AS_UTF8), record, table, column));
+        return Err(in_cell(problem.remedy(SAVE_AS_UTF8), record, table, column).into());
     }
 
     if !table.has(DEVICE) {
@@ -377,7 +377,7 @@ fn user(
                 .value(format!("{line:?}"))
                 .allowed("without `;ext=` the Line URI does not name the phone")
                 .remedy("add a column `device` with the call manager's names for all phones");
-            return Err(in_cell(problem, record, table, LINE));
+            return Err(in_cell(problem, record, table, LINE).into());
         };
         device = extension;
     }
@@ -385,7 +385,7 @@ fn user(
 }
 
 /// Reads a cell with true or false. An empty one counts as true.
-fn read_flag(record: &Record, table: &Table<'_>, text: &Text, column: usize, name: &str) -> Result<bool, Problem> {
+fn read_flag(record: &Record, table: &Table<'_>, text: &Text, column: usize, name: &str) -> Result<bool, Box<Problem>> {
     let word = table.value(record, column);
     if word.is_empty() {
         return Ok(true);
@@ -394,7 +394,7 @@ fn read_flag(record: &Record, table: &Table<'_>, text: &Text, column: usize, nam
         let problem = Problem::fault("csv_licensed", name)
             .value(format!("{word:?}"))
             .allowed("allowed is true or false, in any language; nothing means true");
-        in_cell(problem.remedy("write one of the two"), record, table, column)
+        in_cell(problem.remedy("write one of the two"), record, table, column).into()
     })
 }
 
