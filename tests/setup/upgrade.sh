@@ -64,11 +64,12 @@ start_line() {
         jobs[$machine]=$!
     done
 }
+has_new_process() { [ "$(process_of "$1")" != "${processes[$1]}" ]; }
 have_restarted() {
     local machine
     for machine in "$@"; do
         wait "${jobs[$machine]}" || fail "the line has failed on $machine"
-        [ "$(process_of "$machine")" != "${processes[$machine]}" ] || fail "$machine has not restarted"
+        has_new_process "$machine" || fail "$machine has not restarted"
         sed -n "s/^waiting\|.*stopped now/        $machine: &/p" "$work/line-$machine.log"
     done
 }
@@ -194,9 +195,15 @@ has_begun() { [ "$(grep --count --fixed-strings "TASK [$1]" "$work/ansible.log")
 
 # The witness stops during a run, is still stopped at the next one, and is switched off at the third.
 round_witness_off() {
+    processes[n1]=$(process_of n1)
     start_play deploy/ansible/patch.yml
-    until_so has_begun 'Restart the services' 1
+    until_so has_begun 'Wait for the turn, and drain' 1
+    until_so has_new_process n1
+    # The playbook pauses until n1 is back, because two stopped machines would leave no quorum.
+    kill -STOP -- -$ansible
+    until_so is_ready
     on w systemctl stop lyncpin-witness
+    kill -CONT -- -$ansible
     has_failed_with 'the witness does not answer'
     fails_with '10.33.0.33.*Connection refused' "${upgrade[@]}"
     on w systemctl poweroff --no-block
@@ -288,7 +295,7 @@ round_no_return() {
         if wait "${jobs[$machine]}"; then fail "the line has succeeded on $machine"; fi
         if ! grep 'do not stop this machine: .* does not answer' "$work/line-$machine.log"; then
             lost+=("$machine")
-        elif [ "$(process_of "$machine")" != "${processes[$machine]}" ]; then
+        elif has_new_process "$machine"; then
             fail "$machine has stopped, too"
         fi
     done
