@@ -41,7 +41,6 @@ CASES += [*missed_calls.CASES, *shared_phones.CASES]
 CASES += [*mail_addresses.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
 IF_NAMED = [names.upgrade, questions.upgrade_without_a_question, cost.sign_in_cost, contacts.contacts_and_week_cost]
 IF_NAMED += [missed_calls.upgrade_with_call_backs, missed_calls.upgrade_a_pair_with_call_backs, *upgrades.CASES]
-IF_NAMED += [shared_phones.closed_page_yields_to_lync_at_the_other_node]
 BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED, *leavers.CASES]}
 
 

@@ -110,5 +110,6 @@ def refusals_name_who_has_the_phone(site: Site) -> None:
 
 CASES: list[Callable[[Site], None]] = [
     closed_page_yields_to_lync,
+    closed_page_yields_to_lync_at_the_other_node,
     refusals_name_who_has_the_phone,
 ]
