@@ -45,7 +45,7 @@ def rejected_users_file_is_shown_first(site: Company, page: Page) -> None:
     # The page must also show a reason against an upgrade. This file alone would be none.
     not_ready = {"is_so": False, "reasons": ["node2: the users file is rejected"]}
     site.interceptor.edits["cluster"] = lambda pair: pair.update(ready_for_upgrade=not_ready)
-    site.replace_file("users2.csv", USERS_FILE + "too,few\n")
+    site.replace_file("users2.csv", USERS_FILE + "cut,off")
     site.open()
     page.has_verdict("node2: the users file is rejected")
     page.shows("#verdict-problems", "Give each line as many")

@@ -13,7 +13,7 @@ ANNA = "anna@contoso.com,tel:5101,5101,Anna Berg,Active\n"
 BERT = "bert@contoso.com,tel:5102,5102,Bert Ulm,Active\n"
 CORA = "cora@contoso.com,tel:5103,5103,Cora Roth,Active\n"
 BAD_ANNAS = [
-    *(ANNA.replace(",5101,", f",{cell},") for cell in ["TBD", "Remote", "NA", "?", "-", "#N/A"]),
+    *(ANNA.replace(",5101,", f",{cell},") for cell in ["TBD", "Remote", "NA", "?", "-", "#N/A", "5101 (old)", "5101?"]),
     ANNA.replace("@", "."),
     ANNA.replace("Anna Berg", "Berg, Anna"),
     ANNA.replace(",", ";"),
@@ -101,9 +101,19 @@ def advice_about_a_phone_with_a_name(site: Site) -> None:
     assert entries(site) == ["Anna desk"]
 
 
+def advice_about_a_status_under_an_unknown_heading(site: Site) -> None:
+    table = HEADER + ANNA + BERT.replace("Active", "Resigned")
+    said = run_import(site, table.replace("Status", "Situation"), "--replace").stdout
+    assert "Resigned" in said and "call that column `Status`" in said, said
+    assert entries(site) == ["Anna Berg 5101", "Bert Ulm 5102"]
+    run_import(site, table, "--replace").check_returncode()
+    assert entries(site) == ["Anna Berg 5101"]
+
+
 CASES: list[Callable[[Site], None]] = [
     bad_row_in_an_import,
     bad_row_in_the_users_file,
     advice_about_a_marriage,
     advice_about_a_phone_with_a_name,
+    advice_about_a_status_under_an_unknown_heading,
 ]

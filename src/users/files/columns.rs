@@ -117,11 +117,11 @@ pub(super) const COLUMNS: [Column; STATUS + 1] = [
         "Personalnummer", "Personalnr", "Pers.-Nr.", "Mitarbeiternummer", "Matricule", "Número de empleado", "社員番号",
     ]),
     column(&["objectGUID", "Guid", "Object ID", "entryUUID", "UUID", "id"]),
-    column(&["Account Enabled", "Is Enabled", "Active", "Is Active", "Aktiv", "Aktiviert", "Actif", "Activo"]),
+    column(&["Account Enabled", "Is Enabled", "Active", "Is Active", "Activated", "Aktiv", "Aktiviert", "Actif", "Activo"]),
     column(&["Disabled", "Account Disabled", "Is Disabled", "Suspended", "Inactive", "Block credential", "Deaktiviert"]),
     column(&[
         "Account Status", "User Status", "Employee Status", "Employment Status", "Status [READ ONLY]", "Status",
-        "Worker Status", "Position Status",
+        "Worker Status", "Position Status", "Emp. Status",
     ]),
 ];
 pub(super) const SIP: usize = 0;

@@ -32,7 +32,7 @@ const LINE_PARAMETERS: [&str; 5] = ["ext=", "phone-context=", "isub=", "device="
 
 /// The folded values of a status column that mark a person as disabled.
 const DISABLED_STATES: &str = "disabled deactivated inactive suspended archived terminated left leaver former \
-    formeremployee retired deaktiviert inaktiv ausgeschieden ausgetreten";
+    formeremployee retired resigned deaktiviert inaktiv ausgeschieden ausgetreten";
 /// Those that leave a person enabled without a warning.
 const ENABLED_STATES: &str = "active enabled current employed onleave fulltime parttime aktiv aktiviert actif activo";
 /// Unknown states that the warning names.
@@ -97,7 +97,7 @@ pub(super) fn read_rows(
     let mut left_out = 0;
     let mut phoneless_lines = Vec::new();
     let mut unknown_states = BTreeSet::new();
-    let (mut uncertain, mut without_mail, mut faulty_count) = (None, None, 0);
+    let (mut uncertain, mut without_mail, mut unread, mut faulty_count) = (None, None, None, 0);
     let unended_line = (!text.text.ends_with('\n')).then(|| text.text.lines().count());
     while rows.len() < rows_max && problems.len() < problems_max && faulty_count < FAULTS_MAX {
         let Some((record, shift)) = next_record(&mut table, text) else { break };
@@ -144,6 +144,9 @@ pub(super) fn read_rows(
             if uncertain.is_none() {
                 uncertain = uncertain_name(text, row.person.texts(), record.line);
             }
+            if unread.is_none() {
+                unread = unread_state(&record, &table);
+            }
             if unknown_states.len() < STATES_NAMED_MAX {
                 unknown_states.extend(unknown_state(&record, &table, text));
             }
@@ -153,7 +156,7 @@ pub(super) fn read_rows(
         }
     }
 
-    problems.extend(uncertain.into_iter().chain(without_mail).map(in_file));
+    problems.extend(uncertain.into_iter().chain(without_mail).chain(unread).map(in_file));
     if !unknown_states.is_empty() {
         problems.push(in_file(with_unknown_states(&Vec::from_iter(unknown_states))));
     }
@@ -252,6 +255,22 @@ fn unknown_state(record: &Record, table: &Table<'_>, text: &Text) -> Option<Stri
         return None;
     }
     Some(format!("{:?}", person::short(status)))
+}
+
+/// Warns of a cell such as `Terminated` in a table without a known status column, whose heading may have changed.
+fn unread_state(record: &Record, table: &Table<'_>) -> Option<Problem> {
+    if [STATUS, ENABLED, ACCOUNT_ENABLED, ACCOUNT_DISABLED].into_iter().any(|column| table.has(column)) {
+        return None;
+    }
+    // In the export of a phone system, many features are "disabled".
+    let is_state = |cell: &str| is_among(cell, DISABLED_STATES) && !is_among(cell, "disabled");
+    let is_read = |field: usize| (0..COLUMNS.len()).any(|column| table.field(column) == Some(field));
+    let (_, cell) = record.fields.iter().enumerate().find(|(field, cell)| !is_read(*field) && is_state(cell))?;
+    let warning = Problem::warning("status_unread", "status")
+        .value(format!("{cell:?}"))
+        .allowed("this column is not read, so its people keep their access")
+        .remedy("if it states who has left, call that column `Status`");
+    Some(warning.at(Some(record.line)))
 }
 
 fn with_unknown_states(states: &[String]) -> Problem {

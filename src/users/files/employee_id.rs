@@ -1,6 +1,6 @@
 //! The id column of a table: an employee number, or the GUID of an account.
 //!
-//! An id proves who a row is, so a doubtful value counts as no id: a placeholder, a number that a spreadsheet has
+//! An id proves who a row is, so a doubtful value counts as no id: a placeholder, a remark, a number that a spreadsheet has
 //! rounded, and a value that the file gives to different names. A column that is only called `id` may number the rows,
 //! so it counts only if it has GUIDs.
 
@@ -10,7 +10,7 @@ use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 
 use super::columns::{EMPLOYEE_ID, GUID};
 use super::records::Record;
-use super::row::Row;
+use super::row::{REMARK_SIGNS, Row};
 use super::spreadsheet::Damage;
 use super::table::Table;
 
@@ -31,7 +31,11 @@ pub(super) fn read(record: &Record, table: &Table<'_>) -> Option<String> {
     let cell = table.value(record, EMPLOYEE_ID).trim_matches(['{', '}']);
     // "0", "tbd" and "extern" stand for no id.
     let has_number = cell.contains(|c: char| matches!(c, '1'..='9'));
-    if !has_number || cell.len() > PERSON_CHARS_MAX || Damage::find_in_device(cell).is_some() {
+    if !has_number
+        || cell.contains(REMARK_SIGNS)
+        || cell.len() > PERSON_CHARS_MAX
+        || Damage::find_in_device(cell).is_some()
+    {
         return None;
     }
     if cell.bytes().all(|byte| byte.is_ascii_digit()) {

@@ -29,6 +29,9 @@ pub(super) enum Place {
     Line { file: Arc<str>, line: usize, columns: Arc<[(&'static str, usize)]> },
 }
 
+/// A cell with one of these has a typed remark, as in `5101 (old)` or `1042?`.
+pub(super) const REMARK_SIGNS: [char; 2] = ['(', '?'];
+
 /// The optional columns that a file does not have. Their values in the entry are only defaults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Absent {

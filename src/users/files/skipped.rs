@@ -9,7 +9,7 @@ use lyncpin_proto::text::plural::counted;
 
 use super::file_users::FileUsers;
 use super::load::problem_of;
-use super::row::{Place, Row};
+use super::row::{Place, REMARK_SIGNS, Row};
 use crate::identity::{Description, Key, Resemblances};
 
 /// The rule of the warning that counts the skipped rows.
@@ -87,10 +87,15 @@ impl Skipped {
         for (at, entry) in previous.directory.iter().enumerate() {
             let (person, employee_id) = (previous.people.get(at), previous.employee_id(at));
             let before = Description { employee_id: employee_id.clone(), ..Description::new(&entry.into(), &person) };
-            // A leaver may have a namesake, so a name needs the phone beside it.
-            let has_key = |row: &&Row| match before.shared_key(&describe(row)) {
-                Some(Key::Name) => before.shares_phone(&describe(row)),
-                key => key.is_some(),
+            let has_key = |row: &&Row| {
+                let now = describe(row);
+                match before.shared_key(&now) {
+                    // A leaver may have a namesake, so a name needs the phone beside it.
+                    Some(Key::Name) => before.shares_phone(&now),
+                    Some(_) => true,
+                    // The row's id may have slipped.
+                    None => before.shares_name(&now) && before.shares_mail(&now),
+                }
             };
             let Some(row) = similar.find(&before).into_iter().map(|at| &self.rows[at]).find(has_key) else { continue };
 
@@ -132,13 +137,14 @@ pub(crate) fn word_for_phone(device: &str, present: &[String], stated: &[String]
     }
     let warning = Problem::warning("word_for_phone", "device")
         .value(format!("{device:?}"))
-        .allowed("a plain word does not replace a phone, so this row is skipped")
+        .allowed("a plain word or a remark does not replace a phone, so this row is skipped")
         .remedy("if it is a phone's name, list it once in a further row, beside the row with the present phone");
     Some(warning)
 }
 
+/// A remark such as `5101 (old)` counts too.
 fn is_word(device: &str) -> bool {
-    !device.contains(|c: char| c.is_ascii_digit() || "/-_@".contains(c))
+    device.contains(REMARK_SIGNS) || !device.contains(|c: char| c.is_ascii_digit() || "/-_@".contains(c))
 }
 
 fn positions_by_user(rows: &[Row]) -> BTreeMap<Option<u64>, Vec<usize>> {

@@ -21,7 +21,7 @@ use super::{Answer, Description, Key, Kind, Question, Resemblances};
 /// Rows that a question offers.
 const CANDIDATES_MAX: usize = 8;
 /// A change of this many people is never held back, however small the site is.
-const HANDFUL: usize = 5;
+pub(super) const HANDFUL: usize = 5;
 /// A change of at most half of the people is held back only if this many have something to lose.
 const AT_STAKE_MIN: usize = 10;
 
@@ -317,6 +317,10 @@ fn key_of(person: &Person, rows: &Rows) -> Option<Key> {
     // A leaver's id may have slipped into the row of a colleague who is not among the compared people.
     if key == Key::EmployeeId && rows.are_established {
         return (before.likeness(now) > 0 && !before.has_entirely_other_name(now)).then_some(key);
+    }
+    // Or into that of a newcomer.
+    if person.without_row == WithoutRow::CannotWait && before.has_entirely_other_name(now) && !before.shares_mail(now) {
+        return None;
     }
     // A leaver must not become a namesake, or a colleague with the same mailbox, who was in the list before.
     let may_be_colleague = rows.are_established && !(before.shares_name(now) && before.likeness(now) > 1);

@@ -166,7 +166,7 @@ impl Description {
     }
 
     /// One source's SIP address may be another one's mail address.
-    fn shares_mail(&self, other: &Self) -> bool {
+    pub(crate) fn shares_mail(&self, other: &Self) -> bool {
         self.addresses().any(|one| other.addresses().any(|another| one == another))
     }
 

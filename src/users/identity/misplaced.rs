@@ -6,7 +6,7 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::comparison::{Person, Rows, WithoutRow};
+use super::comparison::{HANDFUL, Person, Rows, WithoutRow};
 use super::description::{Description, Resemblances};
 
 /// Removes the misplaced ids, and returns the positions of their rows.
@@ -68,6 +68,17 @@ fn find(people: &[Person], rows: &[Rows]) -> BTreeSet<usize> {
             }
         }
     }
+    // One person may take over a colleague's address and desk. If many do, the ids were sorted together with the names.
+    let is_at_colleague = |(holder, at): &&(usize, usize)| {
+        let now = &rows[*at].description;
+        let mut others = similar_people.find(now).into_iter().map(|other| &people[other].description);
+        !people[*holder].description.shares_mail(now) && others.any(|one| one.shares_mail(now) && one.shares_phone(now))
+    };
+    let displaced = Vec::from_iter(doubtful.iter().filter(is_at_colleague).map(|(_, at)| *at));
+    if displaced.len() > HANDFUL {
+        misplaced.extend(displaced);
+    }
+
     // In a column that has slipped, a leaver's id may stand in a newcomer's row.
     if !misplaced.is_empty() {
         doubtful.retain(|(holder, at)| people[*holder].description.has_entirely_other_name(&rows[*at].description));

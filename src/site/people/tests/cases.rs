@@ -342,6 +342,80 @@ async fn ids_that_slip_into_other_rows_give_no_account_another_phone() {
     }
 }
 
+/// A table of people who are given as id, name, the name in the address, and phone.
+fn table_with_ids(rows: &[(&str, &str, &str, &str)]) -> String {
+    let line = |(id, name, address, phone): &(&str, &str, &str, &str)| {
+        format!("{address}@x.test,tel:{},{phone},{name},{id}\n", if *phone == "TBD" { "5199" } else { phone })
+    };
+    format!("sip,line,device,name,employee_id\n{}", String::from_iter(rows.iter().map(line)))
+}
+
+const ANNA: (&str, &str, &str, &str) = ("1", "Anna Berg", "anna", "5101");
+const BERT: (&str, &str, &str, &str) = ("2", "Bert Ulm", "bert", "5102");
+const ZOE_WITH_ID_OF_BERT: (&str, &str, &str, &str) = ("2", "Zoe Young", "zoe", "5130");
+
+#[tokio::test]
+async fn a_leaver_does_not_return_by_his_id_in_the_row_of_a_newcomer() {
+    for source in [Source::File, Source::Entered] {
+        let people = People::in_memory().await;
+        people.publish(source, &table_with_ids(&[ANNA, BERT])).await;
+        people.add_account("bert", "5102").await;
+        people.publish(source, &table_with_ids(&[ANNA])).await;
+        for _ in 0..2 {
+            people.publish(source, &table_with_ids(&[ANNA, ZOE_WITH_ID_OF_BERT])).await;
+            assert_eq!(people.phones_of("bert"), NO_PHONE, "{source:?}");
+        }
+        people.publish(source, &table_with_ids(&[ANNA, BERT, ("3", "Zoe Young", "zoe", "5130")])).await;
+        assert_eq!(people.phones_of("bert"), ["5102"], "{source:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_person_keeps_his_phone_if_a_newcomer_displaces_his_id_or_his_row_has_a_remark() {
+    for source in [Source::File, Source::Entered] {
+        for changed in [
+            vec![ANNA, ZOE_WITH_ID_OF_BERT, ("3", "Bert Ulm", "bert", "5102")],
+            vec![ANNA, ZOE_WITH_ID_OF_BERT, ("3", "Bert Ulm", "bert", "TBD")],
+            vec![ANNA, ("2 (check)", "Bert Ulm", "bert", "5102")],
+        ] {
+            let people = People::in_memory().await;
+            people.publish(source, &table_with_ids(&[ANNA, BERT])).await;
+            people.add_account("bert", "5102").await;
+            let corrected = vec![ANNA, BERT, ("3", "Zoe Young", "zoe", "5130")];
+            for rows in [&changed, &changed, &corrected, &corrected] {
+                people.publish(source, &table_with_ids(rows)).await;
+                assert_eq!(people.phones_of("bert"), ["5102"], "{source:?} {changed:?} {rows:?}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn ids_that_are_sorted_together_with_the_names_are_held_back() {
+    let names = ["Anna", "Bert", "Carl", "Dora", "Emil", "Finn", "Greta", "Hugo"];
+    let table = |shift: usize| {
+        let line = |(n, name): (usize, &&str)| {
+            let other = (n + shift) % names.len();
+            format!("{name}@x.test,tel:510{n},510{n},{},{}\n", names[other], other + 1)
+        };
+        format!("sip,line,device,name,employee_id\n{}", String::from_iter(names.iter().enumerate().map(line)))
+    };
+    for source in [Source::File, Source::Entered] {
+        let people = People::in_memory().await;
+        people.publish(source, &table(0)).await;
+        for (n, name) in names.iter().enumerate() {
+            people.add_account(&name.to_lowercase(), &format!("510{n}")).await;
+        }
+        for shift in [1, 1, 0] {
+            people.publish(source, &table(shift)).await;
+            for (n, name) in names.iter().enumerate() {
+                assert_eq!(people.phones_of(&name.to_lowercase()), [format!("510{n}")], "{source:?} {shift}");
+            }
+            assert_eq!(people.asked().await, shift * names.len(), "{source:?}");
+        }
+    }
+}
+
 #[tokio::test]
 async fn a_newcomer_inherits_nothing_by_an_id_that_counts_the_rows() {
     let table = |rows: &str| format!("Employee ID,Name,Extension,E-Mail\n{rows}\n");
