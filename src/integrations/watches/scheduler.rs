@@ -39,14 +39,8 @@ const USERS_EVERY_MS: u64 = 1_000;
 
 /// The phone systems whose phones are watched.
 pub(super) fn watched_systems(config: &Config) -> Vec<Option<String>> {
-    let mut systems = Vec::new();
-    for link in &config.cti {
-        let is_allowed = config.calls.watch_contact_centre || !link.address.system.facts().is_contact_centre;
-        if is_allowed && config.calls.watch {
-            systems.push(config.system_of(link));
-        }
-    }
-    systems
+    let watched = config.cti.iter().filter(|link| config.calls.is_watched(link));
+    watched.map(|link| config.system_of(link)).collect()
 }
 
 /// The members of a session's record that are read.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
-use lyncpin_proto::config::{CallRecords, Config};
+use lyncpin_proto::config::{CallRecords, Calls, Config};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
 use lyncpin_proto::machine::directory::user_hash;
@@ -42,8 +42,7 @@ pub struct CallFeed {
     pub(super) queue: Arc<Queue>,
     pub(super) links: Links,
     pub(super) monitored: MonitoredCalls,
-    /// `[calls] watch`.
-    pub(crate) watches_all: bool,
+    pub(crate) settings: Calls,
     /// The phone page is on.
     pub(crate) has_page: bool,
     /// Set by the register of people, before the first call is written.
@@ -159,7 +158,7 @@ impl CallFeed {
             queue: Arc::default(),
             links,
             monitored: MonitoredCalls::default(),
-            watches_all: config.calls.watch,
+            settings: config.calls.clone(),
             has_page: config.phone_page.is_on(),
             person_at: OnceLock::new(),
             index: Mutex::default(),

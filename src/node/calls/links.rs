@@ -72,7 +72,7 @@ impl Links {
 impl CallFeed {
     /// Whether the site records calls at all.
     pub(crate) fn is_recording(&self) -> bool {
-        self.watches_all || self.has_page
+        self.settings.watch || self.has_page
     }
 
     pub(crate) fn link_has_listed(&self, link: &str, system: &Option<String>) {

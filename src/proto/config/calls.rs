@@ -1,8 +1,8 @@
 //! `[calls]`: watched phones, and people's lists of recent calls.
 
-use super::Config;
 use super::history::CallRecords;
 use super::reader::settings;
+use super::{Config, Cti};
 
 settings! {
     /// The calls behind recent calls, webhooks and Teams. docs/features/recent-calls.md describes them.
@@ -17,6 +17,14 @@ settings! {
         list: Option<CallRecords> = None;
         /// Calls are deleted from these lists after this number of days.
         days_max: u32 = 30, 1 to 366;
+    }
+}
+
+impl Calls {
+    /// Whether the calls of all phones at this link are recorded.
+    #[doc(hidden)]
+    pub fn is_watched(&self, link: &Cti) -> bool {
+        self.watch && (self.watch_contact_centre || !link.address.system.facts().is_contact_centre)
     }
 }
 

@@ -41,7 +41,8 @@ struct Client {
 pub(super) struct Legs {
     node: Arc<Node>,
     link: Arc<LinkEntry>,
-    is_contact_centre: bool,
+    /// It follows the settings, because a call may ring before the watch of its phone has reached this link.
+    is_watched: bool,
     has_standby: bool,
     /// The journals rely on this link until it is dropped.
     observer: Arc<Observer>,
@@ -56,9 +57,9 @@ impl Legs {
     pub fn new(node: Arc<Node>, link: Arc<LinkEntry>, config: &Cti) -> Self {
         Self {
             observer: node.call_feed.new_observer(),
+            is_watched: node.call_feed.settings.is_watched(config),
             node,
             link,
-            is_contact_centre: config.address.system.facts().is_contact_centre,
             has_standby: config.has_standby_monitors(),
             serial: 0,
             trackers: BTreeMap::new(),
@@ -157,10 +158,7 @@ impl Legs {
         let rules = self.node.rules.load();
         let numbers = rules.numbers(&self.link.name);
         let sessions = phones.sessions_of(device);
-        // A contact centre's phones are only watched if the site allows that separately.
-        let is_watched =
-            self.node.call_feed.watches_all && (!self.is_contact_centre || sessions.iter().any(SessionId::is_watch));
-        let (phone, users) = if let Some(owners) = owners(&self.node, numbers, device, is_watched) {
+        let (phone, users) = if let Some(owners) = owners(&self.node, numbers, device, self.is_watched) {
             owners
         } else if let Some(page_user) = self.page_user(&sessions) {
             page_user
