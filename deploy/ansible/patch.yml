@@ -47,11 +47,12 @@
             mode: "0644"
 
         # dpkg finishes an installation that was interrupted. If that fails, apt-get repairs it or names the reason.
-        # Unlike the module `apt` with a file, apt-get waits while automatic updates run.
+        # Unlike the module `apt` with a file, apt-get waits while automatic updates run. Its progress would bury the reason.
         - name: Run apt-get
           ansible.builtin.shell: |
             dpkg --configure --pending
-            apt-get install --yes --reinstall --allow-downgrades -o DPkg::Lock::Timeout=90 /var/cache/apt/archives/lyncpin.deb
+            apt-get install --yes --reinstall --allow-downgrades /var/cache/apt/archives/lyncpin.deb \
+              -o DPkg::Lock::Timeout=90 -o quiet::NoProgress=true
           environment:
             DEBIAN_FRONTEND: noninteractive
 
@@ -94,5 +95,5 @@
         - name: Name the obstacle
           ansible.builtin.fail:
             msg:
-              - "Lyncpin is not ready again: {{ report.health.headline | default(report.error) | default('it does not answer') }}"
+              - "This machine has restarted, but the site is not ready: {{ report.health.headline | default(report.error) | default('it does not answer') }}"
               - "{{ report.cluster.ready_for_upgrade.reasons | default([]) | join('; ') }}"

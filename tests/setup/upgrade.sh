@@ -190,6 +190,21 @@ round_killed_dpkg() {
     [ -z "$(on n1 dpkg --audit)$(on n2 dpkg --audit)" ] || fail "dpkg has not finished"
 }
 
+# Automatic updates hold the lock of dpkg on n2, first for longer than the playbook waits, and then while the line starts.
+round_locked_dpkg() {
+    on n2 python3 -c 'import fcntl, os, time
+with open("/var/lib/dpkg/lock-frontend", "w") as lock:
+    fcntl.lockf(lock, fcntl.LOCK_EX)
+    while not os.path.exists("/root/unlock"): time.sleep(0.2)' &
+    fails_with 'Unable to acquire the dpkg frontend lock' "${upgrade[@]}"
+    if grep -q 'Waiting for cache lock' "$work/ansible.log"; then fail "the progress of apt-get buries the reason"; fi
+    start_line '--timeout 5m' n2
+    until_so grep -qs 'Waiting for cache lock' "$work/line-n2.log"
+    on n2 touch /root/unlock
+    have_restarted n2
+    round_playbook
+}
+
 # has_begun TASK COUNT: the playbook has begun this task so many times.
 has_begun() { [ "$(grep --count --fixed-strings "TASK [$1]" "$work/ansible.log")" -ge "$2" ]; }
 
