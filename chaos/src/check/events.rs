@@ -90,7 +90,8 @@ fn compare(call: &OneCall, faults: &[FaultSeen], agreed_us: Option<u64>, mut bre
         while lost > 0 && alike.next_if(|n| is_excused(faults, call.sent[*n].0)).is_some() {
             lost -= 1;
         }
-        let next = alike.next();
+        // An event that a reconciliation has added is not one that the PBX sends later.
+        let next = alike.next().filter(|n| call.sent[*n].0 <= *at_us || !is_excused(faults, *at_us));
         match next {
             Some(n) => {
                 matched[n] = true;
@@ -151,6 +152,17 @@ mod tests {
         let later = lost.pbx_event("10001", "ForwardingEvent", "");
         holds(check, &later.clone().client_event("10001", "ForwardingEvent", ""));
         broken(check, &later.compared(&[]), "no fault explains it");
+    }
+
+    #[test]
+    fn an_event_of_a_reconciliation_does_not_stand_for_a_later_one() {
+        let added =
+            sent_and_received(&[]).kill(1).client_event("10001", "ForwardingEvent", "").healed(1).wait_ms(9_000);
+        let sent = added.pbx_event("10001", "ForwardingEvent", "");
+        broken(check, &sent.clone().compared(&[]), "no fault explains it");
+        let received = sent.client_event("10001", "ForwardingEvent", "");
+        holds(check, &received);
+        broken(check, &received.client_event("10001", "ForwardingEvent", ""), "twice");
     }
 
     #[test]
