@@ -61,7 +61,7 @@ fn is_about(call: &PhoneCall, id: &str, at_ms: u64) -> bool {
 
 /// Gives an older call the result that only the person's record has: it was declined, or answered in Lync.
 pub fn correct_result(record: &PersonalPhone, call: &mut PhoneCall) {
-    if !is_undecided(call) || record.missed.iter().any(|entry| is_about(call, &entry.id, entry.at_ms)) {
+    if !is_undecided(call) || record.missed.iter().any(|entry| entry.is_about(call)) {
         return;
     }
     if record.dismissed.iter().any(|entry| is_about(call, &entry.id, entry.at_ms)) {
@@ -109,7 +109,7 @@ fn missed_calls<'a>(record: &'a PersonalPhone, calls: &[PhoneCall]) -> Vec<(Phon
     let mut entries: Vec<&MissedCall> = record.missed.iter().collect();
     let mut missed = Vec::new();
     for call in calls.iter().filter(|call| may_be_missed(call)) {
-        if let Some(at) = entries.iter().position(|entry| is_about(call, &entry.id, entry.at_ms)) {
+        if let Some(at) = entries.iter().position(|entry| entry.is_about(call)) {
             let entry = entries.remove(at);
             missed.push((PhoneCall { number: entry.number.clone(), ..call.clone() }, Some(entry)));
         } else if !call.is_decided {
@@ -119,7 +119,7 @@ fn missed_calls<'a>(record: &'a PersonalPhone, calls: &[PhoneCall]) -> Vec<(Phon
 
     for entry in entries {
         // The journal has another result, as when a colleague has answered.
-        if calls.iter().any(|call| call.is_decided && is_about(call, &entry.id, entry.at_ms)) {
+        if calls.iter().any(|call| call.is_decided && entry.is_about(call)) {
             continue;
         }
         let call = PhoneCall {
@@ -190,6 +190,14 @@ pub struct MissedCall {
     pub is_seen: bool,
 }
 
+impl MissedCall {
+    /// Without an id in the journal, the time alone would also match the caller before or after this one.
+    fn is_about(&self, call: &PhoneCall) -> bool {
+        let is_caller = !call.pbx_id.is_empty() || may_end_with(&call.number, &last_digits(&self.number));
+        is_caller && is_about(call, &self.id, self.at_ms)
+    }
+}
+
 /// A call that was answered in Lync. The phone that rang for it too has not missed it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnsweredElsewhere {
@@ -235,9 +243,13 @@ pub struct HandledCall {
 
 impl HandledCall {
     fn is_about(&self, number: &str, ended_ms: u64) -> bool {
-        let is_caller = self.last_digits.is_empty() || number.is_empty() || last_digits(number) == self.last_digits;
-        is_caller && self.at_ms.abs_diff(ended_ms) <= self.within_ms
+        may_end_with(number, &self.last_digits) && self.at_ms.abs_diff(ended_ms) <= self.within_ms
     }
+}
+
+/// Whether these are the number's [`last_digits`], or one of the two is not known.
+fn may_end_with(number: &str, digits: &str) -> bool {
+    digits.is_empty() || number.is_empty() || last_digits(number) == digits
 }
 
 /// The two digits that a masked number still has. Empty: the number is not known.
@@ -362,6 +374,27 @@ mod tests {
         });
         assert_eq!(convert(&record, &calls, DAY).again_ms, Some(DAY));
         assert_eq!(convert(&record, &calls, 2 * DAY).call_backs.len(), 1);
+    }
+
+    #[test]
+    fn calls_without_ids_that_follow_each_other_keep_their_callers_and_results() {
+        let record = r#"{
+            "missed": [{"id": "3", "number": "tel:5103", "at_ms": 3000}, {"id": "2", "number": "tel:5102", "at_ms": 2000}],
+            "dismissed": [{"id": "1", "at_ms": 1000}]}"#;
+        let calls = r#"[
+            {"id": "signed out", "number": "tel:5104", "started_ms": 17000},
+            {"id": "masked", "number": "xx03", "started_ms": 3000},
+            {"id": "missed", "number": "tel:5102", "started_ms": 2000},
+            {"id": "declined", "number": "tel:5101", "started_ms": 1000}]"#;
+        let record = serde_json::from_str(record).unwrap();
+        let mut calls: Vec<PhoneCall> = serde_json::from_str(calls).unwrap();
+        for call in &mut calls {
+            correct_result(&record, call);
+        }
+        assert_eq!(calls[3].result(), CallResult::Declined);
+        let converted = convert(&record, &calls, DAY);
+        let found = Vec::from_iter(converted.call_backs.iter().map(|one| (&*one.call.id, &*one.call.number)));
+        assert_eq!(found, [("signed out", "tel:5104"), ("masked", "tel:5103"), ("missed", "tel:5102")]);
     }
 
     #[test]
