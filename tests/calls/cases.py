@@ -720,9 +720,10 @@ def upgrade(office: Office) -> None:
     # C sends a call on, misses one and calls back, misses one and sees it, and misses one.
     office.ask(f"outside:0305000 dial {C}")
     office.do(C, "transfer", call=office.page_shows(C, "calls", state="incoming")["id"], number=D)
-    office.phone_is(D, "ringing")
+    # From 0.6.0 on, a caller whom nobody answers would be a call-back of C.
+    office.picks_up(D)
     office.hang_up("outside:0305000")
-    office.page_shows(C, "recent", result="declined")
+    office.page_shows(C, "recent", number="tel:+49305000", is_pending=False)
     for number in ("0305010", "0305020", "0305030"):
         office.do(C, "see_missed")
         office.ask(f"outside:{number} dial {C}")
