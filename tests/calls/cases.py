@@ -743,12 +743,15 @@ def upgrade(office: Office) -> None:
     misses_a_call()
     office.ask(f"{CUSTOMER} dial {A}")
     office.picks_up(A)
+    # A known issue: version 0.3 stores no ids of calls, so a newer node beside it records each call again.
+    has_ids = not office.runs_version_0_3()
     office.program = Path(os.environ["LYNCPIN_NEXT"])
     for voter in (WITNESS, *NODES):
         office.pair.stop(voter, signal.SIGTERM)
         office.start(voter)
         office.pair.until_ready()
-        misses_a_call()
+        if has_ids or voter != NODES[0]:
+            misses_a_call()
         until(f"the calls of {C} are still {marked}", lambda: marks() == marked)
     office.hang_up(CUSTOMER)
     office.crm.is_down = False

@@ -92,8 +92,11 @@ class Office(Asterisk):
             self.page_shows(phone, status="ready", calls=[])
         self.crm.forget_ended()
 
+    def runs_version_0_3(self) -> bool:
+        return b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
+
     def start(self, voter: int, without_quorum: str = "stop") -> None:
-        is_old = b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
+        is_old = self.runs_version_0_3()
         front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, self.rights, NEW_KEYS)
         tables = (
             NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys + self.further_tables
