@@ -127,11 +127,14 @@ impl Machine {
         }
     }
 
-    /// Waits until the process has exited, because the other machines have rejected its store.
+    /// Waits until the process has exited, because the other machines have rejected its store. A replaced machine that
+    /// learns of it before it tries to join keeps running instead, as it would after its restart.
     pub async fn until_excluded(&mut self) {
         self.service.as_ref().expect("it was started").stop_restarting();
         let has_exited = || std::net::TcpStream::connect((self.address, 8481)).is_err();
-        POLL.until("it exits", || self.path("data/excluded.json").exists() && has_exited()).await;
+        let note = || serde_json::from_slice::<Value>(&fs::read(self.path("data/excluded.json")).ok()?).ok();
+        let is_replaced = |note: Value| note["exclusion"]["fate"] == "replaced";
+        POLL.until("it exits", || note().is_some_and(|note| is_replaced(note) || has_exited())).await;
         self.kill();
     }
 
