@@ -43,7 +43,8 @@ pub struct Modes<V> {
     timer: QuorumTimer,
     /// While the node serves alone.
     copy: Option<Arc<DetachedStore>>,
-    /// The replicated sessions when the node began to serve alone.
+    /// The sessions that stopped when the node began to serve alone: the replicated ones, and those of a merge that the
+    /// loss of the quorum has cut short.
     former: Vec<Record>,
     /// The incarnation with which the node has joined while it still served alone.
     joined: Option<Result<Records, CommitRefused>>,
@@ -74,6 +75,8 @@ impl<V: LocalVoter> Modes<V> {
         let local = copy.take().map(|copy| copy.close());
         let unmerged: Vec<_> =
             local.iter().flatten().filter(|local| has_sign_ins(&local.record.key)).cloned().collect();
+        let sessions = local.iter().flatten().filter(|local| local.record.key.starts_with(record::PREFIX));
+        let sessions = Vec::from_iter(sessions.filter(|local| !local.is_removed).map(|local| local.record.clone()));
         let joining = async {
             let records = match joined.take() {
                 Some(joined) => joined?,
@@ -95,6 +98,7 @@ impl<V: LocalVoter> Modes<V> {
         warn!("no quorum: this node serves alone, with the users and accounts that it last stored");
         voter.keep_time();
         *former = voter.replica().scan(record::PREFIX);
+        former.extend(sessions.into_iter().filter(|session| voter.replica().read(&session.key).is_none()));
         let store = Arc::new(DetachedStore::new(voter.replica().records().machine().snapshot(), calls.continues_alone));
         *copy = Some(store.clone());
         let records = Records::join(store, &voter.name()).await?;

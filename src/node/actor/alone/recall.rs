@@ -39,7 +39,7 @@ struct Bye {
     message: Bytes,
 }
 
-/// `former`: the replicated sessions. Returns when each has got its BYE.
+/// `former`: the sessions from before this time alone. Returns when each has got its BYE.
 pub(super) async fn run(node: &Arc<Node>, former: Vec<Record>, is_needed_for_quorum: bool) {
     until_certain(node, is_needed_for_quorum).await;
     let rules = node.rules.load_full();
