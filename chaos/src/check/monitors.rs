@@ -3,18 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::fault::Kind;
 use crate::history::{History, What};
 
 /// A node needs this long to receive the PBX's last messages, or to read the records that it has taken over.
 const REPORTED_WITHIN_US: u64 = 500_000;
-/// The same while disks are slow, because a session that starts again commits before it asks for its monitor.
-const WITH_SLOW_DISKS_US: u64 = 1_500_000;
 
 pub fn check(history: &History) -> Checked {
     // Since when each node has reported too few. `None`: that is a breach already.
     let mut wrong_since: BTreeMap<u32, Option<u64>> = BTreeMap::new();
-    let faults = history.faults();
     let mut observed = 0;
     let mut breaches = Vec::new();
     for entry in &history.entries {
@@ -25,9 +21,7 @@ pub fn check(history: &History) -> Checked {
             continue;
         }
         let since = wrong_since.entry(*node).or_insert(Some(entry.at_us));
-        let is_slow = faults.iter().any(|fault| fault.kind == Kind::DiskSlow && fault.contains(entry.at_us, 0, 0));
-        let within_us = if is_slow { WITH_SLOW_DISKS_US } else { REPORTED_WITHIN_US };
-        if since.is_some_and(|since_us| entry.at_us > since_us + within_us) {
+        if since.is_some_and(|since_us| entry.at_us > since_us + REPORTED_WITHIN_US) {
             *since = None;
             let count = users.len();
             let first = &users[0];

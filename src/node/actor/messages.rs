@@ -29,6 +29,15 @@ pub struct Bind {
     pub has_calls: bool,
 }
 
+/// Session → link, after its [`Bind`]: the session has had a monitor for this phone, and will ask for it after its next
+/// commit. The link only counts the phone as unmonitored until then.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct Announce {
+    pub session: SessionId,
+    pub device: String,
+}
+
 /// Session → link: remove the session. The link stops the monitors that only it has used, and drops the
 /// results of its pending services.
 #[derive(Message)]

@@ -13,8 +13,8 @@ use super::LinkActor;
 use super::connection::{Arrived, Ended, Opened};
 use super::phones::Occasion;
 use crate::actor::messages::{
-    AskCentre, AskPhones, AskSessions, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, Lease, PHONE_TEST, Phone,
-    Prepare, Purpose, Recovered, Release, Synchronise, Unbind,
+    Announce, AskCentre, AskPhones, AskSessions, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, Lease, PHONE_TEST,
+    Phone, Prepare, Purpose, Recovered, Release, Synchronise, Unbind,
 };
 use crate::actor::node::link_status::{AskStatus, DrainLink, LinkStatus, StartLink};
 use crate::actor::node::links::LinkMail;
@@ -56,6 +56,7 @@ impl LinkActor {
             MonitorObject::Call(_) => Ok(Outcome::Failed(Failure::invalid_monitor_object())),
             MonitorObject::Device(device) => {
                 let has_calls = self.sessions.of_mut(session).is_some_and(|bound| bound.has_calls);
+                self.sessions.remove_unsubscribed(session);
                 self.phones.replay_calls(session, device, known_calls);
                 return self.phones.subscribe(session, ask, device, occasion, has_calls, self.clock.now());
             }
@@ -80,6 +81,19 @@ impl Handler<Bind> for LinkActor {
             }
         }
         self.after_step(ctx);
+    }
+}
+
+impl Handler<Announce> for LinkActor {
+    type Result = ();
+
+    fn handle(&mut self, Announce { session, device }: Announce, ctx: &mut Self::Context) {
+        if self.is_up_for(&session) {
+            let has_calls = self.sessions.of_mut(&session).is_some_and(|bound| bound.has_calls);
+            self.sessions.remove_unsubscribed(&session);
+            self.phones.announce(&session, &device, has_calls, self.clock.now());
+            self.after_step(ctx);
+        }
     }
 }
 
@@ -133,6 +147,9 @@ impl Handler<Recovered> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, Recovered { session }: Recovered, ctx: &mut Self::Context) {
+        if self.is_up_for(&session) {
+            self.sessions.remove_unsubscribed(&session);
+        }
         self.phones.recovered(&session, self.clock.now());
         self.after_step(ctx);
     }

@@ -131,6 +131,7 @@ fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, config: 
     // The table is registered before the link, because a session that finds the new link must find its table.
     entry.register_table(TableMail {
         follow: addr.clone().recipient(),
+        announce: addr.clone().recipient(),
         synchronise: addr.clone().recipient(),
         hurry: addr.clone().recipient(),
         phones: addr.clone().recipient(),

@@ -28,7 +28,7 @@ pub(super) struct Sessions {
     bound: HashMap<SessionId, Box<Bound>>,
     /// Sessions that must synchronise, and do not wait for the table.
     pub(super) to_notify: VecDeque<SessionId>,
-    /// Sessions that wait for the link, and whose phones are not in the table.
+    /// Sessions that have waited for the link, and whose phones are not in the table yet.
     unsubscribed: HashSet<SessionId>,
 }
 
@@ -69,6 +69,11 @@ impl Sessions {
         }
     }
 
+    /// The session has named its phone, or needs none.
+    pub(super) fn remove_unsubscribed(&mut self, session: &SessionId) {
+        self.unsubscribed.remove(session);
+    }
+
     pub(super) fn of_mut(&mut self, session: &SessionId) -> Option<&mut Bound> {
         self.bound.get_mut(session).map(Box::as_mut)
     }
@@ -105,7 +110,6 @@ impl LinkActor {
         if std::mem::replace(&mut bound.is_notified_up, true) {
             return;
         }
-        self.sessions.unsubscribed.remove(session);
         let now = self.clock.now();
         self.phones.notified(session, now);
         if self.deliver(session, FromLink::Up { generation: self.machine.generation() }) == Delivery::Gone {
@@ -140,7 +144,7 @@ impl LinkActor {
             }
             if self.deliver(&session, FromLink::Down) == Delivery::Gone {
                 self.phones.leave(&session, now);
-            } else if !self.may_follow_unasked() {
+            } else if !self.may_follow_unasked() || !self.phones.has_subscription(&session) {
                 self.phones.leave(&session, now);
                 self.sessions.add_unsubscribed(session);
             }

@@ -20,8 +20,8 @@ use super::phone_links::PhoneLinks;
 use super::recent_callers::RecentCallers;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
-    AskCentre, AskPhones, AskSessions, Bind, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState, Prepare, Recovered,
-    Release, Synchronise, Unbind,
+    Announce, AskCentre, AskPhones, AskSessions, Bind, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState, Prepare,
+    Recovered, Release, Synchronise, Unbind,
 };
 
 /// After a link to a contact centre is lost, its commands wait for the backup server during this time.
@@ -43,6 +43,7 @@ pub struct LinkMail {
 /// Where a link actor receives the requests to its table of phones, and its settings for a failover.
 pub(crate) struct TableMail {
     pub follow: Recipient<Follow>,
+    pub announce: Recipient<Announce>,
     pub synchronise: Recipient<Synchronise>,
     pub hurry: Recipient<Hurry>,
     pub phones: Recipient<AskPhones>,

@@ -44,7 +44,7 @@ use tracing::{error, info};
 use self::answers::Answers;
 use self::call_log::CallLog;
 use self::mail::Mail;
-use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
+use crate::actor::messages::{Announce, Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::Node;
 use crate::actor::node::links::{LinkMail, TableMail};
 use crate::actor::node::live_calls::CallsOfOne;
@@ -429,6 +429,13 @@ impl SessionActor {
             }),
             // This link is no longer configured.
             None => self.inputs.push_back(Input::LinkDown),
+        }
+        if let Some(table) = &self.table
+            && !self.session.monitors.is_empty()
+        {
+            let device = self.node.rules.load().device_id(&self.session.appearance);
+            // Err: the link's mailbox is full. The phone then counts from its MonitorStart on.
+            let _ = table.announce.try_send(Announce { session: self.session.id.clone(), device });
         }
     }
 

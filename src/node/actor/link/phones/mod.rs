@@ -239,6 +239,14 @@ impl Phones {
         self.update(&wanted.device, now);
     }
 
+    /// See [`messages::Announce`]. A subscription that the table has already stays as it is.
+    pub fn announce(&mut self, session: &SessionId, device: &str, has_calls: bool, now: Moment) {
+        if self.subscriber(session, device).is_none() {
+            self.add(session, device).has_calls = has_calls;
+            self.update(device, now);
+        }
+    }
+
     /// See [`Phone::replay_calls`]. Must precede [`Phones::subscribe`].
     pub fn replay_calls(&mut self, session: &SessionId, device: &str, known_calls: &[String]) {
         if let Some(phone) = self.all.get_mut(device) {
@@ -266,19 +274,13 @@ impl Phones {
         }
 
         let device = phone.device.clone();
-        let subscriber = phone.subscribe(session);
+        let subscriber = self.add(session, &device);
         subscriber.has_calls = has_calls;
         subscriber.is_new = is_new;
         subscriber.awaits_first_snapshot = occasion != Occasion::Test;
         if let Stage::Asking(earlier) = std::mem::replace(&mut subscriber.stage, Stage::Asking(ask)) {
             // The new MonitorStart replaces an earlier one, which still needs its result.
             self.answer(session.clone(), earlier, Err(LinkFailed::NotSent));
-        }
-
-        let devices = self.by_session.entry(session.clone()).or_default();
-        if !devices.contains(&device) {
-            devices.reserve_exact(1);
-            devices.push(device.clone());
         }
         self.refuse_if_flapping(&device, now);
         self.update(&device, now);
@@ -850,6 +852,18 @@ impl Phones {
 
     fn subscriber(&mut self, session: &SessionId, device: &str) -> Option<&mut Subscriber> {
         self.all.get_mut(device)?.subscriber(session)
+    }
+
+    /// Subscribes a session that runs here, unless that was done before.
+    fn add(&mut self, session: &SessionId, device: &str) -> &mut Subscriber {
+        let known = self.all.get(device).map(|phone| phone.device.clone());
+        let device = known.unwrap_or_else(|| device.into());
+        let devices = self.by_session.entry(session.clone()).or_default();
+        if !devices.contains(&device) {
+            devices.reserve_exact(1);
+            devices.push(device.clone());
+        }
+        self.entry(&device).subscribe(session)
     }
 
     fn change_subscriptions(&mut self, session: &SessionId, now: Moment, change: impl Fn(&mut Subscriber)) {

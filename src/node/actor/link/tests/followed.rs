@@ -372,8 +372,40 @@ fn a_session_that_is_bound_while_the_link_is_down_counts_as_unmonitored() {
         let mut pbx = rig.accept().await;
         pbx.log_in().await;
         assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
+        assert_eq!(rig.unmonitored().await, 1);
         rig.synchronise("alice", 1, monitor("alice"));
         assert_eq!(rig.unmonitored().await, 1);
+    });
+}
+
+#[test]
+fn a_session_that_has_not_named_its_phone_counts_as_unmonitored_when_the_link_is_lost() {
+    in_stopped_time(async {
+        let mut rig = Rig::start(Cti { heartbeat_s: 600, ..fast() }).await;
+        let mut pbx = rig.accept().await;
+        pbx.log_in().await;
+        let mut alice = rig.bind_up("alice").await;
+
+        drop(pbx);
+        assert_eq!(alice.next().await, FromLink::Down);
+        assert_eq!(rig.unmonitored().await, 1);
+    });
+}
+
+#[test]
+fn a_resumed_session_counts_as_unmonitored_before_it_asks_for_its_monitor() {
+    in_stopped_time(async {
+        let mut rig = Rig::start(Cti { heartbeat_s: 600, ..fast() }).await;
+        let mut pbx = rig.accept().await;
+        pbx.log_in().await;
+        let _signed_in = rig.bind_up("bob").await;
+        let _resumed = rig.bind("alice").await;
+        assert_eq!(rig.unmonitored().await, 0);
+
+        rig.announce("alice", "alice");
+        assert_eq!(rig.unmonitored().await, 1);
+        rig.recovered("alice");
+        assert_eq!(rig.unmonitored().await, 0);
     });
 }
 

@@ -17,7 +17,7 @@ use tokio::task::LocalSet;
 use tokio::time::{Instant, timeout};
 
 use super::*;
-use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
+use crate::actor::messages::{Announce, Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
 
 /// Time-out for everything that a test awaits, in virtual time.
@@ -150,6 +150,10 @@ impl Rig {
             known_calls: Vec::new(),
         };
         self.link.try_send(request).unwrap();
+    }
+
+    pub(super) fn announce(&self, session: &str, device: &str) {
+        self.link.try_send(Announce { session: SessionId::new(session), device: device.to_owned() }).unwrap();
     }
 
     pub(super) fn recovered(&self, session: &str) {
