@@ -2,12 +2,15 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, LocalState};
+use lyncpin_proto::csta::{
+    CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject,
+};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::audit::{FAST_SILENCE_MS, SEARCH_MS, SILENCE_MS};
 use super::*;
+use crate::actor::messages;
 
 /// Session `n` uses the phone `n % PHONES`.
 const PHONES: usize = 3;
