@@ -182,7 +182,8 @@ impl Phones {
     pub fn release(&mut self, device: &str) -> Vec<SessionId> {
         let Some(phone) = self.all.get_mut(device) else { return Vec::new() };
         phone.is_released = true;
-        phone.subscribers.retain(|subscriber| subscriber.purpose() != Some(Purpose::Trial));
+        // A session that has ended during the last switchover is still expected.
+        phone.subscribers.retain(|other| !matches!(other.purpose(), Some(Purpose::Trial | Purpose::Switchover)));
         self.sessions_of(device)
     }
 }

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::rig::{self, PbxEnd, Probe, Rig, fast, in_stopped_time, monitor, snapshot};
 use super::{back_in_service, monitoring, settled};
 use crate::actor::link::phones::{REFUSED_MS, RETENTION_MS, SWITCHOVER_RETENTION_MS};
-use crate::actor::messages::{Follow, FromLink, Phone, Prepare, Purpose};
+use crate::actor::messages::{Follow, FromLink, Phone, Prepare, Purpose, Release};
 
 /// Alice's monitor is prepared, and has the cross-reference id 7.
 async fn prepared() -> (Rig, PbxEnd) {
@@ -191,6 +191,23 @@ fn a_monitor_whose_session_does_not_come_is_stopped() {
         is_stopped(&mut pbx).await;
         assert!(Instant::now() >= started_at + Duration::from_millis(SWITCHOVER_RETENTION_MS), "in stopped time");
         starts_her_own(&mut rig, &mut pbx).await;
+    });
+}
+
+#[test]
+fn a_session_that_does_not_come_holds_no_monitor_that_the_other_node_needs() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = prepared().await;
+        let mut bob = rig.bind_up("bob").await;
+        rig.invoke("bob", 1, monitor("5101"));
+        assert!(matches!(bob.next().await, FromLink::Settled { result: Ok(_), .. }));
+
+        let released_at = Instant::now();
+        let sessions = rig.link.send(Release { device: "5101".into() }).await.unwrap();
+        assert_eq!(sessions, [SessionId::new("bob")]);
+        rig.unbind("bob");
+        is_stopped(&mut pbx).await;
+        assert!(released_at.elapsed() < Duration::from_millis(RETENTION_MS), "in stopped time");
     });
 }
 
