@@ -7,6 +7,8 @@ use crate::history::{FaultSeen, History, What};
 
 /// A fault excuses missing events until this long after its end, if later events cover them.
 const EXCUSED_US: u64 = 5_000_000;
+/// In a live run the PBX has its own clock, which seems to be ahead by this much at most.
+const PBX_CLOCK_ERROR_US: u64 = 500_000;
 
 /// Events about a phone's features. They belong to no call, so their call is empty.
 const FEATURES: [&str; 3] = ["ForwardingEvent", "DoNotDisturbEvent", "MessageWaitingEvent"];
@@ -91,7 +93,8 @@ fn compare(call: &OneCall, faults: &[FaultSeen], agreed_us: Option<u64>, mut bre
             lost -= 1;
         }
         // An event that a reconciliation has added is not one that the PBX sends later.
-        let next = alike.next().filter(|n| call.sent[*n].0 <= *at_us || !is_excused(faults, *at_us));
+        let may_be_added = is_excused(faults, *at_us) && is_excused(faults, at_us + PBX_CLOCK_ERROR_US);
+        let next = alike.next().filter(|n| call.sent[*n].0 <= *at_us || !may_be_added);
         match next {
             Some(n) => {
                 matched[n] = true;
@@ -163,6 +166,12 @@ mod tests {
         let received = sent.client_event("10001", "ForwardingEvent", "");
         holds(check, &received);
         broken(check, &received.client_event("10001", "ForwardingEvent", ""), "twice");
+    }
+
+    #[test]
+    fn an_event_may_seem_to_arrive_before_it_was_sent_while_a_fault_stops_excusing() {
+        let received = sent_and_received(&[]).kill(1).healed(1).wait_ms(4_950).client_event("10001", "HeldEvent", "c1");
+        holds(check, &received.wait_ms(100).pbx_event("10001", "HeldEvent", "c1"));
     }
 
     #[test]
