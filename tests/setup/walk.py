@@ -118,10 +118,13 @@ class Walk:
         # In the lab, an outside number that ends in 0 or 8 answers.
         self.dial_outside("+49301230", "00301230")
 
-    def dial_outside(self, typed: str, dialled: str) -> None:
+    def dial(self, typed: str) -> None:
         self.bert.sees("#own-status[data-status=ready]", "5102")
         self.bert.type("#dial-text", typed)
         self.bert.click("#dial-call")
+
+    def dial_outside(self, typed: str, dialled: str) -> None:
+        self.dial(typed)
         until(f"Asterisk dials {dialled} once", lambda: self.asterisk.ask("dialled").get(dialled) == 1)
         self.bert.sees("#calls", "Hold")
 
@@ -131,7 +134,11 @@ class Walk:
         self.admin.sees("#verdict-title", "All is well")
         return self.admin.sees("#verdict", f"The address {PAIR_ADDRESS} is at node").split(" is at node")[1][0]
 
-    def rehearse_during_that_call(self) -> None:
+    def rehearse_during_a_call(self) -> None:
+        """Before any change of the settings, which leads the open pages to both nodes and so proves the failover too."""
+        self.dial("5101")
+        self.asterisk.picks_up("5101")
+        self.bert.sees("#calls", "Hold")
         number = self.holder()
         self.admin.sees("#verdict", "its failover is untested")
         self.admin.click("#verdict-rehearsal-start")
@@ -142,6 +149,8 @@ class Walk:
         assert self.holder() == number
         self.admin.sees("#verdict", "The pair survives")
         self.bert.sees("#calls", "Hold")
+        self.bert_presses("Hang up")
+        self.asterisk.phone_is("5101")
 
     def drain_the_holder_on_the_page(self) -> None:
         """The page's own connection is reset meanwhile."""
@@ -223,8 +232,8 @@ def main() -> None:
             walk.make_the_first_call,
             walk.join_during_that_call,
             walk.use_the_pairs_name,
+            walk.rehearse_during_a_call,
             walk.change_the_dial_plan,
-            walk.rehearse_during_that_call,
             walk.drain_the_holder_on_the_page,
             walk.restart_and_stop_the_holder,
             walk.restart_the_standby_often,
