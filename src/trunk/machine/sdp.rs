@@ -242,9 +242,11 @@ fn edit(message: &mut Message, change: impl Fn(&Description) -> Option<Descripti
 fn with_length(before: &[u8], length: usize) -> Bytes {
     let before = Description::read(before);
     let mut lines: Vec<&str> = before.lines().collect();
-    let written = format!("Content-Length: {length}\r\n");
+    let written;
     let mut head = lines.iter_mut().rev().take_while(|line| !line.starts_with("--"));
     if let Some(line) = head.find(|line| begins(line, &["Content-Length:"])) {
+        // With another line end, the headers could end earlier, and what follows would pass unseen.
+        written = format!("Content-Length: {length}{}", if line.ends_with("\r\n") { "\r\n" } else { "\n" });
         *line = &written;
     }
     Description(lines.concat()).to_bytes()

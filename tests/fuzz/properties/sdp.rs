@@ -32,9 +32,14 @@ pub fn bodies(data: &[u8]) {
         let mut sent = received.clone();
         sdp::continue_origin(&mut sent, &last);
         if Description::of(&received).is_some_and(|own| own.origin().is_some()) {
-            let continued = Description::of(&sent).expect("it is still there");
-            let (origin, before) = (continued.origin().expect("an origin"), last.origin().expect("an origin"));
-            assert!(origin.session == before.session && origin.version >= before.version);
+            let (continued, before) = (Description::of(&sent), last.origin().expect("an origin"));
+            if let Some(origin) = continued.as_ref().and_then(Description::origin) {
+                assert!(origin.session == before.session && origin.version >= before.version);
+            } else {
+                // Broken parts count as one description. If the old origin broke them, the new one is a part's header.
+                assert!(content_type.starts_with("multipart/") && str::from_utf8(data).is_err());
+                assert!(sent.body.split(|byte| *byte == b'\n').any(|line| line.starts_with(b"o=first 7 ")));
+            }
         } else {
             assert_eq!(sent, received);
         }
