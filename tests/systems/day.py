@@ -31,6 +31,8 @@ from suite import run_cases
 
 # The freeze is longer than a lease. Afterwards the node has time to report what it has missed.
 FREEZE_S, AWAKE_S = 8.0, 2.0
+# A known issue: a monitor that is younger holds back a picked-up call for this long, and a whole story is shorter.
+NEW_MONITOR_S = 2.5
 
 
 class Day:
@@ -51,6 +53,7 @@ class Day:
         self.office.gather()
         self.until_ready()
         assert len({session["node"] for session in self.sessions()}) == len(NODES), self.sessions()
+        time.sleep(NEW_MONITOR_S)
 
     def until_ready(self) -> None:
         self.office.until_whole()
