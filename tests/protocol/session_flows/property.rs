@@ -73,6 +73,8 @@ struct World {
     /// INFOs that caused a change at the PBX.
     commands: BTreeSet<String>,
     open_questions: OpenQuestions,
+    /// Calls that another device has answered, and their later ids. If they still ring here, the client may not see them.
+    answered_elsewhere: BTreeSet<String>,
 }
 
 impl World {
@@ -110,6 +112,7 @@ impl World {
             infos: BTreeMap::new(),
             commands: BTreeSet::new(),
             open_questions: OpenQuestions::default(),
+            answered_elsewhere: BTreeSet::new(),
         }
     }
 
@@ -335,9 +338,26 @@ impl World {
             13 => EventBody::Failed { connection, failing: device, calling, called, last_redirection, local, cause },
             _ => EventBody::MonitorStopped,
         };
+        self.note_answer(&body);
         let old = if c == 255 { 1 } else { 0 };
         let event = Event { xref: format!("x{}", self.generation.saturating_sub(old)), body };
         self.step(Input::PbxEvent { event });
+    }
+
+    fn note_answer(&mut self, event: &EventBody) {
+        match event {
+            EventBody::Established { connection, answering, .. } if answering.as_device() != Some("5101") => {
+                self.answered_elsewhere.insert(connection.call.clone());
+            }
+            EventBody::Transferred { primary, connections, .. }
+            | EventBody::Conferenced { primary, connections, .. }
+                if self.answered_elsewhere.contains(&primary.call) =>
+            {
+                let new = connections.iter().filter_map(|item| item.new.as_ref());
+                self.answered_elsewhere.extend(new.map(|connection| connection.call.clone()));
+            }
+            _ => {}
+        }
     }
 
     fn link(&mut self, a: u8) {
@@ -558,9 +578,12 @@ impl World {
             .iter()
             .map(|(id, call)| (self.session.pbx_call_ids.get(id).cloned().unwrap_or_else(|| id.clone()), call.local))
             .collect();
+        let is_hidden = |id: &str, state| {
+            state == LocalState::Alerting && self.answered_elsewhere.contains(id) && !seen.contains_key(id)
+        };
         let wanted: BTreeMap<String, LocalState> = actual
             .iter()
-            .filter(|(_, state)| **state != LocalState::Null)
+            .filter(|(id, state)| **state != LocalState::Null && !is_hidden(id, **state))
             .map(|(id, state)| ((*id).to_owned(), *state))
             .collect();
         assert_eq!(seen, wanted);
