@@ -35,6 +35,8 @@ fn a_call_has_the_same_record_as_from_the_phone_and_its_ring_time_is_not_billed(
             for is_answered in [true, false] {
                 dial(ann, &callee.number, is_from_client).await;
                 ann.shows_one(Ringing).await;
+                // The client shows that already while Asterisk calls Ann's own phone.
+                callee.has(&["ringing"]).await;
                 if is_answered {
                     tokio::time::sleep(std::time::Duration::from_secs(RING_S)).await;
                     callee.act("answer");
