@@ -62,6 +62,8 @@ struct Settled {
     digest: u64,
     /// A second answer may come: the request was sent twice, or given up.
     was_repeated: bool,
+    /// The requester stopped waiting without an answer. The outcome of a later one is not applied.
+    was_lost: bool,
     /// The answer was to try again later.
     is_for_now: bool,
     /// Each copy of a question gets an answer that is true when it is given.
@@ -196,8 +198,7 @@ impl Core {
     /// connection, or if the answer was lost with its connection and the request is repeated.
     pub fn may_be_overtaken(&self, shared: &Shared) -> bool {
         let is_retried = self.open.iter().any(|open| open.was_repeated);
-        let is_lost = |settled: &Settled| settled.status == 0 && settled.was_repeated;
-        is_retried || self.settled.iter().any(is_lost) || !shared.has_one_flow()
+        is_retried || self.settled.iter().any(|settled| settled.was_lost) || !shared.has_one_flow()
     }
 
     fn remember(&mut self, open: &Open, status: u16, digest: u64, was_repeated: bool) {
@@ -211,6 +212,7 @@ impl Core {
             status,
             digest,
             was_repeated,
+            was_lost: status == 0,
             is_for_now: false,
             is_question: open.method == "INFO" && open.service.as_ref().is_some_and(Service::is_question),
         });

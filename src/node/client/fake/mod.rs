@@ -138,6 +138,14 @@ impl FakeGateway {
         self.state().mute = is_silent;
     }
 
+    /// Answers the last request after all, over the newest dialog's connection.
+    pub fn answer_late(&self) {
+        let mut state = self.state();
+        let (_, request) = state.received.last().expect("a request").clone();
+        let out = state.dialogs.values().next_back().expect("a dialog").out.clone();
+        state.answer(&request, &out);
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock()
     }

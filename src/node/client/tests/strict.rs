@@ -1,6 +1,6 @@
 //! The client detects each rule that a gateway breaks.
 
-use lyncpin_proto::csta::{self, EventBody, Payload};
+use lyncpin_proto::csta::{self, EventBody, MonitorObject, Payload, Service};
 use lyncpin_proto::sip::Message;
 
 use super::*;
@@ -223,6 +223,18 @@ async fn an_event_before_the_outcome_that_names_its_call_is_noticed() {
     rig.events(&["D04"]).await;
     rig.user.make_call("tel:+14255550202").await.expect("answered");
     assert_eq!(rig.user.violations(), [Violation::EventBeforeOutcome { call: "4720".into() }]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_monitors_first_event_is_no_fault_after_an_answer_that_nobody_waited_for() {
+    let rig = Rig::signed_in().await;
+    rig.user.invoke(Service::MonitorStop { xref: rig.user.xref().expect("a monitor") }).await.expect("answered");
+    rig.gateway.set_silent(true);
+    let start = Service::MonitorStart { object: MonitorObject::Device(rig.user.line()), line: None };
+    assert_eq!(rig.user.invoke(start).await, Err(Unanswered::TimedOut));
+    rig.gateway.answer_late();
+    rig.events(&["D04"]).await;
+    assert_eq!(rig.user.violations(), []);
 }
 
 #[tokio::test]
