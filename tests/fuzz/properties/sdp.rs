@@ -1,6 +1,7 @@
 //! Session descriptions in the bodies of trunk calls.
 
 use bytes::Bytes;
+use lyncpin::machine::presence::document::parts;
 use lyncpin::sip::Message;
 use lyncpin::trunk::machine::sdp::{self, Description};
 
@@ -11,6 +12,14 @@ fn message(content_type: &str, body: &[u8]) -> Message {
     message.headers.push("Content-Type", content_type);
     message.body = Bytes::copy_from_slice(body);
     message
+}
+
+/// Whether a multipart body cannot be separated, at any depth.
+fn has_broken_parts(content_type: &str, body: &[u8]) -> bool {
+    content_type.to_ascii_lowercase().starts_with("multipart/")
+        && parts(content_type, body)
+            .ok()
+            .is_none_or(|parts| parts.iter().any(|part| has_broken_parts(part.content_type, part.body)))
 }
 
 /// The bytes are read as one description, and as a multipart body with the boundary `b`.
@@ -37,7 +46,7 @@ pub fn bodies(data: &[u8]) {
                 assert!(origin.session == before.session && origin.version >= before.version);
             } else {
                 // Broken parts count as one description. If the old origin broke them, the new one is a part's header.
-                assert!(content_type.starts_with("multipart/") && str::from_utf8(data).is_err());
+                assert!(has_broken_parts(content_type, data));
                 assert!(sent.body.split(|byte| *byte == b'\n').any(|line| line.starts_with(b"o=first 7 ")));
             }
         } else {

@@ -99,7 +99,7 @@ pub fn record(data: &[u8]) {
 pub fn steps(data: &[u8]) {
     let (mut session, mut asks, mut now, mut cseq) = (signed_in(), Vec::new(), BEGAN, 1_u32);
     for line in super::lines(data).take(STEPS_MAX) {
-        let (word, text) = line.split_at(line.len().min(1));
+        let Some((word, text)) = line.split_at_checked(1) else { continue };
         let payload = || decode(text.as_bytes()).ok().map(|document| document.payload.sent_by_switch());
         let input = match word {
             "I" => {
