@@ -416,6 +416,7 @@ stay
 
 sign_out
 is_well="it['signed_in'] == $users and it['calls_ok'] > 30 and not (it['failures'] or it['ghosts'] or it['unknown'])"
+# A transfer during a move can put two events out of order, as docs/known-issues.md says.
 [ "$(value "$is_well and set(it['violations']) <= {'Call: OutOfOrder'}" <"$work/users.json")" = True ] ||
     fail "the users saw what they must not: $(cat "$work/users.json")"
 until_so answers sessions "it['total'] == 0"
