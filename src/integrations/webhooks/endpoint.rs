@@ -9,9 +9,13 @@ use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::transport::{Gate, HttpClient, HttpError, HttpResponse, Trust};
 use lyncpin_proto::config::{Secret, SecretError, SecretSource, WebhookReceiver};
 use serde_json::Value;
+use tokio::sync::Semaphore;
 use tokio::task::JoinError;
 
 use super::machine::{Attempt, MalformedSecret, SigningKey};
+
+/// Requests that read their secrets at a time. Each needs a thread, and a new sender begins with dozens of requests.
+const READERS_MAX: usize = 4;
 
 /// Except after `Http`, nothing was sent.
 #[derive(Debug, thiserror::Error)]
@@ -29,6 +33,7 @@ enum PostError {
 pub(super) struct Endpoint {
     receiver: WebhookReceiver,
     client: HttpClient,
+    readers: Semaphore,
 }
 
 impl Endpoint {
@@ -36,7 +41,7 @@ impl Endpoint {
         let trust = Trust::file_or_machine(receiver.authorities.as_deref());
         let timeout = Duration::from_secs(receiver.timeout_s.into());
         let client = HttpClient::new(trust, receiver.proxy_keys().proxy(), timeout).behind(gate);
-        Arc::new(Self { receiver: receiver.clone(), client })
+        Arc::new(Self { receiver: receiver.clone(), client, readers: Semaphore::new(READERS_MAX) })
     }
 
     pub async fn post(self: &Arc<Self>, id: String, payload: Value) -> Attempt {
@@ -48,7 +53,10 @@ impl Endpoint {
 
     async fn send(self: &Arc<Self>, id: &str, body: String) -> Result<HttpResponse, PostError> {
         let this = self.clone();
+        let reader = self.readers.acquire().await;
         let (keys, authorization) = spawn_blocking(move || (this.keys(), this.authorization())).await?;
+        drop(reader);
+
         let keys = keys?;
         let authorization = authorization?;
         let unix_s = since_epoch().as_secs();
