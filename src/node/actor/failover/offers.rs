@@ -199,7 +199,12 @@ impl Offers {
         let key = record::key(id);
         let records = &self.node.records;
         let is_gone = || records.owner_of(&key) != Some(records.incarnation());
-        if matches!(taken, Ok(Taking::Taken)) && self.node.routes.until(NEW_OWNER_TIMEOUT, is_gone).await {
+        // If the successor is fenced after its answer, the record returns to this node.
+        let is_decided = || is_gone() || !self.node.is_member(&self.successor);
+        if matches!(taken, Ok(Taking::Taken))
+            && self.node.routes.until(NEW_OWNER_TIMEOUT, is_decided).await
+            && is_gone()
+        {
             return true;
         }
         // The other node may have taken the session although its answer was lost.

@@ -253,6 +253,8 @@ impl Switchover {
             let count_before = remaining.count();
             let question = Question { follow: remaining.next_question(), only_reports: false };
             let states = match following::ask(&self.node, &self.successor, &question).await {
+                // A fenced node may still answer, but its records are outdated.
+                _ if !self.node.is_member(&self.successor) => return Err(Obstacle::NoAnswer),
                 Ok(Answer { phones, unmonitored, .. }) => {
                     self.note_backlog(unmonitored);
                     phones.ok_or(Obstacle::NoRoom)?
@@ -261,7 +263,7 @@ impl Switchover {
                     self.choose_for_older_version(remaining, ready, is_wanted).await;
                     return Ok(());
                 }
-                Err(_) if self.is_stalled() || !self.node.is_member(&self.successor) => return Err(Obstacle::NoAnswer),
+                Err(_) if self.is_stalled() => return Err(Obstacle::NoAnswer),
                 // The question is repeated after a pause.
                 Err(_) => Vec::new(),
             };
