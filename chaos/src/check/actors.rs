@@ -83,6 +83,12 @@ fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u
     false
 }
 
+/// Whether a fault loses what this node sends, but not what it receives. It then learns of its fence a lease late.
+fn is_unheard(faults: &[FaultSeen], node: u32, at_us: u64) -> bool {
+    let mut one_way = faults.iter().filter(|fault| matches!(fault.kind, Kind::CutOneWay | Kind::HoldOld));
+    one_way.any(|fault| fault.nodes.first() == Some(&node) && fault.contains(at_us, 0, 0))
+}
+
 /// When an actor was first and last seen in a session.
 #[derive(Clone, Copy)]
 struct Acts {
@@ -164,6 +170,14 @@ pub fn check(history: &History) -> Checked {
             }
         }
 
+        // Such a node can commit nothing, so it can only read.
+        let is_just_replaced = actors.get(&actor).is_some_and(|own| {
+            actors.values().any(|other| other.first_us > own.first_us && at_us <= other.first_us + LEASE_US)
+        });
+        if is_reading && is_just_replaced && is_unheard(&faults, asked.node, at_us) {
+            continue;
+        }
+
         let own = actors.entry(actor).or_insert(Acts { first_us: at_us, last_us: at_us });
         own.last_us = at_us;
         let began_us = own.first_us;
@@ -231,6 +245,18 @@ mod tests {
     fn a_former_owner_may_not_even_query_the_pbx() {
         let bad = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").looked((1, 1), "10001");
         broken(check, &bad, "SnapshotDevice for user 10001 came from node 1");
+    }
+
+    #[test]
+    fn a_former_owner_whose_answers_are_lost_may_query_for_one_lease_and_send_no_command() {
+        let replaced = |from, to| {
+            let cut = Golden::default().pbx_asked((1, 1), "10001").fault(Kind::CutOneWay, &[from, to]);
+            cut.pbx_asked((2, 1), "10001")
+        };
+        holds(check, &replaced(1, 2).looked((1, 1), "10001").pbx_asked((2, 1), "10001"));
+        broken(check, &replaced(1, 2).wait_ms(1_001).looked((1, 1), "10001"), "came from node 1");
+        broken(check, &replaced(1, 2).pbx_asked((1, 1), "10001"), "came from node 1");
+        broken(check, &replaced(2, 1).looked((1, 1), "10001"), "came from node 1");
     }
 
     #[test]
