@@ -53,6 +53,7 @@ struct HubState {
     /// Maximum delay on a connection.
     takes_us: Cell<u64>,
     flows: Cell<usize>,
+    is_healed: Cell<bool>,
     pipes: mpsc::UnboundedSender<Pipe>,
 }
 
@@ -84,7 +85,8 @@ impl Hub {
         };
         let (pipes, mut waiting) = mpsc::unbounded_channel::<Pipe>();
         let (front_end, takes_us) = (FrontEnd::new(options), Cell::new(takes_us));
-        let hub = Self(Rc::new(HubState { front_end, takes_us, flows: Cell::new(0), pipes }));
+        let hub =
+            Self(Rc::new(HubState { front_end, takes_us, flows: Cell::new(0), is_healed: Cell::new(false), pipes }));
         let own = hub.clone();
         let start = move |machines: Rc<dyn Machines>| {
             for turn in 0..FLOWS as u64 {
@@ -126,8 +128,9 @@ impl Hub {
         }
     }
 
-    /// Reduces the delay on connections to its minimum.
+    /// Reduces the delay on connections to its minimum, and refuses no further connection.
     pub fn stop_faults(&self) {
+        self.0.is_healed.set(true);
         self.0.takes_us.set(1);
     }
 
@@ -175,11 +178,13 @@ impl Hub {
     /// It never does in a live run, and must not if the node is alone, because that bypasses the balancer's choice.
     pub async fn dial(&self, machine: u64, is_shared: bool) -> Option<DuplexStream> {
         sleep(Duration::from_micros(random::within(0..self.0.takes_us.get()))).await;
-        if self.0.flows.get() >= FLOWS_MAX {
+        // A real front end limits only the connections that it opens. So a refusal is a fault, and ends with the others.
+        let is_full = self.0.flows.get() >= FLOWS_MAX;
+        if is_full && !self.0.is_healed.get() {
             return None;
         }
         let (client, near) = duplex(PIPE_BYTES);
-        if is_shared {
+        if is_shared && !is_full {
             self.0.front_end.attach(client).ok()?;
         } else {
             self.0.front_end.accept(client);
