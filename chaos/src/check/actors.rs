@@ -170,7 +170,7 @@ pub fn check(history: &History) -> Checked {
             }
         }
 
-        // Such a node can commit nothing, so it can only read.
+        // A node that has not yet learned of its fence can commit nothing, so it can only read.
         let is_just_replaced = actors.get(&actor).is_some_and(|own| {
             actors.values().any(|other| other.first_us > own.first_us && at_us <= other.first_us + LEASE_US)
         });
