@@ -70,6 +70,8 @@ struct Excuse {
     during_us: Range<u64>,
     /// How many each user may lose: one for each change of the nodes, because it may move the users.
     dialogs_max: usize,
+    /// Whether a node began to serve alone twice. The second time, it ends the dialogs that it could not replicate.
+    has_relapse: bool,
 }
 
 /// One for each time from when users depend on a node that is alone until no node is alone, or until they depend on one
@@ -84,9 +86,16 @@ fn excuses(periods: &[Period]) -> Vec<Excuse> {
         let from_us = alone.first()?.from_us.saturating_sub(BALANCER_US);
         let to_us = last.to_us.saturating_add(FOUND_OUT_US);
         let dialogs_max = alone.len() + usize::from(is_overtaken(last, periods));
-        Some(Excuse { during_us: from_us..to_us, dialogs_max })
+        Some(Excuse { during_us: from_us..to_us, dialogs_max, has_relapse: has_relapse(alone) })
     };
     times_alone.filter_map(excuse).collect()
+}
+
+fn has_relapse(periods: &[Period]) -> bool {
+    (0..2).any(|node| {
+        let times_alone = periods.split(|period| period.nodes[node] != Standing::Alone);
+        times_alone.filter(|periods| !periods.is_empty()).count() > 1
+    })
 }
 
 /// Whether the other node takes the users while the one that was alone in `last` still replicates their dialogs.
@@ -108,14 +117,14 @@ struct Losses {
 
 impl Losses {
     /// Whether this loss is excused. Further signs of the same loss are not counted again. A BYE is excused only as
-    /// the first loss, because a node that is alone ends only replicated dialogs.
+    /// the first loss or after a relapse, because a node that is alone ends only dialogs from before that time.
     fn excuse(&mut self, excuses: &[Excuse], at_us: u64, user: &str, is_bye: bool) -> bool {
         for (number, excuse) in excuses.iter().enumerate().filter(|(_, excuse)| excuse.during_us.contains(&at_us)) {
             if self.without_dialog.contains(user) {
                 return true;
             }
             let count = self.counts.entry((number, user.to_owned())).or_default();
-            if *count == 0 || (*count < excuse.dialogs_max && !is_bye) {
+            if *count == 0 || (*count < excuse.dialogs_max && (!is_bye || excuse.has_relapse)) {
                 *count += 1;
                 return self.without_dialog.insert(user.to_owned());
             }
@@ -339,6 +348,15 @@ mod tests {
         broken(sessions, &once().refused("10001", 481), "answered 481");
         broken(sessions, &with(once(), [Paired, Alone]).broke("10001", "ByeReceived"), "ByeReceived");
         broken(sessions, &with(between().refused("10001", 481).wait_ms(20_000), [Out, Alone]), "answered 481");
+    }
+
+    #[test]
+    fn a_second_bye_is_excused_only_if_a_node_serves_alone_again() {
+        let sessions = |history: &History| crate::check::sessions::check(&with_lost_dialogs_excused(history));
+        let once = || with(whole(), [Alone, Alone]).broke("10001", "ByeReceived").signed_in("10001", "b", "t2");
+        let rejoining = || with(once(), [Out, Alone]);
+        holds(sessions, &with(rejoining(), [Alone, Alone]).broke("10001", "ByeReceived"));
+        broken(sessions, &rejoining().broke("10001", "ByeReceived"), "ByeReceived");
     }
 
     #[test]

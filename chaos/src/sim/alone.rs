@@ -212,12 +212,16 @@ impl World {
     }
 
     async fn call_idle_user(self: Rc<Self>, person: Rc<Person>) {
-        let mut since = Instant::now();
+        let (mut since, mut before) = (Instant::now(), [Standing::Out; 2]);
         while since.elapsed() < CALLED_AFTER {
             sleep(LOOK).await;
-            if !is_last_resort(DATA.map(|node| self.standing(node))) {
+            let now = DATA.map(|node| self.standing(node));
+            // A node that stops serving alone begins a new outage for its users, even if the other node is alone, too.
+            let has_left = std::iter::zip(before, now).any(|change| change == (Standing::Alone, Standing::Out));
+            if has_left || !is_last_resort(now) {
                 since = Instant::now();
             }
+            before = now;
         }
         self.pbx.ring(device(IDLE_USER));
         let has_seen = person.client.until(SEEN_WITHIN, |view| view.calls().first().map(drop)).await.is_some();
