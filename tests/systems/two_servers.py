@@ -125,5 +125,9 @@ def both_servers_pause(office: Office) -> None:
     system.pause(False)
     hang_up()
     shows(office.lync[A])
-    assert places() == before, f"the links' generations and sessions were {before}, and are {places()}"
+    after = places()
+    # The new settings have replaced the page's session. A watch bridged that gap, and may end during the pause.
+    for (generation, sessions), (old_generation, old_sessions) in zip(after, before, strict=True):
+        is_unchanged = generation == old_generation and old_sessions - 1 <= sessions <= old_sessions
+        assert is_unchanged, f"the links' generations and sessions were {before}, and are {after}"
     office.save({"cti": [former]})
