@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{FaultSeen, History, What};
+use crate::history::{Asked, FaultSeen, History, What};
 
 /// A fault excuses missing events until this long after its end, if later events cover them.
 const EXCUSED_US: u64 = 5_000_000;
 /// In a live run the PBX has its own clock, which seems to be ahead by this much at most.
 const PBX_CLOCK_ERROR_US: u64 = 500_000;
+/// The result of a `GetForwarding` reaches the client within this time.
+const READING_US: u64 = 1_000_000;
 
 /// Events about a phone's features. They belong to no call, so their call is empty.
 const FEATURES: [&str; 3] = ["ForwardingEvent", "DoNotDisturbEvent", "MessageWaitingEvent"];
@@ -17,6 +19,8 @@ const FEATURES: [&str; 3] = ["ForwardingEvent", "DoNotDisturbEvent", "MessageWai
 struct OneCall<'a> {
     sent: Vec<(u64, &'a str)>,
     received: Vec<(u64, &'a str)>,
+    /// When the gateway read the phone's forwarding after a fault. It then reports one that is on, even if it is not new.
+    readings: Vec<u64>,
 }
 
 impl OneCall<'_> {
@@ -56,6 +60,11 @@ pub fn check(history: &History) -> Checked {
             What::Event { user, event, call, .. } if !call.is_empty() || FEATURES.contains(&event.as_str()) => {
                 calls.entry((user, call)).or_default().received.push((entry.at_us, event));
             }
+            What::Asked(Asked { user: Some(user), service, .. })
+                if service == "GetForwarding" && faults.iter().any(|fault| fault.began_us <= entry.at_us) =>
+            {
+                calls.entry((user, "")).or_default().readings.push(entry.at_us);
+            }
             What::Compared { differ, .. } if differ.is_empty() => agreed_us = Some(entry.at_us),
             // Reconciliation reports the current state, not the events before it. The calls of a simulation are
             // simple, so their events must be in order.
@@ -84,10 +93,19 @@ fn is_excused(faults: &[FaultSeen], at_us: u64) -> bool {
 fn compare(call: &OneCall, faults: &[FaultSeen], agreed_us: Option<u64>, mut breach: impl FnMut(u64, String)) {
     let mut matched = vec![false; call.sent.len()];
     let mut from = 0;
+    let mut readings = call.readings.clone();
     for (received, (at_us, event)) in call.received.iter().enumerate() {
         let mut alike = (from..call.sent.len()).filter(|n| call.sent[*n].1 == *event).peekable();
-        // If fewer equal events were received than sent, the missing ones are those that a fault explains.
         let left = call.received[received..].iter().filter(|(_, other)| other == event).count();
+        // Each reading explains one event more than the PBX has sent.
+        if let Some(reading) = readings.iter().position(|read_us| read_us.abs_diff(*at_us) <= READING_US)
+            && *event == "ForwardingEvent"
+            && left > alike.clone().count()
+        {
+            readings.remove(reading);
+            continue;
+        }
+        // If fewer equal events were received than sent, the missing ones are those that a fault explains.
         let mut lost = alike.clone().count().saturating_sub(left);
         while lost > 0 && alike.next_if(|n| is_excused(faults, call.sent[*n].0)).is_some() {
             lost -= 1;
@@ -166,6 +184,21 @@ mod tests {
         let received = sent.client_event("10001", "ForwardingEvent", "");
         holds(check, &received);
         broken(check, &received.client_event("10001", "ForwardingEvent", ""), "twice");
+    }
+
+    #[test]
+    fn a_reading_after_a_fault_may_report_a_forwarding_once_more() {
+        let forward = |golden: Golden| golden.pbx_event("10001", "ForwardingEvent", "");
+        let report = |golden: Golden| golden.client_event("10001", "ForwardingEvent", "");
+        let forwarded = report(forward(sent_and_received(&[])));
+        let read = forwarded.clone().kill(1).healed(1).wait_ms(20_000).read_forwarding((2, 1), "10001");
+        holds(check, &read.clone().compared(&[]));
+        holds(check, &report(read.clone()));
+        holds(check, &report(forward(read.clone())));
+        holds(check, &report(forward(report(read.clone()))));
+        broken(check, &report(report(read.clone())), "twice");
+        broken(check, &report(read.wait_ms(2_000)), "twice");
+        broken(check, &report(forwarded.read_forwarding((1, 1), "10001")), "twice");
     }
 
     #[test]

@@ -166,6 +166,10 @@ impl Golden {
         self.pbx_received("MonitorStart", actor, user)
     }
 
+    pub fn read_forwarding(self, actor: (u32, u32), user: &str) -> Self {
+        self.pbx_received("GetForwarding", actor, user)
+    }
+
     fn pbx_received(self, service: &str, (node, incarnation): (u32, u32), user: &str) -> Self {
         let (user, service) = (Some(user.to_owned()), service.to_owned());
         self.add(What::Asked(Asked { node, incarnation, user, session: None, service, number: None, was_done: true }))
