@@ -117,9 +117,11 @@ scenarios! {
         (Kill, Owner), (Pause, Owner), (Kill, Owner), (Pause, Owner), (Kill, Owner), (Pause, Owner)];
     "asterisk", "twenty calls on a real Asterisk, some held, some ringing; the owner is killed, frozen, switched over and cut off from it", [
         (Kill, Owner), (Pause, Owner), (Switchover, Owner), (CutPbx, Owner)];
-    "presence", "fifty people change their status in the contact centre and in Lync; the node that synchronises them, both systems and the connections fail", [
+    "presence", "fifty people change their status in the contact centre and in Lync; the node that synchronises them, both systems, the connections and the owner fail", [
         (Kill, Synchroniser), (CentreSwitchover, NoNode), (Pause, Synchroniser), (PoolCut, NoNode), (HoldOld, Synchroniser),
-        (PoolRestart, NoNode), (PoolLoss, NoNode)];
+        (PoolRestart, NoNode), (PoolLoss, NoNode),
+        // The node that synchronises may own no session.
+        (Kill, Owner)];
     "trunk", "twelve calls between Lync and the phone system, some of them ringing; their nodes are killed, frozen, drained and restarted", [
         (Kill, Owner), (Restarts, Owner), (Pause, Owner), (PlannedRestart, Owner)];
     "trunk-upgrade", "calls as in trunk, while the voters are upgraded from --previous; then the nodes go back", [
@@ -210,7 +212,8 @@ impl Scenario {
             Kind::NameServerSilent => 30_000,
             Kind::Revert => 10_000,
             Kind::DisksSlow => 20_000,
-            Kind::DisksCrawl => 32_000,
+            // Commands that are under way can fail after 15 s, and the next ones take 9 s.
+            Kind::DisksCrawl => 64_000,
             Kind::Pause if self.name == "freezes" => 5_000,
             Kind::LinksFlapInTurn | Kind::SlowReader | Kind::PortClosed => 24_000,
             Kind::CutVrrp => 16_000,
