@@ -133,6 +133,9 @@ class DoubleAddress implements CiscoAddress, CallControlAddress {
     @Override
     public void removeCallObserver(CallObserver observer) {
         synchronized (provider) {
+            if (callObservers.contains(observer)) {
+                provider.eachCall(call -> call.keepObserver(this, observer));
+            }
             callObservers.remove(observer);
         }
     }

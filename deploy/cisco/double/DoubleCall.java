@@ -38,6 +38,8 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     private final Map<String, Party> parties = new HashMap<>();
     /** The last event of each connection. */
     private final Map<String, String[]> present = new LinkedHashMap<>();
+    /** By line: an observer that was removed from the number while this call was at it. */
+    private final Map<String, CallObserver> keptObservers = new HashMap<>();
     /** One of its lines is observed, so that the library tracks it. */
     boolean isSeen;
     /** Between the start and the end of a transfer or conference. */
@@ -71,6 +73,9 @@ final class DoubleCall implements CiscoCall, CallControlCall {
         if (fields[1].endsWith("Disconnected") || fields[1].endsWith("Dropped")) {
             present.remove(fields[3] + "@" + fields[4]);
             left(fields, present.values().stream().anyMatch(this::isObservedPhone));
+            if (fields[1].endsWith("Disconnected")) {
+                keptObservers.remove(fields[3]);
+            }
             return;
         }
         if (isRingingMember(fields) && isObserved(fields)) {
@@ -136,6 +141,13 @@ final class DoubleCall implements CiscoCall, CallControlCall {
         });
     }
 
+    /** As JTAPI specifies, the removal of a number's observer affects only new calls. */
+    void keepObserver(DoubleAddress address, CallObserver observer) {
+        if (present.values().stream().anyMatch(fields -> fields[3].equals(address.line) && isObservedPhone(fields))) {
+            keptObservers.put(address.line, observer);
+        }
+    }
+
     private static String[] as(String[] fields, String event, String line, String phone) {
         String[] other = fields.clone();
         other[1] = event;
@@ -150,7 +162,7 @@ final class DoubleCall implements CiscoCall, CallControlCall {
 
     private boolean isObserved(String[] fields) {
         DoubleAddress address = provider.address(fields[3]);
-        return !address.callObservers.isEmpty()
+        return (!address.callObservers.isEmpty() || keptObservers.containsKey(fields[3]))
             && provider.at(address).stream().anyMatch(phone -> phone.isRegistered && (fields[4].isEmpty() || phone.getName().equals(fields[4])));
     }
 
@@ -232,6 +244,7 @@ final class DoubleCall implements CiscoCall, CallControlCall {
         for (String line : new ArrayList<>(parties.keySet())) {
             all.addAll(provider.address(line).callObservers);
         }
+        all.addAll(keptObservers.values());
         present.values().forEach(fields -> all.addAll(provider.address(fields[3]).callObservers));
         all.forEach(observer -> provider.later(observer, () -> observer.callChangedEvent(DoubleProvider.array(CallEv.class, event))));
     }
