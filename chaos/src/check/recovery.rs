@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin::config::Cti;
+use lyncpin_cluster::backoff::Backoff;
 use serde::{Deserialize, Serialize};
 
 use super::{Breach, Checked, slow_disks, stalled_us};
@@ -84,9 +86,18 @@ fn usual_ms(history: &History) -> u64 {
     answers(history, true).values().filter_map(calm).max().unwrap_or(0) / 1000
 }
 
+/// How long the links of a node wait after this reset before they connect again. Commands can wait for them.
+fn backoff_ms(before: &[FaultSeen], reset: &FaultSeen) -> u64 {
+    let link = Cti::default();
+    let backoff = Backoff { first_ms: link.backoff_min_ms, ceiling_ms: link.backoff_max_ms };
+    let resets = before.iter().filter(|fault| fault.kind == Kind::Reset && fault.nodes == reset.nodes);
+    resets.fold(backoff.first_ms, |last_ms, _| backoff.after_ms(last_ms))
+}
+
 /// The goal of a fault that follows these. While a voter runs a version without stop notices, a killed node is noticed
 /// only by its silence, as after a power cut.
-fn goal_ms(history: &History, before: &[FaultSeen], kind: Kind) -> Option<u64> {
+fn goal_ms(history: &History, before: &[FaultSeen], fault: &FaultSeen) -> Option<u64> {
+    let kind = fault.kind;
     let count = |kinds: &[Kind]| before.iter().filter(|fault| kinds.contains(&fault.kind)).count();
     let is_upgraded = count(&[Kind::Upgrade, Kind::UpgradeCut]) >= VOTERS + count(&[Kind::RollBack]);
     let is_silent = history.run.options.contains_key(SILENT_EXITS) && !is_upgraded;
@@ -99,6 +110,7 @@ fn goal_ms(history: &History, before: &[FaultSeen], kind: Kind) -> Option<u64> {
         Kind::PlannedRestart | Kind::Upgrade if has_address => Some(300),
         Kind::Kill | Kind::UpgradeCut if is_silent => Kind::PowerCutOne.goal_ms(),
         Kind::Pause if is_example => Some(EXAMPLE_CHECKS_MS),
+        Kind::Reset => kind.goal_ms().map(|goal_ms| goal_ms + backoff_ms(before, fault)),
         _ => kind.goal_ms(),
     }
 }
@@ -111,7 +123,7 @@ pub fn recoveries(history: &History) -> Vec<Recovery> {
     let end_us = history.phase_at(Phase::Healing).or(history.entries.last().map(|entry| entry.at_us)).unwrap_or(0);
     let (slack, usual_ms) = (history.run.slack.max(1), usual_ms(history));
     let of = |(n, fault): (usize, &FaultSeen)| {
-        let goal_ms = goal_ms(history, &faults[..n], fault.kind);
+        let goal_ms = goal_ms(history, &faults[..n], fault);
         let next_us = faults.get(n + 1).map_or(end_us, |next| next.began_us);
         let pause = |(user, times): (&&str, &Vec<u64>)| {
             longest_pause(times, fault, next_us, end_us).map(|(us, at)| (us, at, (*user).to_owned()))
@@ -205,6 +217,13 @@ mod tests {
             recoveries(&history).last().and_then(|kill| kill.goal_ms)
         };
         assert_eq!([goal_ms(2, true), goal_ms(3, true), goal_ms(2, false)], [Some(600), Some(150), Some(150)]);
+    }
+
+    #[test]
+    fn the_goal_of_a_reset_includes_the_back_off_of_that_node() {
+        let resets = [1, 2, 1].iter().fold(Golden::default(), |golden, node| golden.fault(Kind::Reset, &[*node]));
+        let goals_ms = Vec::from_iter(recoveries(&resets.history()).iter().map(|reset| reset.goal_ms));
+        assert_eq!(goals_ms, [Some(400), Some(400), Some(650)]);
     }
 
     fn asked_after_ms(ms: u64) -> Golden {
