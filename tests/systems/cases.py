@@ -289,8 +289,9 @@ def called_numbers(office: Office) -> None:
 def transferred_numbers(office: Office) -> None:
     """The digits are a local number if they were dialled, and Berlin as a caller. A transfer does not show which."""
     office.save({"dial_plan": {**DIAL_PLAN, "outside_line": "0", "called_numbers": "as_dialled"}})
-    office.gather()
+    # The page signs in again, at either node, and must be at the node that sees the dialling.
     office.until_idle()
+    office.gather()
     calls_outside(office, office.lync[B], "030555012;phone-context=dialstring")
     hands_on(office, "+498930555012")
     office.system.ring(B, "030555012")

@@ -381,6 +381,8 @@ def unparked_at_cisco(office: Office) -> None:
     system, page = office.system, office.page
     assert isinstance(system, Cisco)
     office.save({"dial_plan": {**DIAL_PLAN, "outside_line": "0", "called_numbers": "as_dialled"}})
+    # The page signs in again, at either node, and must be at the node that sees the call begin.
+    office.until_idle()
     office.gather()
     for swaps_ends, digits in [("true", "30555012"), ("false", "30555013")]:
         office.until_idle()
