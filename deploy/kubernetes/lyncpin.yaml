@@ -183,7 +183,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: lyncpin
-          image: lyncpin:0.9.0
+          image: lyncpin:0.10.0
           command: [sh, /config/start.sh, node]
           env:
             - name: POD_NAME
@@ -288,7 +288,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: lyncpin
-          image: lyncpin:0.9.0
+          image: lyncpin:0.10.0
           command: [sh, /config/start.sh, witness]
           ports:
             - { name: cluster, containerPort: 7400 }

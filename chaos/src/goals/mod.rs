@@ -30,7 +30,7 @@ use self::table::Table;
 use crate::live::shell;
 
 /// The version that the goals refer to.
-const RELEASED: &str = "6ab8164";
+const RELEASED: &str = "3028f06";
 
 /// Measure the goals for speed beside a released version, and print them as a table.
 #[derive(Args, Clone, Debug)]
@@ -44,7 +44,7 @@ pub struct Goals {
     /// The build to measure [default: `lyncpin` beside this program]
     #[arg(long, env = "LYNCPIN", value_name = "FILE")]
     program: Option<PathBuf>,
-    /// The build to compare it with, or `none` [default: 6ab8164, which `.ci/released` builds]
+    /// The build to compare it with, or `none` [default: 3028f06, which `.ci/released` builds]
     #[arg(long, env = "BESIDE", value_name = "FILE")]
     beside: Option<PathBuf>,
     /// Users of `failover`, `capacity`, `asterisk`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
