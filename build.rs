@@ -11,9 +11,10 @@ use std::process::Command;
 use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
-    // Cargo reports the profile `ci` as `debug`, too, but its program is copied to other machines. Only its folder differs.
+    // Cargo reports the profile `ci` as `debug`, too, but its program is copied to other machines. Only its folder differs:
+    // PROFILE/build/PACKAGE/HASH/out.
     let folder = PathBuf::from(env::var_os("OUT_DIR").expect("Cargo sets it"));
-    let is_development = folder.ancestors().nth(3).is_some_and(|profile| profile.ends_with("debug"));
+    let is_development = folder.ancestors().nth(4).is_some_and(|profile| profile.ends_with("debug"));
     println!("cargo::rerun-if-env-changed=LYNCPIN_COMMIT");
     let commit = match env::var("LYNCPIN_COMMIT") {
         Ok(commit) if !commit.is_empty() => commit,
@@ -42,8 +43,9 @@ fn embed_files(folder: &Path) -> io::Result<()> {
     fs::write(folder.join("files.rs"), format!("&[\n{table}]"))
 }
 
-/// mimalloc takes its settings when it is compiled, and its crate offers no way to pass them. So this compiles the
-/// crate's sources once more. The linker takes this copy, because `src/lyncpin/lib.rs` depends on that crate.
+/// mimalloc maps its first memory before `main` can set an option, and its crate takes compile-time settings only from
+/// the environment, which `cargo install` would lack. So this compiles the crate's sources once more. The linker takes
+/// this copy, because `src/lyncpin/lib.rs` depends on that crate.
 ///
 /// By default it maps 1 GiB at the start, and reuses large blocks badly. A limit of the process (`ulimit`, and the
 /// workbook reader's own) counts all of that as used. With these settings it maps little more than it needs.
@@ -56,7 +58,8 @@ fn build_allocator() {
         .define("MI_DEFAULT_ARENA_RESERVE", "32768")
         .define("MI_DEFAULT_ARENA_MAX_OBJECT_SIZE", "1024")
         .define("MI_DEFAULT_ALLOW_THP", "0")
-        .define("MI_ENABLE_LARGE_PAGES", "0")
+        .define("MI_DEFAULT_REMAP_THRESHOLD", "0")
+        .define("MI_NO_CXX_NEW_HANDLER", "1")
         .define("MI_DEBUG", "0")
         .define("NDEBUG", None)
         .flag_if_supported("-ftls-model=initial-exec")

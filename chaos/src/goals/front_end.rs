@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use lyncpin::client::{FrontEnd, FrontEndOptions, Io, Secure};
+use lyncpin_cluster::peer::crypto_provider;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
@@ -53,7 +54,7 @@ fn secure_by(way: PageWay) -> Secure {
 fn acceptor(folder: &Path) -> Result<TlsAcceptor> {
     let certificate = CertificateDer::from_pem_file(folder.join("phone.pem"))?;
     let key = PrivateKeyDer::from_pem_file(folder.join("phone.key"))?;
-    let config = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
+    let config = ServerConfig::builder_with_provider(crypto_provider());
     let config = config.with_safe_default_protocol_versions()?.with_no_client_auth();
     Ok(Arc::new(config.with_single_cert(vec![certificate], key)?).into())
 }

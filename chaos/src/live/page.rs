@@ -12,6 +12,7 @@ use std::time::Duration;
 use lyncpin::lab::accounts::account;
 use lyncpin::lab::process::{Launch, Process};
 use lyncpin::lab::workload::Shift;
+use lyncpin_cluster::peer::crypto_provider;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -94,7 +95,7 @@ impl PageWay {
         }
         let mut roots = RootCertStore::empty();
         roots.add(ca.der().clone()).map_err(io::Error::other)?;
-        let config = ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
+        let config = ClientConfig::builder_with_provider(crypto_provider());
         let config = config.with_safe_default_protocol_versions().map_err(io::Error::other)?;
         let config = config.with_root_certificates(roots).with_no_client_auth();
         Ok(Self(Arc::new(config).into(), host))

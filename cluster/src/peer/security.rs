@@ -9,6 +9,7 @@ use std::time::Duration;
 use parking_lot::RwLock;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier;
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::WebPkiClientVerifier;
@@ -20,6 +21,15 @@ use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 use super::dates::{Dated, Dates, TrustedTime, validity};
 use crate::membership::node_number;
+
+/// The cryptography of every connection that rustls secures.
+///
+/// rustls recommends AWS-LC for its post-quantum key exchange. That would be a second library of C beside *ring*, which
+/// signs and encrypts everything else here.
+#[expect(deprecated, reason = "rustls deprecates only the lack of post-quantum algorithms")]
+pub fn crypto_provider() -> Arc<CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
 
 /// The DNS name that a voter's certificate must contain. It depends on the node number only.
 pub fn node_name(id: u64) -> String {
@@ -86,7 +96,7 @@ impl Material {
         dates.own = local_chain.first().and_then(validity);
         let own_begins_s = dates.own.as_ref().map_or(0, |own| *own.start());
         let key = PrivateKeyDer::from_pem_slice(&read(key)?).map_err(|error| unreadable(key, &error.to_string()))?;
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = crypto_provider();
         let verifier = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone());
         let verifier = verifier.build().map_err(io::Error::other)?;
         #[cfg(feature = "mutants")]

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use argon2::Argon2;
-use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
+use argon2::{Argon2, PasswordHasher, PasswordVerifier};
 use lyncpin_node::runtime::spawn_blocking;
 use tokio::sync::Semaphore;
 
@@ -21,10 +20,7 @@ pub enum Verdict {
 
 /// The hash of a token or password. `None`: the kernel provides no random numbers. Slow on purpose.
 pub fn hash_of(secret: &str) -> Option<String> {
-    let mut bits = [0; 16];
-    getrandom::fill(&mut bits).ok()?;
-    let salt = SaltString::encode_b64(&bits).ok()?;
-    Argon2::default().hash_password(secret.as_bytes(), &salt).ok().map(|hash| hash.to_string())
+    Argon2::default().hash_password(secret.as_bytes()).ok().map(|hash| hash.to_string())
 }
 
 /// Compares secrets with their hashes, one at a time and off the thread that answers health checks. So guessing
@@ -50,8 +46,7 @@ impl PasswordCheck {
         let compared = spawn_blocking(move || {
             // The turn lasts even if the client disconnects.
             let _turn = turn;
-            PasswordHash::new(hash.as_deref().unwrap_or(DECOY))
-                .is_ok_and(|hash| Argon2::default().verify_password(secret.as_bytes(), &hash).is_ok())
+            Argon2::default().verify_password(secret.as_bytes(), hash.as_deref().unwrap_or(DECOY)).is_ok()
         });
         if compared.await.unwrap_or(false) { Verdict::Granted } else { Verdict::Denied }
     }
@@ -65,6 +60,6 @@ mod tests {
     fn an_unknown_name_costs_as_much_as_a_wrong_password() {
         let cost = |hash: &str| hash.split('$').take(4).map(str::to_owned).collect::<Vec<_>>();
         assert_eq!(cost(DECOY), cost(&hash_of("a long password").unwrap()));
-        assert!(PasswordHash::new(DECOY).unwrap().hash.is_some());
+        assert!(argon2::PasswordHash::new(DECOY).unwrap().hash.is_some());
     }
 }

@@ -5,8 +5,7 @@
 use std::net::IpAddr;
 use std::time::Instant;
 
-use argon2::Params;
-use argon2::password_hash::PasswordHash;
+use argon2::{Params, PasswordHash};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use lyncpin_proto::config::{Secret, SecretError, SecretSource};
@@ -42,7 +41,7 @@ impl StoredSecret {
         if !secret.reveal().starts_with("$argon2") {
             return Ok(Self::Token(secret));
         }
-        let hash = PasswordHash::new(secret.reveal()).map_err(TokenError::InvalidHash)?;
+        let hash = PasswordHash::new(secret.reveal()).map_err(|error| TokenError::InvalidHash(error.into()))?;
         Params::try_from(&hash).map_err(TokenError::InvalidHash)?;
         if hash.salt.is_none() || hash.hash.is_none() {
             return Err(TokenError::IncompleteHash);

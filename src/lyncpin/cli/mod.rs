@@ -32,6 +32,9 @@ pub mod witness;
 
 use std::process::ExitCode;
 
+use lyncpin_cluster::peer::crypto_provider;
+use ureq::tls::{TlsConfig, TlsConfigBuilder};
+
 use self::program::{Program, parse_or_exit};
 pub use crate::offered::cli::{Cli, Command, parse, run};
 
@@ -39,6 +42,11 @@ pub use crate::offered::cli::{Cli, Command, parse, run};
 #[doc(hidden)]
 pub fn run_program() -> std::io::Result<ExitCode> {
     parse_or_exit::<Program>().run()
+}
+
+/// The start of the TLS settings for a request to a node.
+fn tls_config() -> TlsConfigBuilder {
+    TlsConfig::builder().unversioned_rustls_crypto_provider(crypto_provider())
 }
 
 /// Ends the process at once, with exit status 1: for a node that was fenced, or whose stop was interrupted.

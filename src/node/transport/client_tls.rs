@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
+use lyncpin_cluster::peer::crypto_provider;
 use lyncpin_proto::config::{files, pem};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, WantsClientCert, WebPkiServerVerifier};
@@ -202,7 +203,7 @@ impl ServerVerifier {
             roots.add(authority.clone()).ok()?;
         }
         roots.add_parsable_certificates(of_machine);
-        let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::new(ring::default_provider()));
+        let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), crypto_provider());
         Some(Self { standard: Some(standard.build().ok()?), trusted })
     }
 
@@ -211,7 +212,7 @@ impl ServerVerifier {
     }
 
     pub fn into_builder(self) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, TlsError> {
-        Ok(ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        Ok(ClientConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(&[&rustls::version::TLS13, &rustls::version::TLS12])?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(self)))
@@ -219,7 +220,7 @@ impl ServerVerifier {
 }
 
 fn algorithms() -> WebPkiSupportedAlgorithms {
-    ring::default_provider().signature_verification_algorithms
+    crypto_provider().signature_verification_algorithms
 }
 
 impl ServerCertVerifier for ServerVerifier {

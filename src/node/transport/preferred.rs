@@ -6,10 +6,10 @@ use std::sync::Arc;
 use arc_swap::ArcSwapOption;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use lyncpin_cluster::peer::crypto_provider;
 use lyncpin_proto::config::pem;
 use rustls::ServerConfig;
 use rustls::client::verify_server_name;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{PrivateKeyDer, ServerName};
 use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
@@ -33,7 +33,7 @@ impl ServerCertificate {
         FileForm::of_key(key).map_err(|form| TlsError::Form { path: key_file.into(), form })?;
         let key =
             PrivateKeyDer::from_pem_slice(key).map_err(|source| TlsError::Pem { path: key_file.into(), source })?;
-        let certified = CertifiedKey::from_der(chain, key, &default_provider()).map_err(key_error)?;
+        let certified = CertifiedKey::from_der(chain, key, &crypto_provider()).map_err(key_error)?;
         Ok(Self { certified: Arc::new(certified), facts })
     }
 

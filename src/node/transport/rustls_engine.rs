@@ -4,6 +4,7 @@ use std::fmt;
 use std::io;
 use std::sync::Arc;
 
+use lyncpin_cluster::peer::crypto_provider;
 use rustls::client::Resumption;
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::{self, PemObject};
@@ -134,7 +135,7 @@ fn reason_of(error: &io::Error) -> Refused {
 
 impl Material for Configs {
     fn build(pem: &Pem, options: &TlsOptions) -> Result<Self, TlsError> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = crypto_provider();
         let versions: &[&SupportedProtocolVersion] = match options.version_min {
             TlsVersion::Tls10 | TlsVersion::Tls11 => return Err(TlsError::VersionNeedsLegacy),
             TlsVersion::Tls12 => &[&rustls::version::TLS13, &rustls::version::TLS12],

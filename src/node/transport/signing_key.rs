@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use lyncpin_cluster::peer::crypto_provider;
 use rustls::SignatureScheme;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::sign::{CertifiedKey, Signer};
@@ -25,7 +25,7 @@ impl SigningKey {
         FileForm::of_key(&pem).map_err(|form| TlsError::Form { path: key.to_owned(), form })?;
         let der =
             PrivateKeyDer::from_pem_slice(&pem).map_err(|source| TlsError::Pem { path: key.to_owned(), source })?;
-        let pair = CertifiedKey::from_der(chain, der, &default_provider()).map_err(key_error)?;
+        let pair = CertifiedKey::from_der(chain, der, &crypto_provider()).map_err(key_error)?;
         let certificate = pair.end_entity_cert()?.to_vec();
         Ok(pair.key.choose_scheme(&[SignatureScheme::RSA_PSS_SHA256]).map(|signer| Self { certificate, signer }))
     }

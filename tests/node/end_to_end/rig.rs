@@ -9,6 +9,7 @@ use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin::config::check;
 use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin::lab::pbx::{DeviceRange, Entry, PbxLab, PbxOptions, Reply, Request};
+use lyncpin_cluster::peer::crypto_provider;
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -198,7 +199,7 @@ impl Files {
     ) -> std::io::Result<TlsStream<TcpStream>> {
         let mut roots = rustls::RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(self.pem.as_bytes()).unwrap()).unwrap();
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = crypto_provider();
         let builder =
             rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions().unwrap();
         let builder = builder.with_root_certificates(roots);

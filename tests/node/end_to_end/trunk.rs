@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use lyncpin::lab::ports::free_address;
 use lyncpin::lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
+use lyncpin_cluster::peer::crypto_provider;
 use rcgen::ExtendedKeyUsagePurpose as Purpose;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -21,7 +22,7 @@ use crate::support::wait::until;
 
 /// Accepts only clients with a certificate of the authority, as a Mediation Server does.
 fn acceptor(files: &Files) -> TlsAcceptor {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = crypto_provider();
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_file(files.path("ca.pem")).unwrap()).unwrap();
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider.clone()).build().unwrap();

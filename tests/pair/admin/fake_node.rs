@@ -4,8 +4,7 @@ use std::any::{Any, TypeId};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
-use argon2::password_hash::{PasswordHasher, SaltString};
-use argon2::{Algorithm, Argon2, Params, Version};
+use argon2::{Algorithm, Argon2, Params, PasswordHasher, Version};
 use futures_util::future::BoxFuture;
 use lyncpin::admin::{
     Account, AccountStore, AdminCommand, AdminServer, Author, Availability, Backend, ClusterView, DirectoryColumn,
@@ -394,8 +393,7 @@ impl AdminRig {
     /// An account with [`PASSWORD`]. The hash is cheap to compare, so that the tests are fast.
     pub async fn add_account(&self, name: &str, role: Role) {
         let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, Params::new(8, 1, 1, None).unwrap());
-        let salt = SaltString::encode_b64(&[7; 16]).unwrap();
-        let password = argon2.hash_password(PASSWORD.as_bytes(), &salt).unwrap().to_string();
+        let password = argon2.hash_password(PASSWORD.as_bytes()).unwrap().to_string();
         let account = Account { name: name.to_owned(), role, password, user: None };
         self.backend.1.change(Box::new(move |book| book.add(account.clone()))).await.unwrap();
     }

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use lyncpin_cluster::peer::crypto_provider;
 use serde_json::{Value, json};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 use ureq::{Agent, Body};
@@ -19,7 +20,8 @@ const EVENTS: &str = "/api/v1/events";
 /// A client that trusts only this authority.
 fn browser(authority: &str) -> Agent {
     let roots = RootCerts::new_with_certs(&[Certificate::from_pem(authority.as_bytes()).unwrap()]);
-    let config = Agent::config_builder().tls_config(TlsConfig::builder().root_certs(roots).build());
+    let tls = TlsConfig::builder().unversioned_rustls_crypto_provider(crypto_provider()).root_certs(roots);
+    let config = Agent::config_builder().tls_config(tls.build());
     config.proxy(None).timeout_global(Some(PATIENCE)).build().into()
 }
 

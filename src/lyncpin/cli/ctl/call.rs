@@ -18,7 +18,7 @@ use lyncpin_proto::text::plural::counted;
 use lyncpin_site::accounts::routes::sign_in::SignedInView;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use ureq::tls::{PemItem, RootCerts, TlsConfig};
+use ureq::tls::{PemItem, RootCerts};
 use ureq::typestate::WithBody;
 use ureq::{Agent, Body, RequestBuilder, SendBody, http::Response};
 
@@ -26,6 +26,7 @@ use super::Failed;
 use crate::cli::check_directory::UNREADABLE;
 use crate::cli::installed::configs;
 use crate::cli::password;
+use crate::cli::tls_config;
 
 const DEFAULT: &str = "http://127.0.0.1:8480";
 /// Time-out of a request. A new voter may need a whole snapshot.
@@ -128,7 +129,7 @@ impl Call {
                 Some(token_of(&SecretSource::File(file.clone())).map_err(|error| Failed::Reason(error.to_string()))?);
         }
 
-        let mut tls = TlsConfig::builder();
+        let mut tls = tls_config();
         if let Some(path) = &authority {
             tls = tls.root_certs(read_authorities(path)?);
         }

@@ -23,6 +23,7 @@ use super::installation::{Installation, MachineOptions};
 use super::machine_file::MachineFile;
 use super::service::Service;
 use crate::cli::ctl::{Failed, exit_status, read};
+use crate::cli::tls_config;
 use crate::gateway::distance_remedy;
 
 /// The time limit of one request, and of the retries while the node starts or applies settings.
@@ -130,7 +131,7 @@ fn round_trip(node: IpAddr) -> Option<Duration> {
 
 /// The server is not verified, so this sends nothing secret. The caller must compare the result with the token.
 fn fetch_authority(node: SocketAddr) -> Result<String, ureq::Error> {
-    let agent = agent(TlsConfig::builder().disable_verification(true).build());
+    let agent = agent(tls_config().disable_verification(true).build());
     let mut response = agent.get(format!("https://{node}{AUTHORITY_PATH}")).call()?;
     match response.status() {
         StatusCode::OK => response.body_mut().read_to_string(),
@@ -145,7 +146,7 @@ fn request_admission(
     request: &JoinRequest,
 ) -> Result<Result<Admission, SetupError>, ureq::Error> {
     let roots = RootCerts::new_with_certs(&[Certificate::from_pem(authority.as_bytes())?]);
-    let agent = agent(TlsConfig::builder().root_certs(roots).build());
+    let agent = agent(tls_config().root_certs(roots).build());
     let started_at = Instant::now();
     loop {
         let mut response = agent.post(format!("https://{node}{JOIN_PATH}")).send_json(request)?;

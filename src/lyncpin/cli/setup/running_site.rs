@@ -11,9 +11,9 @@ use lyncpin_admin::health_checks::{PAIR_QUERY, pair_answer};
 use lyncpin_site::backup::SavedSite;
 use lyncpin_site::setup::{ADMIN_PORT, HTTPS_PORT, page_url};
 use ureq::Agent;
-use ureq::tls::TlsConfig;
 
 use super::location::{Location, listeners, texts};
+use crate::cli::tls_config;
 
 /// All places are asked at once, so a lost site delays its restore only by this time.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -61,7 +61,7 @@ fn is_of_another_pair(page: &str, own_cluster: Option<&str>) -> bool {
 
 /// The server is not verified, because a backup has no authority. The request contains nothing secret.
 fn ask(page: &str) -> Result<String, ureq::Error> {
-    let tls = TlsConfig::builder().disable_verification(true).build();
+    let tls = tls_config().disable_verification(true).build();
     let config = Agent::config_builder().tls_config(tls).timeout_global(Some(TIMEOUT));
     let agent: Agent = config.max_redirects(0).proxy(None).build().into();
     agent.get(format!("{page}livez?{PAIR_QUERY}")).call()?.body_mut().read_to_string()

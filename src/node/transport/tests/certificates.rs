@@ -4,6 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use lyncpin_cluster::peer::crypto_provider;
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;
 
@@ -173,7 +174,7 @@ pub fn raw_client(
     roots.add(CertificateDer::from_pem_slice(authority.pem().as_bytes()).unwrap()).unwrap();
     let versions: &[_] =
         if version == TlsVersion::Tls13 { &[&rustls::version::TLS13] } else { &[&rustls::version::TLS12] };
-    let builder = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    let builder = rustls::ClientConfig::builder_with_provider(crypto_provider())
         .with_protocol_versions(versions)
         .unwrap()
         .with_root_certificates(roots);
