@@ -19,6 +19,8 @@ mod offered;
 // For the order in which the linker searches: see `build_allocator` in build.rs.
 use libmimalloc_sys as _;
 pub use lyncpin_cti::register_phone_system;
+#[cfg(feature = "workspace-hack")]
+use lyncpin_workspace_hack as _;
 
 #[doc(hidden)]
 pub use self::offered::old_paths::directory;

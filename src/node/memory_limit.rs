@@ -163,7 +163,7 @@ impl Room {
 
     /// Checks that this file and its rows fit, before they are parsed.
     pub fn check_rows(self, file: &[u8], rows_max: usize) -> Result<(), NoRoom> {
-        let lines = [b'\n', b'\r'].map(|end| memchr::memchr_iter(end, file).count());
+        let lines = b"\n\r".map(|end| memchr::memchr_iter(end, file).count());
         let rows = lines[0].max(lines[1]).min(rows_max).saturating_sub(self.replaced);
         // Another encoding is converted first, to as many as three bytes for each one.
         let copies = if std::str::from_utf8(file).is_ok() { 2 } else { 4 };

@@ -1,6 +1,5 @@
 //! The node's child that synchronises presence, and what administrators see of it.
 
-use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -100,8 +99,8 @@ impl Presence {
         }
     }
 
-    async fn follow_rules(&self) -> Infallible {
-        let Some(period) = seconds(self.config.presence.reload_s) else { return std::future::pending().await };
+    async fn follow_rules(&self) -> ! {
+        let Some(period) = seconds(self.config.presence.reload_s) else { std::future::pending::<!>().await };
         loop {
             sleep(period).await;
             let rules = self.rules.clone();
@@ -164,7 +163,7 @@ impl Presence {
 
     /// Logs the users without a pool whenever they change. A site may intend that, so it is no trouble of the status:
     /// a trouble forbids upgrades.
-    async fn check_domains(node: &Node, pools: &[PresencePool]) -> Infallible {
+    async fn check_domains(node: &Node, pools: &[PresencePool]) -> ! {
         let mut checked = Weak::new();
         let mut logged = None;
         loop {

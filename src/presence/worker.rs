@@ -5,7 +5,6 @@
 //! A panic or a lost commit in one person's step concerns only that person.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::future::pending;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
@@ -89,7 +88,7 @@ enum End {
 }
 
 /// Synchronises presence whenever this node is chosen.
-pub async fn run(setup: Setup) -> Infallible {
+pub async fn run(setup: Setup) -> ! {
     run_until(setup, pending()).await;
     pending().await
 }
@@ -192,7 +191,7 @@ impl<'s> Worker<'s> {
         for loaded in self.setup.records.load_all::<PersonRecord>(PREFIX) {
             match loaded {
                 Ok(loaded) => {
-                    let address: Arc<str> = loaded.key.strip_prefix(PREFIX).unwrap_or(&loaded.key).into();
+                    let address: Arc<str> = loaded.key.trim_prefix(PREFIX).into();
                     let member = Member::new(&address, loaded.value, loaded.version, loaded.owner == this_node);
                     self.people.insert(address, member);
                 }

@@ -1,6 +1,5 @@
 //! Runs a trunk without a gateway, for programs that provide the store, the lease and the way to other nodes themselves.
 
-use std::convert::Infallible;
 use std::future::pending;
 use std::io;
 use std::sync::Arc;
@@ -144,7 +143,7 @@ impl Drop for Running {
 }
 
 /// Handles the calls whose records belong to this node. Must run in a `LocalSet`.
-pub async fn run(setup: Setup) -> Infallible {
+pub async fn run(setup: Setup) -> ! {
     let (mut accepted, mut requests) = (setup.accepted.lock().await, setup.requests.lock().await);
     let (jobs, mut queued) = mpsc::channel(REQUESTS_MAX);
     let bridge = Arc::new(Bridge { name: setup.name.clone(), jobs, cluster: Mutex::default() });

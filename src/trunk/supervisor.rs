@@ -1,6 +1,5 @@
 //! The supervisor of a node's call actors. A crash costs one call a restart from its record.
 
-use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -57,7 +56,7 @@ impl Trunk {
 
     /// A start fails while the call's last actor is still exiting. It is tried again: unlike a session, a call may get no
     /// further message that would start it.
-    async fn start_requested(&self) -> Infallible {
+    async fn start_requested(&self) -> ! {
         loop {
             let mut requested = std::mem::take(&mut *self.to_start.lock());
             requested.retain(|id| {

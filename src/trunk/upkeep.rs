@@ -1,6 +1,5 @@
 //! The trunk's work that belongs to no call: probes, and reactions to changes in the cluster.
 
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +24,7 @@ const REMOTE_IDLE_MAX: Duration = Duration::from_secs(60);
 
 impl Trunk {
     /// Runs as long as the node does. Can be restarted at any time.
-    pub async fn keep_up(self: Arc<Self>) -> Infallible {
+    pub async fn keep_up(self: Arc<Self>) -> ! {
         let mut notices = self.node.records.store().watch();
         if let Some(peers) = &self.node.peers {
             tasks::spawn("trunk entered", serving_nodes::enter(self.node.records.clone(), peers.own_name()));
@@ -47,7 +46,7 @@ impl Trunk {
                         }
                         Some(_) => {}
                         // The store has stopped, and the node with it.
-                        None => return pending().await,
+                        None => pending::<!>().await,
                     }
                     continue;
                 }

@@ -1,6 +1,5 @@
 //! The contacts file of a node: read again after each change, and sent to the other nodes.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -109,7 +108,7 @@ impl Contacts {
     }
 
     /// The setting is gone, and with it the people of the file.
-    async fn withdraw(&self) -> Infallible {
+    async fn withdraw(&self) -> ! {
         while let Err(error) = self.list.withdraw_contacts().await {
             warn!(reason = %error, "the people of the former contacts file are not removed yet");
             tokio::time::sleep(RETRY).await;
@@ -117,9 +116,9 @@ impl Contacts {
         std::future::pending().await
     }
 
-    pub async fn follow(self: Arc<Self>) -> Infallible {
+    pub async fn follow(self: Arc<Self>) -> ! {
         if self.list.config.users.contacts_file.is_none() {
-            return self.withdraw().await;
+            self.withdraw().await;
         }
         let period = Duration::from_secs(self.list.config.users.reload_s.into());
         // In any case: a file that is missing from the beginning does not change. Its faults are reported by then.

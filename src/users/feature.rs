@@ -1,7 +1,6 @@
 //! The users of a running node: the tasks that read their sources, and the list with which they sign in.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -160,10 +159,10 @@ impl Users {
         }
     }
 
-    async fn follow_file(self: Arc<Self>) -> Infallible {
+    async fn follow_file(self: Arc<Self>) -> ! {
         let period = Duration::from_secs(self.config.users.reload_s.into());
         if period.is_zero() {
-            return pending().await;
+            pending::<!>().await;
         }
         loop {
             sleep(period).await;

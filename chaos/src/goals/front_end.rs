@@ -9,9 +9,9 @@ use lyncpin::client::{FrontEnd, FrontEndOptions, Io, Secure};
 use lyncpin_cluster::peer::crypto_provider;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use tokio_rustls::rustls::{ServerConfig, crypto};
 
 use crate::live::page::PageWay;
 

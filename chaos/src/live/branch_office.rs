@@ -150,7 +150,8 @@ impl BranchOffice {
     }
 
     fn pairs(&self) -> impl Iterator<Item = (Kept, &RccUser, &RccUser)> {
-        self.users[..2 * BRANCH_CALLS].chunks_exact(2).enumerate().map(|(n, pair)| (Kept::of(n), &pair[0], &pair[1]))
+        let (pairs, _) = self.users[..2 * BRANCH_CALLS].as_chunks();
+        pairs.iter().enumerate().map(|(n, [caller, callee])| (Kept::of(n), caller, callee))
     }
 
     /// Makes the twenty calls.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use lyncpin_cluster::peer::crypto_provider;
 use lyncpin_cluster::peer::node_name;
 use lyncpin_cluster::wire::{self, Hello, Kind};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -87,14 +88,15 @@ impl Intruders {
         for certificate in CertificateDer::pem_file_iter(folder.join("voters-ca.pem")).map_err(|e| other(e.into()))? {
             roots.add(certificate.map_err(|e| other(e.into()))?).map_err(|e| other(e.into()))?;
         }
-        let bare = ClientConfig::builder().with_root_certificates(roots.clone()).with_no_client_auth();
+        let builder = ClientConfig::builder_with_provider(crypto_provider()).with_safe_default_protocol_versions();
+        let builder = builder.map_err(|e| other(e.into()))?.with_root_certificates(roots);
+        let bare = builder.clone().with_no_client_auth();
         let with = |name: &str| {
             let chain =
                 CertificateDer::pem_file_iter(folder.join(format!("{name}.pem"))).map_err(|e| other(e.into()))?;
             let chain: Vec<_> = chain.collect::<Result<_, _>>().map_err(|e| other(e.into()))?;
             let key = PrivateKeyDer::from_pem_file(folder.join(format!("{name}.key"))).map_err(|e| other(e.into()))?;
-            let config =
-                ClientConfig::builder().with_root_certificates(roots.clone()).with_client_auth_cert(chain, key);
+            let config = builder.clone().with_client_auth_cert(chain, key);
             config.map(Arc::new).map_err(|e| other(e.into()))
         };
         let (strangers, witness) = (with("strangers-1")?, with(&format!("voters-{WITNESS}"))?);

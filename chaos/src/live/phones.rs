@@ -235,8 +235,8 @@ impl Phones {
         delays: &mut Delays,
     ) -> Result<(), LiveError> {
         let mut calls = JoinSet::new();
-        for pair in users.chunks_exact(2) {
-            calls.spawn(one_call(pair[0].clone(), pair[1].clone()));
+        for [caller, callee] in users.as_chunks().0 {
+            calls.spawn(one_call(caller.clone(), callee.clone()));
         }
         while let Some(done) = calls.join_next().await {
             match (done.map_err(std::io::Error::other)?, asterisk) {

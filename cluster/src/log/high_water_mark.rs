@@ -73,7 +73,7 @@ impl HighWaterMark {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
         let mut slots = Vec::new();
         (&file).take(2 * SLOT_BYTES as u64).read_to_end(&mut slots)?;
-        match slots.chunks_exact(SLOT_BYTES).filter_map(decode).max_by_key(|(turn, _)| *turn) {
+        match slots.as_chunks().0.iter().filter_map(decode).max_by_key(|(turn, _)| *turn) {
             Some((turn, now)) => {
                 Ok(Self(Mutex::new(State { file, turn, now, next_sync: Instant::now() + SYNC_EVERY })))
             }
@@ -170,7 +170,7 @@ fn encode(turn: u64, acknowledged: AcknowledgedState) -> [u8; SLOT_BYTES] {
     slot
 }
 
-fn decode(slot: &[u8]) -> Option<(u64, AcknowledgedState)> {
+fn decode(slot: &[u8; SLOT_BYTES]) -> Option<(u64, AcknowledgedState)> {
     let (body, sum) = slot.split_at_checked(SLOT_BYTES - 4)?;
     if body[0] != VERSION || crc32fast::hash(body).to_be_bytes() != sum {
         return None;

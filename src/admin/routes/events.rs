@@ -1,6 +1,5 @@
 //! `GET /api/v1/events`: sends the journal as server-sent events.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::Extension;
@@ -73,7 +72,7 @@ async fn events(
     let last = headers.get(LAST_EVENT_ID).and_then(|id| id.to_str().ok());
     let node = state.backend().node();
     match state.journal.read(last, &Event::Hello { node: node.name, version: node.version }) {
-        Ok(stream) => event_stream(Body::from_stream(stream.map(Ok::<_, Infallible>)), open),
+        Ok(stream) => event_stream(Body::from_stream(stream.map(Ok::<_, !>)), open),
         Err(error) => full(problem(StatusCode::SERVICE_UNAVAILABLE, error.to_string())),
     }
 }

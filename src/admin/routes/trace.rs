@@ -1,6 +1,5 @@
 //! `POST /api/v1/trace`: the messages of one user as they are sent and received, one JSON object per line.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use axum::Extension;
@@ -80,7 +79,7 @@ async fn begin(
     }
 }
 
-async fn next(mut tracing: Tracing) -> Option<(Result<Bytes, Infallible>, Tracing)> {
+async fn next(mut tracing: Tracing) -> Option<(Result<Bytes, !>, Tracing)> {
     let line = match timeout(SILENCE_MAX, tracing.next()).await {
         Ok(line) => {
             // Err: never, every field can be written.

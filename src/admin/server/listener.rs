@@ -1,6 +1,5 @@
 //! Serves the HTTP connections of one listener. Its limits apply to every route of the admin API and the phone page.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
@@ -133,7 +132,7 @@ impl Client {
         }
     }
 
-    async fn respond(self: Arc<Self>, request: Request<Incoming>) -> Result<Response, Infallible> {
+    async fn respond(self: Arc<Self>, request: Request<Incoming>) -> Result<Response, !> {
         let connection = &self.admitted.connection;
         let in_progress = InProgress::at(connection.clone());
         let is_surplus = *connection.standing().borrow() != Standing::Served;

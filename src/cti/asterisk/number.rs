@@ -49,7 +49,7 @@ pub fn is_feature_code(number: &str) -> bool {
 
 /// Whether the number is as short as an emergency number, also behind a plus or the code for an outside line.
 pub fn is_short(number: &str) -> bool {
-    number.strip_prefix(['+', '0', '9']).unwrap_or(number).len() <= EMERGENCY_DIGITS_MAX
+    number.trim_prefix(['+', '0', '9']).len() <= EMERGENCY_DIGITS_MAX
 }
 
 #[cfg(test)]

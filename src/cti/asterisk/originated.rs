@@ -35,12 +35,12 @@ impl<'a> Purpose<'a> {
         Some(if id.ends_with(SECOND_HALF) || id.starts_with(BRIEF) {
             Self::Other
         } else if let Some(replaced) = id.strip_prefix(REPLACEMENT) {
-            let replaced = replaced.strip_suffix(END).unwrap_or(replaced);
+            let replaced = replaced.trim_suffix(END);
             // Release 0.3.0 has repeated the prefix for each replacement.
             let is_second = replaced.ends_with(END) && !replaced.starts_with(REPLACEMENT);
-            Self::Replaces(if is_second { id.strip_suffix(END).unwrap_or(id) } else { replaced })
+            Self::Replaces(if is_second { id.trim_suffix(END) } else { replaced })
         } else if let Some(held) = id.strip_prefix(HOLD) {
-            Self::Holds(held.strip_suffix(END).unwrap_or(held))
+            Self::Holds(held.trim_suffix(END))
         } else if id.starts_with(JOIN) {
             Self::Joins
         } else {

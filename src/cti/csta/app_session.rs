@@ -237,7 +237,7 @@ fn seconds(element: Element<'_, '_>, name: &str) -> u32 {
 fn cut(element: Element<'_, '_>) -> String {
     let mut text = element.token().into_owned();
     if text.len() > REASON_BYTES_MAX {
-        let end = (0..=REASON_BYTES_MAX).rev().find(|at| text.is_char_boundary(*at)).unwrap_or(0);
+        let end = text.floor_char_boundary(REASON_BYTES_MAX);
         text.truncate(end);
     }
     text

@@ -151,7 +151,7 @@ fn table(bytes: &[u8]) -> Result<Table, AccountsError> {
     let text = Text::of(bytes)?;
     // Excel writes semicolons or tabs in some countries.
     let header = text.text.lines().next().unwrap_or_default();
-    let delimiter = [b';', b'\t'].into_iter().find(|mark| header.contains(char::from(*mark))).unwrap_or(b',');
+    let delimiter = b";\t".iter().copied().find(|mark| header.contains(char::from(*mark))).unwrap_or(b',');
     let mut reader =
         csv::ReaderBuilder::new().delimiter(delimiter).trim(csv::Trim::Headers).from_reader(text.text.as_bytes());
     let mut table = Table::new();

@@ -63,7 +63,7 @@ impl EventReader {
                 self.data.push(b'\n');
             }
             let value = line.get(end + 1..).unwrap_or_default();
-            self.data.extend_from_slice(value.strip_prefix(b" ").unwrap_or(value));
+            self.data.extend_from_slice(value.trim_prefix(b" "));
         }
         None
     }

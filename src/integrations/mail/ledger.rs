@@ -3,7 +3,6 @@
 //! A record holds it, so that the other node repeats nothing. A file holds it too, because the most important mail is
 //! sent without a quorum. The copy with the later mail counts.
 
-use std::convert::Infallible;
 use std::path::PathBuf;
 
 use lyncpin_admin::Finding;
@@ -87,7 +86,7 @@ impl Ledger {
         } else if has_quorum {
             let replace = |stored: Option<&Reported>| {
                 let is_older = stored.is_none_or(|stored| stored.last_ms() < self.reported.last_ms());
-                Ok::<_, Infallible>(if is_older { Edit::Put(self.reported.clone()) } else { Edit::Keep })
+                Ok::<_, !>(if is_older { Edit::Put(self.reported.clone()) } else { Edit::Keep })
             };
             if let Err(error) = records.edit(KEY, replace).await {
                 debug!(reason = %error, "the last alert is not stored yet");

@@ -4,7 +4,6 @@
 //! mail, so a failover in between repeats it, and never loses it.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -134,7 +133,7 @@ impl Mail {
         .await
     }
 
-    async fn remove_address(&self, call_back: &CallBack, address: &str) -> Result<(), EditError<Infallible>> {
+    async fn remove_address(&self, call_back: &CallBack, address: &str) -> Result<(), EditError<!>> {
         let remove = |stored: Option<&CallBack>| {
             let Some(mut next) = stored.cloned() else { return Ok(Edit::Keep) };
             if let Some(message) = &mut next.message {

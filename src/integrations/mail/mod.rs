@@ -12,7 +12,6 @@ mod messages;
 pub mod routes;
 mod smtp;
 
-use std::convert::Infallible;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::Weak;
@@ -88,7 +87,7 @@ impl Mail {
     }
 }
 
-async fn follow(mailer: &Mailer, node: &Node, backend: &dyn Backend, mut ledger: Ledger) -> Infallible {
+async fn follow(mailer: &Mailer, node: &Node, backend: &dyn Backend, mut ledger: Ledger) -> ! {
     let has_quorum = || node.may_act() && !node.serves_alone;
     let mut debounce = Debounce::new(mailer.settings.delay_s);
     let mut quorum_seen_at = Instant::now();

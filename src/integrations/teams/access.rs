@@ -1,7 +1,6 @@
 //! Keeps a valid token for Graph.
 
 use std::cell::RefCell;
-use std::convert::Infallible;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -33,7 +32,7 @@ impl Access {
         self.renewal.notify_one();
     }
 
-    pub async fn keep(&self, client: &GraphClient, node: &Node, health: &Health) -> Infallible {
+    pub async fn keep(&self, client: &GraphClient, node: &Node, health: &Health) -> ! {
         // Each is counted in a row.
         let mut failures = 0;
         let mut early_renewals = 0;

@@ -10,7 +10,6 @@ pub mod metrics;
 mod records;
 mod sender;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -82,7 +81,7 @@ impl Teams {
         Some(("teams", seconds_until(certificate.not_after_unix_s)))
     }
 
-    async fn run(self: Arc<Self>) -> Infallible {
+    async fn run(self: Arc<Self>) -> ! {
         let access = Access::default();
         let health = Health::default();
         let client = GraphClient::new(&self.settings).behind(self.node.gate());
@@ -104,7 +103,7 @@ impl Teams {
         access.token().is_some() && (is_well || is_needed())
     }
 
-    async fn report(&self, health: &Health) -> Infallible {
+    async fn report(&self, health: &Health) -> ! {
         loop {
             sleep(REPORT_INTERVAL).await;
             if !ROSTER.is_chosen(&self.node.records) {

@@ -1,7 +1,6 @@
 //! The records with which another node continues.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_node::store::job::Roster;
@@ -41,9 +40,9 @@ pub(super) fn paused_until(records: &Records) -> Moment {
     records.load::<Pause>(PAUSE).ok().flatten().map(|pause| pause.value.until).unwrap_or_default()
 }
 
-pub(super) async fn save(records: &Records, batch: &Batch) -> Result<(), EditError<Infallible>> {
+pub(super) async fn save(records: &Records, batch: &Batch) -> Result<(), EditError<!>> {
     if let Some(until) = batch.paused_until {
-        records.edit::<Pause, Infallible>(PAUSE, |_| Ok(Edit::Put(Pause { until }))).await?;
+        records.edit::<Pause, !>(PAUSE, |_| Ok(Edit::Put(Pause { until }))).await?;
     }
     let marks: BTreeMap<Arc<str>, Option<&Mark>> =
         batch.marks.iter().map(|(id, mark)| (format!("{MARKS}{id}").into(), mark.as_ref())).collect();

@@ -1,6 +1,5 @@
 //! Which node sends, and what a node without receivers does.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use lyncpin_node::clock::Clock;
@@ -20,7 +19,7 @@ pub(super) const ROSTER: Roster<{ RecordType::WebhookSeat as u8 }> =
     Roster { prefix: RecordType::WebhookSeat.prefix() };
 const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
 
-pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, network: &dyn Network) -> Infallible {
+pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, network: &dyn Network) -> ! {
     let seat = records.node_of(records.incarnation()).unwrap_or_default();
     if settings.receivers.is_empty() {
         loop {

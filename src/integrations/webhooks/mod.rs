@@ -15,7 +15,6 @@ mod status;
 mod tests;
 mod view;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
@@ -52,7 +51,7 @@ impl Webhooks {
         Self { node: node.clone(), settings, endpoints }
     }
 
-    async fn run(self: Arc<Self>) -> Infallible {
+    async fn run(self: Arc<Self>) -> ! {
         job::run(&self.settings, &self.node.records, self.node.clock, &*self).await
     }
 }

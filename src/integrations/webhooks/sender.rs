@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
@@ -58,7 +57,7 @@ impl<'a> Sender<'a> {
         Self { receivers, records, clock, network, queues, pushed: Notify::new(), unsaved: RefCell::default() }
     }
 
-    pub async fn run(&self) -> Infallible {
+    pub async fn run(&self) -> ! {
         info!("this node sends the webhooks");
         let mut changes = self.records.follow(OUTBOX);
         let mut known = BTreeSet::new();
@@ -125,7 +124,7 @@ impl<'a> Sender<'a> {
         self.pushed.notify_one();
     }
 
-    async fn send(&self) -> Infallible {
+    async fn send(&self) -> ! {
         let mut in_flight = FuturesUnordered::new();
         loop {
             for (at, queue) in self.queues.iter().enumerate() {
@@ -154,7 +153,7 @@ impl<'a> Sender<'a> {
         queue.borrow_mut().finish(&event, &attempt, self.clock.now());
     }
 
-    async fn save(&self) -> Infallible {
+    async fn save(&self) -> ! {
         loop {
             sleep(TICK).await;
             // Reports first: a takeover may count a dropped event twice, but does not hide it.

@@ -1,7 +1,5 @@
 //! The record of a receiver. The sending node writes it, and every node shows it.
 
-use std::convert::Infallible;
-
 use lyncpin_admin::TroubleView;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
@@ -19,7 +17,7 @@ const PREFIX: &str = RecordType::WebhookReceiver.prefix();
 /// A dropped call is an alert for this long.
 const DROP_ALERT_MS: u64 = 3_600_000;
 
-pub(super) type Stored = Result<(), EditError<Infallible>>;
+pub(super) type Stored = Result<(), EditError<!>>;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -57,7 +55,7 @@ impl Status {
     pub async fn retain(records: &Records, receivers: &[WebhookReceiver]) -> Stored {
         for record in records.store().scan(PREFIX) {
             if !receivers.iter().any(|receiver| key_of(receiver) == *record.key) {
-                records.edit(&record.key, |_: Option<&Self>| Ok::<_, Infallible>(Edit::Remove)).await?;
+                records.edit(&record.key, |_: Option<&Self>| Ok::<_, !>(Edit::Remove)).await?;
             }
         }
         Ok(())

@@ -1,6 +1,5 @@
 //! The HTTP side: connections, and the stream of messages.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -26,7 +25,7 @@ const BODY_BYTES_MAX: usize = 1024 * 1024;
 /// Interval of comments in a stream without messages.
 const PING: Duration = Duration::from_secs(5);
 
-type Body = UnsyncBoxBody<Bytes, Infallible>;
+type Body = UnsyncBoxBody<Bytes, !>;
 
 impl Centre {
     /// Serves one of the servers' addresses.
@@ -51,7 +50,7 @@ impl Centre {
         let _ = stream.set_nodelay(true);
         let service = service_fn(|request| {
             let centre = self.clone();
-            async move { Ok::<_, Infallible>(centre.respond(at, peer, request).await) }
+            async move { Ok::<_, !>(centre.respond(at, peer, request).await) }
         });
         // Err: the client has closed the connection.
         let _ = Builder::new().serve_connection(TokioIo::new(stream), service).await;
@@ -109,7 +108,7 @@ impl Centre {
     }
 }
 
-fn frame(text: String) -> Result<Frame<Bytes>, Infallible> {
+fn frame(text: String) -> Result<Frame<Bytes>, !> {
     Ok(Frame::data(text.into()))
 }
 

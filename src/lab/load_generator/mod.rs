@@ -225,9 +225,9 @@ impl LoadGenerator {
         let talking = self.calls_at_pbx().await?;
         let pairs = self.members.len() / 2;
         let apart = (pairs / calls.max(1)).max(1);
-        let chosen = self.members.chunks_exact(2).step_by(apart).take(calls);
+        let chosen = self.members.as_chunks::<2>().0.iter().step_by(apart).take(calls);
         let free = chosen.filter(|two| two.iter().all(|member| !talking.contains_key(&member.device)));
-        stream::iter(free).for_each_concurrent(OPEN_MAX, |two| self.place_call(&two[0], &two[1])).await;
+        stream::iter(free).for_each_concurrent(OPEN_MAX, |[caller, callee]| self.place_call(caller, callee)).await;
         Ok(())
     }
 

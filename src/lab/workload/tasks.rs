@@ -78,9 +78,9 @@ impl Workload {
         let mut next = |count: usize| rest.by_ref().take(count).collect::<Vec<_>>();
         let (asking, callers, called) = (next(mix.asking), next(mix.callers), next(mix.called));
         let (talkers, churners, switchers) = (next(mix.talkers), next(mix.churners), next(mix.switchers));
-        for pair in talkers.chunks_exact(2) {
+        for [caller, callee] in talkers.as_chunks().0 {
             // A recorder of the messages has the failure.
-            let _ = talk(&pair[0], &pair[1], PATIENCE).await;
+            let _ = talk(caller, callee, PATIENCE).await;
         }
         let rng = |task: u64, n: usize| Rng::new(seed ^ (task + n as u64));
         for (n, user) in asking.into_iter().enumerate() {

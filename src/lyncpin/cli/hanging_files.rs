@@ -1,6 +1,5 @@
 //! The start and the exit of a machine's service while a file hangs.
 
-use std::convert::Infallible;
 use std::io::{self, Write};
 use std::process::ExitCode;
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
@@ -47,7 +46,7 @@ pub(super) fn read_at_start<T>(err: &mut impl Write, read: impl Fn() -> Result<T
 /// Ends the process, unless it is dropped in time. A runtime that ends waits for its blocking threads, and one of them
 /// may hang in a file.
 pub(super) struct ExitDeadline {
-    _cancel: SyncSender<Infallible>,
+    _cancel: SyncSender<!>,
 }
 
 impl ExitDeadline {

@@ -1,6 +1,5 @@
 //! Notifies systemd that the service is ready, running or stopping (`sd_notify(3)`).
 
-use std::convert::Infallible;
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::time::Duration;
@@ -60,7 +59,7 @@ pub fn stopping() {
 }
 
 /// Shows how many sessions are left. While they become fewer, systemd waits beyond its `TimeoutStopSec`.
-pub async fn while_users_move(sessions: impl Fn() -> usize) -> Infallible {
+pub async fn while_users_move(sessions: impl Fn() -> usize) -> ! {
     loop {
         let before = sessions();
         tokio::time::sleep(PROGRESS_INTERVAL).await;

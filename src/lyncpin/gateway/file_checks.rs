@@ -1,6 +1,5 @@
 //! Checks a machine's files and its data folder at intervals, so that the status need not touch them.
 
-use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,7 +51,7 @@ impl FileChecks {
         Self { data_dir, is_voter: !config.cluster.voter.is_empty(), dispensable, alerts }
     }
 
-    pub async fn run(self) -> Infallible {
+    pub async fn run(self) -> ! {
         loop {
             let this = self.clone();
             run_blocking(move || this.check()).await;

@@ -1,7 +1,6 @@
 //! This node's history, and the child that follows sessions and other nodes for it.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,7 +24,7 @@ pub(super) fn open(config: &Config, has_files: bool) -> History {
     history
 }
 
-pub(super) async fn follow(node: Arc<Node>) -> Infallible {
+pub(super) async fn follow(node: Arc<Node>) -> ! {
     let mut others = Others::default();
     loop {
         node.history.sample(node.routes.sessions_count());

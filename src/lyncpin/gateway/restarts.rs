@@ -1,6 +1,5 @@
 //! Unplanned restarts of this node, and their cause. Only its history outlasts them, so they are counted there.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -35,7 +34,7 @@ pub(super) fn start_entry() -> Entry {
     Entry { reason: reason.to_owned(), ..Entry::new(Kind::Node, says) }
 }
 
-pub(super) async fn report((node, alerts): (Arc<Node>, Arc<Alerts>)) -> Infallible {
+pub(super) async fn report((node, alerts): (Arc<Node>, Arc<Alerts>)) -> ! {
     let query = Query { kinds: vec![Kind::Node], since_ms: wall_ms().saturating_sub(WINDOW_MS), ..Query::default() };
     // Err: the history cannot be read, which the status reports.
     let entries = spawn_blocking(move || node.history.select(&query).unwrap_or_default()).await.unwrap_or_default();
@@ -87,7 +86,7 @@ impl Stalls {
         Self { ticked_at: Instant::now(), last: None }
     }
 
-    pub async fn watch(&mut self) -> Infallible {
+    pub async fn watch(&mut self) -> ! {
         loop {
             polls::pause(TICK).await;
             self.tick();

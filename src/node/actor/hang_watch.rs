@@ -2,7 +2,6 @@
 //!
 //! A busy thread does not hang. Its probe overtakes the queue of its actors, and the kernel shows it as runnable.
 
-use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::RecvTimeoutError;
@@ -24,7 +23,7 @@ const SILENT_LOOKS_MAX: u32 = 120;
 
 /// Watches until it is dropped.
 pub struct HangWatch {
-    _stop: mpsc::SyncSender<Infallible>,
+    _stop: mpsc::SyncSender<!>,
 }
 
 struct Watched {

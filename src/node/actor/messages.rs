@@ -1,6 +1,5 @@
 //! Messages to and between session actors and link actors.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use actix::{Message, MessageResponse, Recipient};
@@ -53,7 +52,7 @@ pub struct Prepare {
     pub session: SessionId,
     pub device: String,
     /// Dropped when the phone has a monitor and a snapshot, or is refused, or if the phone system is not asked.
-    pub pending: mpsc::Sender<Infallible>,
+    pub pending: mpsc::Sender<!>,
 }
 
 /// Node → link: follow these phones for sessions that do not run here. Must be repeated every few seconds.
@@ -63,7 +62,7 @@ pub(crate) struct Follow {
     pub purpose: Purpose,
     pub phones: Vec<Phone>,
     /// Dropped when the phone system has answered for all of them.
-    pub pending: Option<mpsc::Sender<Infallible>>,
+    pub pending: Option<mpsc::Sender<!>>,
 }
 
 /// Node → link: the state of each of these devices. `None`: the link has no monitor for it, and needs none.

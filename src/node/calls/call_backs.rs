@@ -5,7 +5,6 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_proto::config::front_desk::EVERYONE;
@@ -182,7 +181,7 @@ impl CallFeed {
     }
 
     /// Applies the privacy setting and the owners' limits to the stored call-backs.
-    pub(super) async fn tidy_call_backs(self: &Arc<Self>) -> Result<(), EditError<Infallible>> {
+    pub(super) async fn tidy_call_backs(self: &Arc<Self>) -> Result<(), EditError<!>> {
         let feed = self.clone();
         let untidy = runtime::run_blocking(move || feed.untidy_call_backs()).await;
         let decide = |key: &str, stored: Option<&CallBack>| {

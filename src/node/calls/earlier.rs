@@ -4,7 +4,6 @@
 //! the site's rule for privacy keeps none of them, or when the phone has `RECORDS_MAX` newer records.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_proto::id::Moment;
@@ -67,7 +66,7 @@ impl CallFeed {
     }
 
     /// Applies the limits, and the site's rule for privacy.
-    pub(super) async fn tidy_earlier(self: &Arc<Self>) -> Result<(), EditError<Infallible>> {
+    pub(super) async fn tidy_earlier(self: &Arc<Self>) -> Result<(), EditError<!>> {
         let feed = self.clone();
         let (untidy, surplus) = runtime::run_blocking(move || feed.untidy_earlier()).await;
         let decide = |key: &str, stored: Option<&EarlierCalls>| {

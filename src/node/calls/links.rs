@@ -1,7 +1,6 @@
 //! The links whose drivers see whole calls, and which calls each of them has.
 
 use std::collections::{BTreeMap, HashMap};
-use std::convert::Infallible;
 use std::time::Duration;
 
 use lyncpin_proto::config::Config;
@@ -104,9 +103,9 @@ impl CallFeed {
 
     /// Keeps this node's seat, and forgets ended calls.
     #[doc(hidden)]
-    pub async fn keep_seat(&self) -> Infallible {
+    pub async fn keep_seat(&self) -> ! {
         if self.links.systems.is_empty() {
-            return std::future::pending().await;
+            std::future::pending::<!>().await;
         }
         loop {
             ROSTER.stand(&self.records, true).await;

@@ -1,7 +1,6 @@
 //! Runs the timers of the stored calls that monitors report, and turns their verdicts into call-backs.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -133,7 +132,7 @@ impl CallFeed {
     }
 
     #[doc(hidden)]
-    pub async fn check_calls(&self, links: &Links) -> Infallible {
+    pub async fn check_calls(&self, links: &Links) -> ! {
         let mut up_since = UpSince::new();
         while self.is_recording() || !self.monitored.timers.lock().is_empty() {
             polls::pause(CHECK_INTERVAL).await;
@@ -193,9 +192,8 @@ impl CallFeed {
                 Verdict::Lost { call, .. } => &call.key,
                 Verdict::Reached { key, .. } => key,
             };
-            let revise = |stored: Option<&CallBack>| {
-                Ok::<_, Infallible>(self.revised(stored, verdict).map_or(Edit::Keep, Edit::Put))
-            };
+            let revise =
+                |stored: Option<&CallBack>| Ok::<_, !>(self.revised(stored, verdict).map_or(Edit::Keep, Edit::Put));
             if let Err(error) = self.records.edit(&format!("{CALL_BACKS}{key}"), revise).await {
                 warn!(reason = %error, "the call-back of a call that has rung again cannot be corrected");
             }

@@ -2,7 +2,6 @@
 //! node looks at its own links.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,7 +32,7 @@ struct Upkeep {
 
 impl CallFeed {
     #[doc(hidden)]
-    pub async fn keep_up(self: &Arc<Self>, has_call: HasCall) -> Infallible {
+    pub async fn keep_up(self: &Arc<Self>, has_call: HasCall) -> ! {
         let mut upkeep = Upkeep::default();
         let mut tidy_at = Moment::default();
         loop {

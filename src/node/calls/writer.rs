@@ -1,7 +1,6 @@
 //! Writes the reports of this node's links to the journals. A link never waits for it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
@@ -149,7 +148,7 @@ impl CallFeed {
     }
 
     #[doc(hidden)]
-    pub async fn write_reports(&self) -> Infallible {
+    pub async fn write_reports(&self) -> ! {
         loop {
             // They stay in the queue until they are written, because this task may be aborted.
             let next: Vec<KeyedUpdate> = self.queue.updates.lock().iter().take(AT_ONCE).cloned().collect();

@@ -5,7 +5,6 @@
 //!
 //! If every node can do a job, all members are its candidates. Otherwise a [`Roster`] lists them.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -67,7 +66,7 @@ impl<const KIND: u8> Roster<KIND> {
 
     /// Runs `work` whenever this node is the chosen one, and drops it when it no longer is. The node is a candidate
     /// while `is_fit` returns true.
-    pub async fn while_chosen(self, records: &Records, is_fit: impl Fn() -> bool, work: impl AsyncFn()) -> Infallible {
+    pub async fn while_chosen(self, records: &Records, is_fit: impl Fn() -> bool, work: impl AsyncFn()) -> ! {
         loop {
             if self.stand(records, is_fit()).await {
                 let until_replaced = async {
@@ -100,7 +99,7 @@ impl<const KIND: u8> Roster<KIND> {
     }
 
     /// Takes a seat, unless a member holds it.
-    pub async fn enter(self, records: &Records, seat: &str) -> Result<(), EditError<Infallible>> {
+    pub async fn enter(self, records: &Records, seat: &str) -> Result<(), EditError<!>> {
         let local_seat = Seat::<KIND> { incarnation: records.incarnation().0 };
         let is_held = |seat: &Seat<KIND>| records.node_of(super::Incarnation(seat.incarnation)).is_some();
         let take = |seat: Option<&Seat<KIND>>| {
@@ -110,7 +109,7 @@ impl<const KIND: u8> Roster<KIND> {
     }
 
     /// Frees a seat, if this node holds it.
-    pub async fn leave(self, records: &Records, seat: &str) -> Result<(), EditError<Infallible>> {
+    pub async fn leave(self, records: &Records, seat: &str) -> Result<(), EditError<!>> {
         let local_seat = Seat::<KIND> { incarnation: records.incarnation().0 };
         let free = |seat: Option<&Seat<KIND>>| Ok(if seat == Some(&local_seat) { Edit::Remove } else { Edit::Keep });
         records.edit(&format!("{}{seat}", self.prefix), free).await

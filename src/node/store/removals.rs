@@ -4,7 +4,6 @@
 //! backup contains these records too. So a right was removed after a backup if the store has a later time than the file.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_proto::machine::transaction::fingerprint;
@@ -59,7 +58,7 @@ impl Records {
     /// Call it before the rights are removed. If the removal then fails, the note is harmless: a restore leaves present
     /// rights alone.
     #[doc(hidden)]
-    pub async fn note_removed(&self, rights: &[String], now_ms: u64) -> Result<(), EditError<Infallible>> {
+    pub async fn note_removed(&self, rights: &[String], now_ms: u64) -> Result<(), EditError<!>> {
         let removals = Removals(rights.iter().map(|right| (fingerprint(right.as_bytes()), now_ms)).collect());
         // The clock of another node may be ahead.
         self.write_removals(&removals, |stored, now_ms| now_ms.max(stored.saturating_add(1))).await
@@ -67,12 +66,12 @@ impl Records {
 
     /// Adds those of a backup, for the case that an older backup is restored after it.
     #[doc(hidden)]
-    pub async fn add_removals(&self, removals: &Removals) -> Result<(), EditError<Infallible>> {
+    pub async fn add_removals(&self, removals: &Removals) -> Result<(), EditError<!>> {
         self.write_removals(removals, u64::max).await
     }
 
     /// `later`: the time to store, from the stored one and the new one.
-    async fn write_removals(&self, new: &Removals, later: fn(u64, u64) -> u64) -> Result<(), EditError<Infallible>> {
+    async fn write_removals(&self, new: &Removals, later: fn(u64, u64) -> u64) -> Result<(), EditError<!>> {
         let mut by_key: BTreeMap<Arc<str>, Vec<(u64, u64)>> = BTreeMap::new();
         for (hash, at_ms) in &new.0 {
             by_key.entry(key_of(*hash)).or_default().push((*hash, *at_ms));

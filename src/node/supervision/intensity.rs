@@ -29,9 +29,7 @@ impl Window {
     /// Counts a restart. Returns its number within the period, from 1. `None`: this is one restart too many.
     pub fn admit(&mut self, now: Instant, intensity: Intensity) -> Option<u32> {
         let period = Duration::from_millis(intensity.period_ms);
-        while self.restarts.front().is_some_and(|at| now.duration_since(*at) > period) {
-            self.restarts.pop_front();
-        }
+        while self.restarts.pop_front_if(|at| now.duration_since(*at) > period).is_some() {}
         let nth = u32::try_from(self.restarts.len()).ok()?.checked_add(1)?;
         if nth > intensity.restarts_max {
             return None;

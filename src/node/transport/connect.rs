@@ -87,7 +87,7 @@ impl Connector {
         secure: bool,
         choose: impl FnOnce(Vec<SocketAddr>) -> Vec<SocketAddr>,
     ) -> io::Result<Stream> {
-        let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
+        let host = host.strip_circumfix('[', ']').unwrap_or(host);
         let engine = match (secure, &self.tls) {
             (false, _) => None,
             (true, Some(engine)) => Some(engine.as_ref()),

@@ -474,8 +474,8 @@ impl Acceptor {
         }
     }
 
-    async fn deliver(&self, accepted: Accepted) -> Result<(), mpsc::error::SendError<Accepted>> {
-        self.ready.send(accepted).await?;
+    async fn deliver(&self, accepted: Accepted) -> Result<(), mpsc::error::SendError<()>> {
+        self.ready.reserve().await?.send(accepted);
         self.admission.counters.count_accepted();
         Ok(())
     }

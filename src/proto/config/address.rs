@@ -297,7 +297,7 @@ impl FromStr for PeerName {
     type Err = Invalid;
 
     fn from_str(text: &str) -> Result<Self, Invalid> {
-        let name = text.strip_prefix("*.").unwrap_or(text);
+        let name = text.trim_prefix("*.");
         let is_name = is_host(name) && name.parse::<IpAddr>().is_err();
         if is_name || text == "*" { Ok(Self(text.to_ascii_lowercase())) } else { Err(Invalid) }
     }

@@ -36,7 +36,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             Problem::fault("form", "phone_page.callers_shown_to").allowed("mail addresses, SIP addresses, or \"all\"");
         found.push(problem.remedy("enter one such as \"alice@contoso.com\""));
     }
-    let is_number = |number: &String| number == EVERYONE || is_dialable(number.strip_prefix('+').unwrap_or(number));
+    let is_number = |number: &String| number == EVERYONE || is_dialable(number.trim_prefix('+'));
     if !config.later().phone_page.front_desk_numbers.iter().all(is_number) {
         let problem = Problem::fault("form", "phone_page.front_desk_numbers");
         let problem = problem.allowed("E.164 numbers or extensions without spaces, or \"all\"");

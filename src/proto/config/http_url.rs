@@ -55,7 +55,7 @@ impl HttpUrl {
     /// Path and query (RFC 9112 §3.2.1).
     pub fn target(&self) -> String {
         let rest = &self.text[self.origin_bytes..];
-        format!("/{}", rest.strip_prefix('/').unwrap_or(rest))
+        format!("/{}", rest.trim_prefix('/'))
     }
 }
 

@@ -49,7 +49,7 @@ impl FromStr for LdapAddress {
             "ldap" => (false, PORT),
             _ => return Err(Invalid),
         };
-        let rest = rest.strip_suffix('/').unwrap_or(rest);
+        let rest = rest.trim_suffix('/');
         let (host, port) = host_and_port(rest).or_else(|_| host_and_port(&format!("{rest}:{usual}")))?;
         // The LDAP library does not compare a certificate with an IPv6 address.
         if port == 0 || host.contains(':') { Err(Invalid) } else { Ok(Self { secure, host, port }) }

@@ -83,7 +83,7 @@ impl<'a> Tree<'a> {
         if let Some(at) = forbidden_character(text) {
             return Err(XmlError::Character { at });
         }
-        let document = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text).trim_ascii_start();
+        let document = text.trim_prefix(BYTE_ORDER_MARK).trim_ascii_start();
         Builder::new(document, text.len() - document.len()).build()
     }
 

@@ -1,7 +1,6 @@
 //! Domain accounts that sign in to the admin page and API: their groups give them a role.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -76,7 +75,7 @@ pub(super) async fn follow_groups(
     list: &UserList,
     accounts: &SiteAccounts,
     period: Duration,
-) -> Infallible {
+) -> ! {
     loop {
         if !list.reads_active_directory() {
             domain.iter().for_each(|domain| domain.sign_ins.forget_groups());
@@ -107,7 +106,7 @@ async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> 
         let keeps = |review: &Review| review.keeps(account, sign_in.began_ms, sign_in.password_set_ms);
         let role = match of_groups.person(account) {
             _ if sign_in.provided.is_some() => {
-                Some(previous).filter(|_| of_accounts.keeps_provided(account, sign_in.password_set_ms))
+                of_accounts.keeps_provided(account, sign_in.password_set_ms).then_some(previous)
             }
             _ if !keeps(&of_accounts) || !keeps(&of_groups) => None,
             Some(person) => domain.and_then(|domain| domain.role(&person.account)),

@@ -1,6 +1,5 @@
 //! Each node tests regularly that people could sign in there with their domain account.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -35,7 +34,7 @@ impl DomainProbe {
         ChildSpec::task("domain_probe", self, Self::run)
     }
 
-    async fn run(self) -> Infallible {
+    async fn run(self) -> ! {
         let period = Duration::from_secs(self.poll_s.min(EVERY_S).into());
         let mut has_failed = false;
         loop {

@@ -12,7 +12,6 @@ pub mod records;
 pub mod routes;
 pub(crate) mod standing;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -77,7 +76,7 @@ impl Accounts {
         Self { local, domain, review_interval, accepts_passwords, names, probe, users: users.clone() }
     }
 
-    async fn review(self: Arc<Self>) -> Infallible {
+    async fn review(self: Arc<Self>) -> ! {
         // Err: there is no quorum yet.
         while self.local.store_terms().await.is_err() {
             sleep(RETRY_DELAY).await;

@@ -1,7 +1,6 @@
 //! Restores the open call-backs that are missing here, without the people who have been removed since.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_node::actor::node::Node;
@@ -16,11 +15,7 @@ use super::people::SavedPeople;
 /// Records in one change.
 const BATCH: usize = 64;
 
-pub(super) async fn restore(
-    node: &Node,
-    saved: Vec<Record>,
-    people: &SavedPeople,
-) -> Result<Tally, EditError<Infallible>> {
+pub(super) async fn restore(node: &Node, saved: Vec<Record>, people: &SavedPeople) -> Result<Tally, EditError<!>> {
     let mut tally = Tally::default();
     for some in saved.chunks(BATCH) {
         let mut pending: BTreeMap<Arc<str>, CallBack> = BTreeMap::new();

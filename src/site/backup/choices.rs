@@ -1,7 +1,6 @@
 //! Restores the phones that people have chosen, their favourites, contacts and tokens, but not their sign-ins.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_node::actor::personal_phone::{PREFIX, key};
@@ -22,7 +21,7 @@ pub(super) async fn restore(
     saved: Vec<Record>,
     people: &SavedPeople,
     is_revoked: &IsRevoked,
-) -> Result<Tally, EditError<Infallible>> {
+) -> Result<Tally, EditError<!>> {
     let mut tally = Tally::default();
     for some in saved.chunks(BATCH) {
         let mut phones: BTreeMap<Arc<str>, PersonalPhone> = BTreeMap::new();

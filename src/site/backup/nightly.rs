@@ -1,6 +1,5 @@
 //! Writes a backup every night, and keeps the last ones. A night that the node has missed is made up for.
 
-use std::convert::Infallible;
 use std::fs::{self, DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
@@ -90,7 +89,7 @@ impl NightlyBackups {
         self.state.lock()
     }
 
-    pub(super) async fn run(self: Arc<Self>, node: &Node) -> Infallible {
+    pub(super) async fn run(self: Arc<Self>, node: &Node) -> ! {
         loop {
             let failure = self.write_if_due(node).await.err().map(|error| error.to_string());
             let previous = std::mem::replace(&mut self.state().failure, failure.clone());
@@ -139,7 +138,7 @@ impl NightlyBackups {
         for entry in fs::read_dir(&self.folder)? {
             let entry = entry?;
             let name = entry.file_name();
-            let time = name.to_str().and_then(|name| name.strip_prefix(&self.prefix)?.strip_suffix(EXTENSION));
+            let time = name.to_str().and_then(|name| name.strip_circumfix(&self.prefix, EXTENSION));
             if time.is_some_and(|time| time.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')) {
                 files.push((modified_ms(&entry.path())?, entry.path()));
             }

@@ -1,7 +1,6 @@
 //! Restores the register of people. It comes first, because accounts and records name its ids.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_node::store::site::{Edit, EditError};
@@ -118,10 +117,9 @@ impl SavedPeople {
         Edit::Put(restored)
     }
 
-    pub async fn restore(&self) -> Result<(), EditError<Infallible>> {
-        let decide = |key: &str, present: Option<&AddressRecord>| {
-            Ok::<_, Infallible>(self.decide(&self.address_records[key], present))
-        };
+    pub async fn restore(&self) -> Result<(), EditError<!>> {
+        let decide =
+            |key: &str, present: Option<&AddressRecord>| Ok::<_, !>(self.decide(&self.address_records[key], present));
         for some in Vec::from_iter(self.address_records.keys().cloned()).chunks(BATCH) {
             self.register.0.edit_all(some, decide).await?;
         }

@@ -1,7 +1,6 @@
 //! `/api/v1/recovery-key`: the keys without which a backup's secrets cannot be read. No backup contains them.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 
 use axum::extract::State;
 use axum::response::Response;
@@ -86,7 +85,7 @@ async fn download(State(state): Shared) -> Response {
         let note = |saved: Option<&SavedKeys>| {
             let mut saved = saved.cloned().unwrap_or_default();
             saved.names.extend(files.iter().map(|file| file.name.clone()));
-            Ok::<_, Infallible>(Edit::Put(saved))
+            Ok::<_, !>(Edit::Put(saved))
         };
         // Err: there is no quorum, when the key is needed most. The reminder then stays.
         let _ = backups.node.records.edit(KEY, note).await;

@@ -1,7 +1,5 @@
 //! Identifies a store. If a backup is of this store, or was restored here before, its missing sessions have ended.
 
-use std::convert::Infallible;
-
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
@@ -31,7 +29,7 @@ impl RecordBody for StoreMark {
 }
 
 /// Marks the store, unless it has a mark with the present nodes.
-pub(super) async fn set(node: &Node) -> Result<(), EditError<Infallible>> {
+pub(super) async fn set(node: &Node) -> Result<(), EditError<!>> {
     let mut present = node.pair.as_ref().map(|pair| pair.machines()).unwrap_or_default();
     present.retain(|machine| !machine.is_witness);
     if node.records.store().read(KEY).is_some_and(|record| nodes(&record) == present) {
@@ -44,7 +42,7 @@ pub(super) fn nodes(record: &Record) -> Vec<Machine> {
     part_of::<StoreMark, StoreMark>(record).map(|mark| mark.nodes).unwrap_or_default()
 }
 
-pub(super) async fn note_restored(records: &Records, backup: u64) -> Result<(), EditError<Infallible>> {
+pub(super) async fn note_restored(records: &Records, backup: u64) -> Result<(), EditError<!>> {
     let note = |mark: &mut StoreMark| {
         mark.restored.push(backup);
         mark.restored.drain(..mark.restored.len().saturating_sub(RESTORED_MAX));
@@ -52,7 +50,7 @@ pub(super) async fn note_restored(records: &Records, backup: u64) -> Result<(), 
     update(records, note).await
 }
 
-async fn update(records: &Records, apply: impl Fn(&mut StoreMark) + Send + Sync) -> Result<(), EditError<Infallible>> {
+async fn update(records: &Records, apply: impl Fn(&mut StoreMark) + Send + Sync) -> Result<(), EditError<!>> {
     let new = StoreMark {
         id: lyncpin_node::runtime::random().unwrap_or_else(lyncpin_node::history::now_ms),
         restored: Vec::new(),

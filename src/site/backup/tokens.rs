@@ -1,7 +1,5 @@
 //! Restores the tokens of programs. A token that was revoked after the backup never comes back.
 
-use std::convert::Infallible;
-
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, Records, part_of};
 use lyncpin_proto::machine::api_token::{TokenRefusal, Tokens};
@@ -15,7 +13,7 @@ pub(super) async fn restore(
     records: &Records,
     saved: Vec<Record>,
     is_revoked: &IsRevoked,
-) -> Result<Tally, EditError<Infallible>> {
+) -> Result<Tally, EditError<!>> {
     let mut tally = Tally::default();
     for record in saved {
         let Ok(saved) = part_of::<Tokens, Tokens>(&record) else {

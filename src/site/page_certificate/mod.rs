@@ -6,7 +6,6 @@
 
 pub mod routes;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -168,7 +167,7 @@ impl PageCertificate {
         if self.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
-        let stored = self.records.edit(KEY, |_| Ok::<_, Infallible>(edit.clone())).await;
+        let stored = self.records.edit(KEY, |_| Ok::<_, !>(edit.clone())).await;
         stored.map_err(NotDone::failed)?;
         self.show_stored().await.map_err(NotDone::failed)
     }

@@ -1,6 +1,5 @@
 //! Shows the agent that the node's process runs. It has a thread of its own, so a busy node does not look frozen.
 
-use std::convert::Infallible;
 use std::io::{self, Write};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
@@ -19,10 +18,10 @@ const INTERVAL_MS: u64 = 100;
 const INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
 
 /// Sends heartbeats until it is dropped. `has_successor`: whether the other node runs, and so could take the address.
-pub(super) async fn run(socket: PathBuf, timers: Timers, has_successor: Arc<AtomicBool>) -> Infallible {
+pub(super) async fn run(socket: PathBuf, timers: Timers, has_successor: Arc<AtomicBool>) -> ! {
     // The other machines fence a node that is silent for this long, so it cannot use the address any more.
     let lost_after_ms = INTERVAL_MS + timers.election_max_ms + timers.heartbeat_ms;
-    let (_running, stopped) = mpsc::sync_channel::<Infallible>(0);
+    let (_running, stopped) = mpsc::sync_channel::<!>(0);
     let _thread = spawn_blocking(move || {
         let mut link = None;
         while stopped.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {

@@ -18,7 +18,6 @@ pub mod protocol;
 pub mod rehearsal;
 pub mod routes;
 
-use std::convert::Infallible;
 use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -223,7 +222,7 @@ impl PairAddress {
         yielded
     }
 
-    async fn send_orders(self: Arc<Self>, address: IpAddr) -> Infallible {
+    async fn send_orders(self: Arc<Self>, address: IpAddr) -> ! {
         let mut link = None;
         let mut answered_at = Instant::now();
         loop {
@@ -256,7 +255,7 @@ impl PairAddress {
         }
     }
 
-    async fn send_heartbeats(self: Arc<Self>) -> Infallible {
+    async fn send_heartbeats(self: Arc<Self>) -> ! {
         let has_successor = Arc::<AtomicBool>::default();
         let reading = async {
             loop {
@@ -273,7 +272,7 @@ impl PairAddress {
 
     /// If a network blocks VRRP, both nodes take the address. Clients already follow the later one, so it alone
     /// continues to announce it.
-    async fn follow_holders(self: Arc<Self>) -> Infallible {
+    async fn follow_holders(self: Arc<Self>) -> ! {
         let records = &self.node.records;
         let mut was_only_holder = false;
         loop {
@@ -288,7 +287,7 @@ impl PairAddress {
     }
 
     /// Only the holder can find it for certain, because the holder does not answer its own probe.
-    async fn find_second_holder(self: Arc<Self>, address: IpAddr) -> Infallible {
+    async fn find_second_holder(self: Arc<Self>, address: IpAddr) -> ! {
         loop {
             polls::pause(SECOND_HOLDER_INTERVAL).await;
             let found = if is_own_address(address) {

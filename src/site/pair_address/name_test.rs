@@ -5,7 +5,6 @@
 //! The witness has no settings of the site, so it tests the URLs of the nodes. It may be in a network that is not meant
 //! to reach them, and therefore reports only a URL that has worked before.
 
-use std::convert::Infallible;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -99,7 +98,7 @@ impl NameTest {
         }
     }
 
-    pub async fn run(self: Arc<Self>) -> Infallible {
+    pub async fn run(self: Arc<Self>) -> ! {
         loop {
             self.test_all().await;
             sleep(INTERVAL).await;
@@ -136,7 +135,7 @@ impl NameTest {
     }
 
     /// At the witness: replaces the targets with those of the first node that serves.
-    pub async fn follow_nodes(&self) -> Infallible {
+    pub async fn follow_nodes(&self) -> ! {
         loop {
             let mut services = node_reports(&self.pair).await.into_iter().map(|report| report.service);
             if let Some(service) = services.find(|service| service.is_ready) {

@@ -3,7 +3,6 @@
 //! A node's own test passes also behind a closed firewall. This one only connects, because the other node tests the rest
 //! itself, and need not trust this one.
 
-use std::convert::Infallible;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -68,7 +67,7 @@ impl PortTest {
         self.alerts.lock().clone()
     }
 
-    pub async fn run(self: Arc<Self>) -> Infallible {
+    pub async fn run(self: Arc<Self>) -> ! {
         let mut failures: u32 = 0;
         loop {
             expect_port_tests_from(other_node(&self.pair, self.number).and_then(|other| other.host().parse().ok()));

@@ -1,7 +1,6 @@
 //! Shows and ends sign-ins and personal tokens.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 
 use lyncpin_admin::{AccountBook, AccountStore, Done, NotDone, Role, SignIn};
 use lyncpin_node::actor::personal_phone::key;
@@ -279,7 +278,7 @@ impl People {
         }
         let change = |address_record: &mut AddressRecord| {
             change(address_record);
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         };
         self.register.edit(std::slice::from_ref(address), change).await.map_err(NotDone::failed)
     }

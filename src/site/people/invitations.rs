@@ -1,7 +1,6 @@
 //! Links with which people choose their own password. Each works once, and only its hash is stored.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 
 use lyncpin_admin::auth::identity::{hashed_token, token_naming, user_of_token};
 use lyncpin_admin::backend::account_book::{Account, account_name};
@@ -71,7 +70,7 @@ impl People {
         let store = |address_record: &mut AddressRecord| {
             let id = ids[&address_record.address].clone();
             address_record.holder.invitation = Some(Invitation { id, expires_ms, password: password.clone() });
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         };
         for some in Vec::from_iter(ids.keys().cloned()).chunks(BATCH) {
             self.register.edit(some, store).await.map_err(NotDone::failed)?;

@@ -9,7 +9,6 @@
 //! A session ends with a BYE to its client, which does not affect a call at the PBX.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Instant;
 
@@ -51,7 +50,7 @@ impl LyncAccess {
     }
 
     /// Searches the sessions only after the list has changed.
-    async fn end_sessions(self: Arc<Self>) -> Infallible {
+    async fn end_sessions(self: Arc<Self>) -> ! {
         let mut searched_list: Weak<Directory> = Weak::new();
         let mut ending: Vec<SessionId> = Vec::new();
         let mut pause = CHECK_INTERVAL;

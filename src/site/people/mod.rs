@@ -32,7 +32,6 @@ mod undo;
 mod yielding;
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -262,7 +261,7 @@ impl People {
         self.inputs().is_ok_and(|inputs| !inputs.differs_at_most_in_callers(&reviewed))
     }
 
-    async fn follow(self: Arc<Self>) -> Infallible {
+    async fn follow(self: Arc<Self>) -> ! {
         loop {
             let started_at = Instant::now();
             let took = match self.review().and_then(|()| self.import_older_rows()).await {

@@ -6,7 +6,6 @@
 //! of its address, because older versions write it so. Therefore it is given that holder's id before the holder leaves.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_admin::{AccountBook, AccountStore, NotDone};
@@ -536,7 +535,7 @@ impl People {
             let decide = |key: &str, stored: Option<&PersonalPhone>| {
                 let mut phone = stored.cloned().unwrap_or_default();
                 change(&Address::of(key.trim_start_matches(personal_phone::PREFIX)), &mut phone);
-                Ok::<_, Infallible>(if phone == PersonalPhone::default() { Edit::Remove } else { Edit::Put(phone) })
+                Ok::<_, !>(if phone == PersonalPhone::default() { Edit::Remove } else { Edit::Put(phone) })
             };
             self.register.0.edit_all(&keys, decide).await.map_err(NotDone::failed)?;
         }

@@ -5,7 +5,6 @@
 //! that has passed to another one.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_admin::{NotDone, PageRefusal, TroubleView};
@@ -144,7 +143,7 @@ impl People {
             } else {
                 holder.names_in_settings.remove(name);
             }
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         };
         let mut addresses: Vec<Address> = from.into_iter().chain(to).cloned().collect();
         addresses.dedup();

@@ -1,7 +1,6 @@
 //! Keeps the clients of people signed in while their page is closed. When they open it, it lists the missed calls.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -49,7 +48,7 @@ impl PhonePage {
     }
 
     /// After a change of the users, accounts or contacts, each client checks whether it may keep its phone, and shows it.
-    pub(super) async fn follow_rights(&self) -> Infallible {
+    pub(super) async fn follow_rights(&self) -> ! {
         let present = || (self.node.rules.load().directory.clone(), self.accounts.load().unwrap_or_default());
         let (mut users, mut book) = present();
         let mut names = Arc::downgrade(&self.users.phone_book_at_hand());

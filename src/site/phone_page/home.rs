@@ -8,7 +8,6 @@
 //!     └──── the oldest has answered ────▶ At(node) ──── that node was fenced ───────────┘
 //! ```
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use lyncpin_admin::NodeTime;
@@ -127,7 +126,7 @@ impl PhonePage {
     }
 
     /// Keeps [`ClientOwner::place`] up to date, and the views while the clients run on another node.
-    pub(super) async fn follow_home(&self) -> Infallible {
+    pub(super) async fn follow_home(&self) -> ! {
         loop {
             let older = self.older_node();
             let serving = async {

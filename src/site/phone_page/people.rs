@@ -2,7 +2,6 @@
 //! While nothing changes, a page costs one look-up for each listed person, however many sessions there are.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -181,7 +180,7 @@ impl PhonePage {
         ((!is_own).then_some(call.pbx_id), Some(caller))
     }
 
-    pub(super) async fn follow_states(&self) -> Infallible {
+    pub(super) async fn follow_states(&self) -> ! {
         loop {
             let states = self.states.clone();
             let records = self.node.records.clone();

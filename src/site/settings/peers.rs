@@ -1,6 +1,5 @@
 //! The nodes exchange their keys, and compare the settings that they use.
 
-use std::convert::Infallible;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -107,7 +106,7 @@ impl Settings {
     }
 
     /// Keeps the differences from the other nodes up to date.
-    pub(super) async fn compare_settings(&self, settings: &NodeSettings) -> Infallible {
+    pub(super) async fn compare_settings(&self, settings: &NodeSettings) -> ! {
         let mut rollout = Countdown::begin();
         loop {
             let mut differences = Vec::new();

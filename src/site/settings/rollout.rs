@@ -1,6 +1,5 @@
 //! Follows the stored versions, and decides when this node needs a new gateway.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -128,7 +127,7 @@ impl Settings {
     }
 
     /// Accepts a changed file if its sections have only moved into the store. Reports any other change.
-    async fn follow_file(&self, settings: &NodeSettings) -> Infallible {
+    async fn follow_file(&self, settings: &NodeSettings) -> ! {
         let mut compared = None;
         loop {
             polls::pause(FILE_INTERVAL).await;

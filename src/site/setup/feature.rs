@@ -1,6 +1,5 @@
 //! A node's part in the set-up: it issues join tokens, admits machines, and describes the balancer.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -134,7 +133,7 @@ impl Setup {
         let add = |tokens: Option<&IssuedTokens>| {
             let mut tokens = tokens.cloned().unwrap_or_default();
             tokens.add(token.fingerprint(), expires_at_ms);
-            Ok::<_, Infallible>(Edit::Put(tokens))
+            Ok::<_, !>(Edit::Put(tokens))
         };
         self.records()?.edit(KEY, add).await.map_err(NotDone::failed)?;
         Ok(JoinTokenView { command: format!("lyncpin join {token}"), expires_at_ms })

@@ -2,7 +2,6 @@
 //!
 //! A node has the authority's key, and signs its own certificates. The witness sends its public key to the nodes.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -70,7 +69,7 @@ impl Renewal {
         self.alert.lock().clone()
     }
 
-    pub async fn run(self) -> Infallible {
+    pub async fn run(self) -> ! {
         let mut due_at = Instant::now();
         let mut has_failed = false;
         let mut kept = self.credentials.folder.machines().unwrap_or_default();

@@ -18,7 +18,6 @@ pub mod routes;
 mod signatures;
 mod subjects;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -144,7 +143,7 @@ impl SignOn {
         })
     }
 
-    async fn run(self: Arc<Self>) -> Infallible {
+    async fn run(self: Arc<Self>) -> ! {
         tokio::select! {
             never = self.watch_provider() => never,
             never = self.subjects.follow() => never,
@@ -152,7 +151,7 @@ impl SignOn {
     }
 
     /// One failed check is no outage yet.
-    async fn watch_provider(&self) -> Infallible {
+    async fn watch_provider(&self) -> ! {
         let mut has_failed = false;
         loop {
             let error = self.client.refresh().await.err();

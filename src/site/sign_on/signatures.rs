@@ -41,7 +41,7 @@ impl signature::Verifier<Vec<u8>> for Verifier {
                 let padding =
                     if self.0 == Algorithm::RS256 { &RSA_PKCS1_2048_8192_SHA256 } else { &RSA_PSS_2048_8192_SHA256 };
                 // Some providers write a modulus with a leading zero, which ring rejects.
-                let n = n.strip_prefix(&[0]).unwrap_or(n);
+                let n = n.trim_prefix(&[0]);
                 RsaPublicKeyComponents { n, e: e.as_slice() }.verify(padding, message, signature)
             }
             (Algorithm::ES256, DecodingKeyKind::SecretOrDer(point)) => {

@@ -3,7 +3,6 @@
 //! The store sends a notice before a change can be read. Each search first takes those notices, so it is never behind.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -52,7 +51,7 @@ impl Subjects {
         .await
     }
 
-    pub async fn follow(&self) -> Infallible {
+    pub async fn follow(&self) -> ! {
         loop {
             polls::pause(TAKE_NOTICES_EVERY).await;
             self.0.lock().await.take_notices();
@@ -107,7 +106,7 @@ mod tests {
         let bind = async |numbers: std::ops::Range<usize>, subject: &str| {
             let change = |record: &mut AddressRecord| {
                 record.holder.subject = Some(subject.to_owned());
-                Ok::<_, Infallible>(())
+                Ok::<_, !>(())
             };
             for some in Vec::from_iter(numbers.map(|n| Address::of(&format!("{n}@x")))).chunks(64) {
                 register.edit(some, change).await.unwrap();

@@ -15,7 +15,6 @@ pub mod contacts;
 mod record;
 pub mod routes;
 
-use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -141,7 +140,7 @@ impl StopTurn {
     }
 
     /// Ends turns that are over. If a change fails, the next round repeats it.
-    pub async fn run(self: Arc<Self>) -> Infallible {
+    pub async fn run(self: Arc<Self>) -> ! {
         loop {
             polls::pause(POLL_INTERVAL).await;
             match &self.node {

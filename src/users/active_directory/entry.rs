@@ -15,8 +15,8 @@ impl Guid {
     pub fn parse(text: &str) -> Option<Self> {
         let digits: Vec<u32> = text.chars().filter(|c| *c != '-').map(|c| c.to_digit(16)).collect::<Option<_>>()?;
         let mut bytes = [0; 16];
-        for (at, pair) in ORDER.into_iter().zip(digits.chunks_exact(2)) {
-            bytes[at] = u8::try_from(pair[0] * 16 + pair[1]).ok()?;
+        for (at, [high, low]) in ORDER.into_iter().zip(digits.as_chunks().0) {
+            bytes[at] = u8::try_from(high * 16 + low).ok()?;
         }
         (digits.len() == 32).then_some(Self(bytes))
     }

@@ -1,6 +1,5 @@
 //! Active Directory as a source of users: one node of a pair reads it for all.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,7 +35,7 @@ pub fn tls(config: &Config) -> LoadTls {
 }
 
 /// Reads Active Directory every `poll_s`, while this node is the one that does so.
-pub(crate) async fn follow(users: Arc<Users>) -> Infallible {
+pub(crate) async fn follow(users: Arc<Users>) -> ! {
     Poll { users, reading: None }.run().await
 }
 
@@ -59,7 +58,7 @@ struct Reading {
 }
 
 impl Poll {
-    async fn run(&mut self) -> Infallible {
+    async fn run(&mut self) -> ! {
         let period = Duration::from_secs(u64::from(self.users.config.active_directory.poll_s));
         loop {
             self.check_attribute_file().await;

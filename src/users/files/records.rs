@@ -137,7 +137,7 @@ fn split(text: &str, separator: char) -> Result<(Vec<String>, usize), Malformed>
         match after.strip_prefix(separator) {
             Some(more) => rest = more,
             None => {
-                let after = after.strip_prefix('\n').unwrap_or(after);
+                let after = after.trim_prefix('\n');
                 return Ok((fields, text.len() - after.len()));
             }
         }

@@ -7,7 +7,7 @@ use lyncpin_proto::text::csv_cell::formula_starts;
 pub(super) fn plain_value(field: &str) -> String {
     let field = visible(field);
     let mut value = field.trim_matches(is_blank);
-    if let Some(text) = value.strip_prefix("=\"").and_then(|value| value.strip_suffix('"')) {
+    if let Some(text) = value.strip_circumfix("=\"", '"') {
         value = text.trim_matches(is_blank);
     }
     if let Some(text) = value.strip_prefix('\'')

@@ -67,7 +67,7 @@ impl<'t> Table<'t> {
             return Err(vec![problem]);
         }
 
-        let end = (0..=HEAD_BYTES_MAX.min(text.len())).rfind(|end| text.is_char_boundary(*end)).unwrap_or_default();
+        let end = text.floor_char_boundary(HEAD_BYTES_MAX);
         let head = &text[..end];
         let names = Names::from_columns(columns);
         let mut best: Option<((usize, usize), char, usize)> = None;

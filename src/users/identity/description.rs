@@ -117,7 +117,7 @@ impl Description {
 
     /// Whether the rows have entirely different names.
     pub fn has_several_people(&self) -> bool {
-        self.names.windows(2).any(|pair| !is_similar_name(&pair[0], &pair[1]))
+        self.names.array_windows().any(|[one, next]| !is_similar_name(one, next))
     }
 
     pub(super) fn is_contradicted_by(&self, row: &Self) -> bool {

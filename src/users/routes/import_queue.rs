@@ -113,7 +113,6 @@ async fn read(body: &mut Body, mut bytes: Vec<u8>, bytes_max: usize) -> Result<V
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
 
     use futures_util::{FutureExt, StreamExt, stream};
 
@@ -121,7 +120,7 @@ mod tests {
 
     /// A file that stops after these bytes, without ending.
     fn stalled(bytes: usize) -> Request {
-        let first = stream::iter([Ok::<_, Infallible>(vec![0_u8; bytes])]);
+        let first = stream::iter([Ok::<_, !>(vec![0_u8; bytes])]);
         Request::new(Body::from_stream(first.chain(stream::pending())))
     }
 

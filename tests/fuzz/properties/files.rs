@@ -149,7 +149,7 @@ pub fn dial_rules(data: &[u8]) {
 pub fn numbers(data: &[u8]) {
     for line in lines(data) {
         let Ok(tel) = Tel::parse(line) else { continue };
-        let digits = tel.number.strip_prefix('+').unwrap_or(&tel.number);
+        let digits = tel.number.trim_prefix('+');
         assert!((1..=DIGITS_MAX).contains(&digits.len()), "{tel:?}");
         assert!(digits.bytes().all(|byte| byte.is_ascii_digit() || b"*#".contains(&byte)), "{tel:?}");
         let shown = tel.shown();

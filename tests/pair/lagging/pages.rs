@@ -1,6 +1,5 @@
 //! The guards of the admin page and of the phone page.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin::admin::{AccountStore, Role};
@@ -77,7 +76,7 @@ async fn a_new_token_for_monitoring_is_accepted() {
         created_ms: 1,
         holder: None,
     };
-    let add = |_: Option<&Tokens>| Ok::<_, Infallible>(Edit::Put(Tokens { all: vec![token.clone()] }));
+    let add = |_: Option<&Tokens>| Ok::<_, !>(Edit::Put(Tokens { all: vec![token.clone()] }));
     store.miss(async || other_node.edit(READ_TOKENS_KEY, add).await.unwrap()).await;
     assert_eq!(status_for(&node, PAGES[0], TOKEN).await, 200);
 }

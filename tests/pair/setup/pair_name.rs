@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use lyncpin_cluster::peer::crypto_provider;
 use serde_json::Value;
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
@@ -25,7 +26,10 @@ fn the_name_must_lead_to_this_pair_and_may_have_any_certificate() {
         stranger.kill();
         let made = rcgen::generate_simple_self_signed(["balancer.contoso.test".to_owned()]).unwrap();
         let (certificate, key) = (made.cert.der().clone(), made.signing_key.serialize_der());
-        let server = ServerConfig::builder().with_no_client_auth();
+        let server = ServerConfig::builder_with_provider(crypto_provider())
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth();
         let acceptor =
             TlsAcceptor::from(Arc::new(server.with_single_cert(vec![certificate], key.try_into().unwrap()).unwrap()));
         let listener = TcpListener::bind((stranger.address, 8443)).await.unwrap();

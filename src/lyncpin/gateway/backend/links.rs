@@ -1,6 +1,5 @@
 //! The state of this node's links to the phone systems.
 
-use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -28,7 +27,7 @@ pub(crate) struct LinkReport {
 
 impl NodeBackend {
     /// Keeps the [`LinkReport`] up to date.
-    pub(in crate::gateway) async fn follow_links(self: Arc<Self>) -> Infallible {
+    pub(in crate::gateway) async fn follow_links(self: Arc<Self>) -> ! {
         let mut compared = Weak::new();
         loop {
             self.node.links.iter().for_each(|link| link.check_soon(LinkCheck::PingIfIdle));

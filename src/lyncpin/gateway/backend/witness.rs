@@ -1,7 +1,6 @@
 //! The admin API's backend of a witness.
 
 use std::any::{Any, TypeId};
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -77,7 +76,7 @@ impl WitnessBackend {
     }
 
     /// The tasks of a witness beside its vote.
-    pub(crate) async fn run(&self) -> Infallible {
+    pub(crate) async fn run(&self) -> ! {
         tokio::select! {
             never = self.file_checks.clone().run() => never,
             never = self.renew() => never,
@@ -96,7 +95,7 @@ impl WitnessBackend {
     }
 
     /// Renews the certificate of `lyncpin join` whenever it is due.
-    async fn renew(&self) -> Infallible {
+    async fn renew(&self) -> ! {
         match self.renewal.clone() {
             Some(renewal) => renewal.run().await,
             None => std::future::pending().await,

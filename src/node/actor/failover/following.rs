@@ -2,7 +2,6 @@
 //!
 //! A [`switchover`](super::switchover) asks its successor. No state outlasts a question, so each can be repeated.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -94,7 +93,7 @@ impl<'a> SessionPhone<'a> {
     }
 
     /// Makes the link follow the phone. The channel closes when that has succeeded or failed. `None`: the link is down.
-    pub fn prepare(&self, session: &SessionId) -> Option<mpsc::Receiver<Infallible>> {
+    pub fn prepare(&self, session: &SessionId) -> Option<mpsc::Receiver<!>> {
         if !self.link.is_up() {
             return None;
         }
@@ -168,7 +167,7 @@ pub(super) async fn look_up(node: &Node, session: &SessionId) -> (Following, boo
 /// A phone that a link was asked to follow for a session of the other node.
 struct Preparation<'a> {
     phone: SessionPhone<'a>,
-    settled: mpsc::Receiver<Infallible>,
+    settled: mpsc::Receiver<!>,
     reconnects: u64,
 }
 

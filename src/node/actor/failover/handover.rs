@@ -1,7 +1,6 @@
 //! Moves the sessions of a phone system that this node has lost to a node that reaches it.
 //! [`machine::handover`](lyncpin_proto::machine::handover) decides, and a [`Switchover`] moves them.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,7 +24,7 @@ pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Runs until it is dropped, and can be restarted at any time. From this call on, the node is not ready without its
 /// links.
-pub fn run(node: Arc<Node>) -> impl Future<Output = Infallible> {
+pub fn run(node: Arc<Node>) -> impl Future<Output = !> {
     node.links.begin_handover(node.clock.now());
     async move {
         let reported = Notify::new();
@@ -42,7 +41,7 @@ fn decide<T>(node: &Node, decide: impl FnOnce(&mut Handover) -> T) -> Option<T> 
     node.links.handover(node.clock.now(), decide)
 }
 
-async fn poll_reports(node: &Node, reported: &Notify) -> Infallible {
+async fn poll_reports(node: &Node, reported: &Notify) -> ! {
     loop {
         let requested_at = node.clock.now();
         let is_needed = decide(node, |handover| handover.needs_reports(requested_at)) == Some(true);
@@ -60,7 +59,7 @@ async fn poll_reports(node: &Node, reported: &Notify) -> Infallible {
     }
 }
 
-async fn hand_over_always(node: &Arc<Node>, reported: &Notify) -> Infallible {
+async fn hand_over_always(node: &Arc<Node>, reported: &Notify) -> ! {
     loop {
         reported.notified().await;
         for system in node.links.systems() {

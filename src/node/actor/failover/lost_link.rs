@@ -9,7 +9,6 @@
 //! The loss of a [`separate_server`] needs further steps, because no other server shows its calls.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,9 +33,9 @@ pub(super) const AT_ONCE: usize = 256;
 pub(super) const SHORT_PAUSE: Duration = Duration::from_millis(40);
 
 /// Watches one link until it is dropped.
-pub(crate) async fn run(node: &Arc<Node>, link: &LinkEntry) -> Infallible {
+pub(crate) async fn run(node: &Arc<Node>, link: &LinkEntry) -> ! {
     if node.links.siblings(link).next().is_none() {
-        return std::future::pending().await;
+        std::future::pending::<!>().await;
     }
     loop {
         let now = node.clock.now();

@@ -4,7 +4,6 @@
 //! all links follow it, and report what they find to [`PhoneLinks`]. A trial costs no request once its monitors run. The
 //! session moves when another server is better, and finds its monitor ready there.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_proto::id::SessionId;
@@ -18,10 +17,10 @@ use crate::actor::node::links::LinkEntry;
 use crate::actor::node::phone_links::{PhoneLinks, Review};
 
 /// Runs until it is dropped. Each link calls it, and the first link of a phone system works for all of them.
-pub(crate) async fn run(node: &Node, link: &LinkEntry) -> Infallible {
+pub(crate) async fn run(node: &Node, link: &LinkEntry) -> ! {
     let system = node.links.system_of(link);
     if !system.has_choice() || system.links[0].position != link.position {
-        return std::future::pending().await;
+        std::future::pending::<!>().await;
     }
     let mut renew_at = Instant::now() + RENEWAL;
     loop {

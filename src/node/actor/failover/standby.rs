@@ -7,7 +7,6 @@
 //! first gather at one node, which leaves the other one with a standby monitor.
 
 use std::collections::HashMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -32,7 +31,7 @@ pub(super) fn follow<'a>(
     node: &Node,
     purpose: Purpose,
     phones: impl Iterator<Item = &'a Phone>,
-    pending: Option<mpsc::Sender<Infallible>>,
+    pending: Option<mpsc::Sender<!>>,
 ) {
     let mut by_link: Vec<Vec<_>> = node.links.iter().map(|_| Vec::new()).collect();
     for phone in phones {
@@ -48,7 +47,7 @@ pub(super) fn follow<'a>(
 }
 
 /// Follows the phone of each session of the other node, at the links that allow it.
-pub(super) async fn follow_other_node(node: &Arc<Node>, summaries: &SharedSummaries) -> Infallible {
+pub(super) async fn follow_other_node(node: &Arc<Node>, summaries: &SharedSummaries) -> ! {
     loop {
         tokio::time::sleep(RENEWAL).await;
         let is_allowed = node.links.iter().any(|link| link.has_standby_monitors());

@@ -3,7 +3,6 @@
 //! simply talk can wait: the links [follow](super::standby) their phones, and a change starts such a session at once.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -80,7 +79,7 @@ pub fn take_over_soon(node: &Node) {
 
 /// Starts sessions whenever [`take_over_soon`] requests it, one run at a time. Parallel runs would start too many
 /// sessions together and count each session twice.
-async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers, summaries: &SharedSummaries) -> Infallible {
+async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers, summaries: &SharedSummaries) -> ! {
     let mut served = FuturesUnordered::new();
     loop {
         tokio::select! {
@@ -124,7 +123,7 @@ async fn take_over_with(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<Ses
 }
 
 /// Starts the sessions whose calls have changed, ahead of their turn.
-async fn start_woken(node: &Arc<Node>) -> Infallible {
+async fn start_woken(node: &Arc<Node>) -> ! {
     loop {
         let mut woken = node.takeovers.woken(AT_ONCE, |id| is_own(node, id)).await;
         woken.retain(|id| is_unserved(node, id));
@@ -187,7 +186,7 @@ async fn start_when_followed(node: &Arc<Node>, phones: Vec<&Phone>, has_standby_
 }
 
 /// Renews the subscriptions of the sessions that have not started yet.
-async fn keep_following(node: &Arc<Node>, phones: &[Phone]) -> Infallible {
+async fn keep_following(node: &Arc<Node>, phones: &[Phone]) -> ! {
     tokio::time::sleep(standby::RENEWAL).await;
     let mut phones = phones.to_vec();
     loop {

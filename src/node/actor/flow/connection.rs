@@ -1,11 +1,11 @@
 //! Runs one SIP connection, accepted or opened by this node, until it closes.
 
+use std::mem::DropGuard;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::sip::Message;
 use tracing::{debug, warn};
 
@@ -56,16 +56,9 @@ fn receive(node: &Arc<Node>, handle: &FlowHandle, is_socket: bool, mut message: 
 }
 
 pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
-    /// Notifies the sessions that this flow has closed, even after a panic.
-    struct CloseGuard<'a>(&'a Arc<Node>, FlowId);
-    impl Drop for CloseGuard<'_> {
-        fn drop(&mut self) {
-            relay::flow_closed(self.0, self.1, true);
-        }
-    }
-
     debug!(peer = %handle.peer, flow = handle.id.0, "flow opened");
-    let close_guard = CloseGuard(&node, handle.id);
+    // Notifies the sessions that this flow has closed, even after a panic.
+    let close_guard = DropGuard::new(handle.id, |flow| relay::flow_closed(&node, flow, true));
     // The handle of a connection that was opened ahead has no local address, even if it is a socket.
     let is_socket = stream.local_address().is_some();
     let mut stream = Patient::new(stream.behind(node.sip_gate()), KERNEL_TIMEOUT);

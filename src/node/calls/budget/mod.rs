@@ -8,7 +8,6 @@ mod plan;
 #[cfg(test)]
 mod tests;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -74,7 +73,7 @@ impl CallFeed {
 
     /// Keeps the past calls within their budget, whenever this node has that job.
     #[doc(hidden)]
-    pub async fn enforce_budget(self: &Arc<Self>) -> Infallible {
+    pub async fn enforce_budget(self: &Arc<Self>) -> ! {
         loop {
             sleep(CHECK_EVERY).await;
             if !job::is_worker(&self.records) {
@@ -93,7 +92,7 @@ impl CallFeed {
     }
 
     /// A phone's earlier calls are deleted before its recent ones, so an interruption leaves no gap in a list.
-    async fn shorten(&self, plan: &Plan) -> Result<(), EditError<Infallible>> {
+    async fn shorten(&self, plan: &Plan) -> Result<(), EditError<!>> {
         if self.exceeded_budget_mib().is_none() {
             info!(budget_mib = plan.budget_bytes / MIB, "past calls exceed their budget: shortening the longest lists");
         }
@@ -111,7 +110,7 @@ impl CallFeed {
         keys: &[Arc<str>],
         at_once: usize,
         decide: impl Fn(&str, Option<&T>) -> Edit<T>,
-    ) -> Result<(), EditError<Infallible>> {
+    ) -> Result<(), EditError<!>> {
         for some in keys.chunks(at_once) {
             match self.records.edit_all(some, |key, stored: Option<&T>| Ok(decide(key, stored))).await {
                 Ok(()) | Err(EditError::Unreadable(_)) => sleep(COMMIT_EVERY).await,

@@ -39,7 +39,7 @@ pub fn check(text: &str) -> Result<Config, Vec<Problem>> {
 
 /// Like [`check`], also with warnings and line numbers.
 pub fn examine(text: &str) -> Checked {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let text = text.trim_prefix('\u{feff}');
     examine_text(&Text { text: text.to_owned(), is_guess: false })
 }
 

@@ -87,7 +87,7 @@ pub fn region_of(number: &str) -> Option<&'static str> {
 /// `+39 39 02…`. `None`: the number is assigned as it is, or is not assigned without the prefix either.
 pub(super) fn without_stray_prefix(number: &str) -> Option<String> {
     let digits = number.strip_prefix('+')?;
-    let (country, mut national) = Country::split(digits.strip_prefix("00").unwrap_or(digits))?;
+    let (country, mut national) = Country::split(digits.trim_prefix("00"))?;
     if country.fit(national) < Fit::Assigned {
         // Mexico's mobile numbers had a 1 until 2019, and many address books still have it.
         let prefix = if country.code == "52" { "1" } else { country.national_prefix };

@@ -12,7 +12,7 @@ pub fn mobile_reading(plan: &DialPlan, tel: &Tel, text: &str) -> Option<Tel> {
         return None;
     }
     let groups = Vec::from_iter(text.split(|c: char| !c.is_ascii_digit()).filter(|group| !group.is_empty()));
-    let is_zero_set_apart = groups.windows(2).any(|pair| pair[0].ends_with("39") && pair[1] == "0");
+    let is_zero_set_apart = groups.array_windows().any(|[code, next]| code.ends_with("39") && *next == "0");
     if !is_zero_set_apart || !mobile.starts_with('3') || Country::with_code("39")?.fit(mobile) < Fit::Assigned {
         return None;
     }

@@ -361,7 +361,7 @@ impl DialPlan {
         }
         let Some(country) = self.country else { return false };
         // `fit` knows no number of six digits that may lack its prefix, such as Australia's 13 11 14.
-        let national = first_digits.strip_prefix(country.national_prefix).unwrap_or(first_digits);
+        let national = first_digits.trim_prefix(country.national_prefix);
         // In North America, the first six digits of every number are also a short code.
         let is_service =
             country.is_service(first_digits) && !country.is_emergency(first_digits) && !self.is_usual_number(number);

@@ -254,7 +254,7 @@ fn ends_inside_remark(number: &str, rest: &str) -> bool {
 /// The number before a last group that may begin the following words: `030 555012 10115 Berlin`, `030 555012 2 Stock`,
 /// or `030 555012 0,14 €/min`. `None`: no such words follow.
 fn without_group_of_words(number: &str, rest: &str) -> Option<(Tel, String)> {
-    let after_decimals = rest.strip_prefix(',').unwrap_or(rest).trim_start_matches(|c: char| c.is_ascii_digit());
+    let after_decimals = rest.trim_prefix(',').trim_start_matches(|c: char| c.is_ascii_digit());
     let words = after_decimals.strip_prefix(' ')?;
     let is_set_apart = words.starts_with([' ', '(']) || rest.starts_with(", ");
     // A single letter may be a unit, as in `24 h`.

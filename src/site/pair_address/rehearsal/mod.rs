@@ -6,7 +6,6 @@ mod clients;
 mod conduct;
 mod ways;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -223,7 +222,7 @@ impl Rehearsal {
     }
 
     /// Both nodes try in the weekly hour. The record lets only one of them begin.
-    async fn run(self: Arc<Self>) -> Infallible {
+    async fn run(self: Arc<Self>) -> ! {
         loop {
             tokio::select! {
                 () = self.begun.notified() => {}
@@ -248,7 +247,7 @@ impl Rehearsal {
         }
     }
 
-    async fn renew(&self) -> Infallible {
+    async fn renew(&self) -> ! {
         loop {
             sleep(RENEWAL_INTERVAL).await;
             // Err: the next renewal tries again.
@@ -286,7 +285,7 @@ impl Rehearsal {
         }
     }
 
-    async fn change(&self, change: impl Fn(&mut Stored) + Send + Sync) -> Result<(), EditError<Infallible>> {
+    async fn change(&self, change: impl Fn(&mut Stored) + Send + Sync) -> Result<(), EditError<!>> {
         let edit = |stored: Option<&Stored>| {
             let mut stored = stored.cloned().unwrap_or_default();
             change(&mut stored);

@@ -4,7 +4,6 @@
 //! question has ended, the people who have come to the phone inherit them. The journals stay as they are.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 
 use lyncpin_admin::NotDone;
 use lyncpin_node::calls::{CALL_BACKS, PhoneCall};
@@ -128,7 +127,7 @@ impl People {
                 stored.kept_calls.clone_from(&remaining);
                 // Otherwise a node of version 0.7 would ask again.
                 stored.holder.disputed.phones.clear();
-                Ok::<_, Infallible>(())
+                Ok::<_, !>(())
             };
             if remaining != record.kept_calls {
                 self.register.edit(&[record.address], store).await.map_err(NotDone::failed)?;
@@ -153,7 +152,7 @@ impl People {
         let heirs = Vec::from_iter(people.iter().map(|heir| Owner::Person(self.register.person_at(heir))));
         let note = |record: &mut AddressRecord| {
             record.holder.disputed.passed.push(kept.clone());
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         };
         people.extend(own);
         self.register.edit(&Vec::from_iter(people), note).await.map_err(NotDone::failed)?;
@@ -170,7 +169,7 @@ impl People {
             let all = records.load_all::<CallBack>(CALL_BACKS).flatten();
             Vec::from_iter(all.filter(|stored| stored.value.owed_by.contains(&former)))
         });
-        let pass = |stored: Option<&CallBack>| -> Result<Edit<CallBack>, Infallible> {
+        let pass = |stored: Option<&CallBack>| -> Result<Edit<CallBack>, !> {
             let Some(mut call_back) = stored.cloned() else { return Ok(Edit::Keep) };
             call_back.remove_people(|person| *person == kept.person);
             call_back.owed_by.retain(|owner| !heirs.contains(owner));

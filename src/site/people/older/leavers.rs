@@ -9,7 +9,6 @@
 //! | the person's entries have only other phones | a mere move locks no person out |
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 
 use lyncpin_admin::NotDone;
 use lyncpin_node::runtime::run_blocking;
@@ -102,7 +101,7 @@ impl People {
         self.prepare_change().await?;
         let unmark = |record: &mut AddressRecord| {
             end_mark(&mut record.holder, self.clock.now().0);
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         };
         self.register.edit(std::slice::from_ref(address), unmark).await.map_err(NotDone::failed)
     }

@@ -42,7 +42,7 @@ async fn upgrade(people: &People, name: &str, moved: Value, missing: Vec<(&str, 
     }
     for record in records {
         let key = register::key(&Address::of(record["address"].as_str().unwrap()));
-        let put = |_: Option<&RawRecord>| Ok::<_, Infallible>(Edit::Put(RawRecord(record.clone())));
+        let put = |_: Option<&RawRecord>| Ok::<_, !>(Edit::Put(RawRecord(record.clone())));
         people.register.0.edit(&key, put).await.unwrap();
     }
     *people.last_review.lock() = LastReview::default();
@@ -103,7 +103,7 @@ async fn with_leaver(source: Source) -> People {
     let phone = people.list.entries().next().unwrap().user.appearance.phone_hash();
     let mark = |record: &mut machine::AddressRecord| {
         record.holder.disputed = serde_json::from_value(json!({ "left_phones": [phone] })).unwrap();
-        Ok::<_, Infallible>(())
+        Ok::<_, !>(())
     };
     assert!(people.register.edit(&[Address::of("anna@x.test")], mark).await.is_ok());
     people.publish(source, WITH_LEAVER).await;

@@ -45,7 +45,7 @@ async fn an_unreadable_record_closes_its_address_and_deletes_nothing() {
         let set_unknown_state = |stored: Option<&RawRecord>| {
             let mut record = stored.unwrap().clone();
             record.0["holder"]["state"] = "of_a_newer_version".into();
-            Ok::<_, Infallible>(Edit::Put(record))
+            Ok::<_, !>(Edit::Put(record))
         };
         register.0.edit(&register::key(&address), set_unknown_state).await.unwrap();
         people.read_domain(&domain("berg", "kurz")).await;

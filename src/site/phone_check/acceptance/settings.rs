@@ -2,7 +2,6 @@
 //!
 //! A record exists while one may be on. If the test's node fails meanwhile, any node finds that record.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -134,9 +133,8 @@ impl Trial<'_> {
 
 impl Acceptance {
     async fn forget(&self, tested: &TestedSetting) {
-        let remove = |stored: Option<&TestedSetting>| {
-            Ok::<_, Infallible>(if stored == Some(tested) { Edit::Remove } else { Edit::Keep })
-        };
+        let remove =
+            |stored: Option<&TestedSetting>| Ok::<_, !>(if stored == Some(tested) { Edit::Remove } else { Edit::Keep });
         // Err: the setting is switched off once more.
         let _ = self.node.records.edit(KEY, remove).await;
     }

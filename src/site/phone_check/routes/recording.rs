@@ -1,6 +1,5 @@
 //! `POST /api/v1/links/{link}/recording`: the messages of a link and of the clients, without personal data.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -79,7 +78,7 @@ fn begin(PhoneCheck { link_tests, node, .. }: &PhoneCheck, link: &str, for_s: u6
     recording.ok_or_else(|| NotDone::refused(TestRefusal::Recording))
 }
 
-async fn next(mut recording: Recording) -> Option<(Result<Vec<u8>, Infallible>, Recording)> {
+async fn next(mut recording: Recording) -> Option<(Result<Vec<u8>, !>, Recording)> {
     let lines = timeout(SILENCE_MAX, recording.next()).await.unwrap_or_else(|_| Some(b"\n".to_vec()))?;
     Some((Ok(lines), recording))
 }

@@ -2,7 +2,6 @@
 //!
 //! The record also lists the addresses that get it by mail, so one commit stores the message and the duty to send it.
 
-use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -195,7 +194,7 @@ impl PhonePage {
     }
 
     /// Sends each waiting mail to its recipients' present addresses, after an administrator has changed those.
-    pub(in crate::phone_page) async fn follow_mail_addresses(&self) -> Infallible {
+    pub(in crate::phone_page) async fn follow_mail_addresses(&self) -> ! {
         let readdress = |call_back: &mut CallBack| {
             if let Some(addresses) = self.corrected_addresses(call_back)
                 && let Some(message) = &mut call_back.message

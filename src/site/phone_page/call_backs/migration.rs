@@ -1,7 +1,6 @@
 //! Stores the call-backs that [`older_calls`] finds: at the start, and whenever an older node or a restore writes its forms.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -140,7 +139,7 @@ impl PhonePage {
                 missing.insert(call_back_key(&call_back.call), call_back);
             }
         }
-        let decide = |key: &str, stored: Option<&CallBack>| -> Result<Edit<CallBack>, Infallible> {
+        let decide = |key: &str, stored: Option<&CallBack>| -> Result<Edit<CallBack>, !> {
             let mut call_back = stored.unwrap_or(&missing[key]).clone();
             if !call_back.owed_by.contains(&owner) {
                 call_back.owed_by.push(owner.clone());

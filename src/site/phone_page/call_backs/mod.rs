@@ -7,7 +7,6 @@ mod migration;
 mod settle;
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -186,7 +185,7 @@ impl PhonePage {
     }
 
     /// Shows a queue's call-backs to each person who logs in to it.
-    pub(super) async fn follow_queue_members(&self) -> Infallible {
+    pub(super) async fn follow_queue_members(&self) -> ! {
         loop {
             let now = self.queues_by_member();
             let before = std::mem::replace(&mut *self.queue_members.lock(), now.clone());

@@ -5,7 +5,6 @@
 //! with Reopen.
 
 use std::collections::VecDeque;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -242,7 +241,7 @@ impl PhonePage {
         call_backs: &[Arc<CallBack>],
         change: &(dyn Fn(&mut CallBack) + Sync),
     ) -> Result<(), PhoneError> {
-        let decide = |_: &str, stored: Option<&CallBack>| -> Result<Edit<CallBack>, Infallible> {
+        let decide = |_: &str, stored: Option<&CallBack>| -> Result<Edit<CallBack>, !> {
             let Some(mut call_back) = stored.cloned() else { return Ok(Edit::Keep) };
             change(&mut call_back);
             Ok(if call_back.owed_by.is_empty() { Edit::Remove } else { Edit::Put(call_back) })

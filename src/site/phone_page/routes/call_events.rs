@@ -1,6 +1,5 @@
 //! `GET /api/v1/phone/call-events`: ringing, answered and ended calls as server-sent events, for programs.
 
-use std::convert::Infallible;
 use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,7 +49,7 @@ struct Subscription {
 
 impl Subscription {
     /// `None`: the token has ended, the reader is too slow, or the node stops.
-    async fn next(mut self) -> Option<(Result<String, Infallible>, Self)> {
+    async fn next(mut self) -> Option<(Result<String, !>, Self)> {
         let text = match timeout(SILENCE, self.events.next()).await {
             Ok(event) => event.map(|(id, payload)| format!("id: {id}\ndata: {payload}\n\n"))?,
             Err(_) if self.state.time().is_some() => ": serving\n\n".to_owned(),

@@ -3,7 +3,6 @@
 //! A comment precedes each event and is repeated each second: `: time 3f2a91c0.1766744589000`, from which a page
 //! computes its deadlines, or `: not serving`. A node that serves alone begins with `: last resort`.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -78,7 +77,7 @@ impl Following {
     }
 
     /// `None`: the person is signed out, or the node stops.
-    async fn next(mut self) -> Option<(Result<String, Infallible>, Self)> {
+    async fn next(mut self) -> Option<(Result<String, !>, Self)> {
         let changed = match self.silence {
             None => Ok(Ok(())),
             Some(silence) => timeout(silence, self.phone.changed()).await,

@@ -1,6 +1,5 @@
 //! Tests regularly that this node's phone page answers.
 
-use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +23,7 @@ pub(super) struct PageCheck {
 }
 
 impl PageCheck {
-    pub async fn run(self, health: Arc<PageHealth>) -> Infallible {
+    pub async fn run(self, health: Arc<PageHealth>) -> ! {
         loop {
             sleep(EVERY).await;
             health.record(self.test().await);

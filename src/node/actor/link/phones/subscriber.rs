@@ -1,6 +1,5 @@
 //! A session's interest in one phone.
 
-use std::convert::Infallible;
 use std::mem::discriminant;
 use std::sync::Arc;
 
@@ -67,7 +66,7 @@ pub struct Expectation {
     /// The events of present calls. The session may have stopped at the other node before they arrived there.
     pub call_events: Vec<EventBody>,
     /// Dropped when the phone is followed or refused.
-    pub pending: Vec<mpsc::Sender<Infallible>>,
+    pub pending: Vec<mpsc::Sender<!>>,
 }
 
 impl Expectation {

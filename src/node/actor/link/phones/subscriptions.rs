@@ -1,7 +1,5 @@
 //! How the table takes the subscriptions and requests of sessions.
 
-use std::convert::Infallible;
-
 use lyncpin_cti::{LinkFailed, ServiceId};
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::{Moment, SessionId};
@@ -16,13 +14,7 @@ use crate::actor::messages::{self, Purpose, Synchronise};
 
 impl Phones {
     /// Follows a phone for a session that does not run here. `pending` is dropped when it is followed or refused.
-    pub fn expect(
-        &mut self,
-        wanted: messages::Phone,
-        purpose: Purpose,
-        pending: Option<mpsc::Sender<Infallible>>,
-        now: Moment,
-    ) {
+    pub fn expect(&mut self, wanted: messages::Phone, purpose: Purpose, pending: Option<mpsc::Sender<!>>, now: Moment) {
         let until = now.after_ms(retention_ms(purpose));
         self.sweep_by(until);
         let phone = self.entry(&wanted.device);
