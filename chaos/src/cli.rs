@@ -99,8 +99,11 @@ pub enum Command {
     PartFill(FillPart),
     /// The product, with a planted bug.
     #[cfg(feature = "mutants")]
-    #[command(hide = true, subcommand)]
-    PartProduct(lyncpin::cli::Command),
+    #[command(hide = true)]
+    PartProduct {
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        words: Vec<std::ffi::OsString>,
+    },
 }
 
 pub fn run(cli: Cli) -> ExitCode {
@@ -126,8 +129,8 @@ pub fn run(cli: Cli) -> ExitCode {
         Command::PartFill(part) => or_two("fill", part.run().map(|()| ExitCode::SUCCESS)),
         Command::PartObserver(part) => or_two("observer", part.run().map(|()| ExitCode::SUCCESS)),
         #[cfg(feature = "mutants")]
-        Command::PartProduct(command) => {
-            or_two("product", lyncpin::cli::run(lyncpin::cli::Cli { command, until_input_ends: false }))
+        Command::PartProduct { words } => {
+            or_two("product", lyncpin::cli::run(["lyncpin".into()].into_iter().chain(words)))
         }
         Command::Replay { seed, scenario, dir, program } => replay(seed, scenario.as_deref(), &dir, program),
         Command::Report { folder } => or_two(&folder.display().to_string(), write_report(&folder)),

@@ -32,4 +32,4 @@ mod trunk;
 mod usage;
 pub mod verdict;
 
-pub use lyncpin::lab::random;
+pub use lyncpin_lab::random;

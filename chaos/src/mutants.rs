@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use anyhow::ensure;
 use clap::Args;
-use lyncpin::mutant::Mutant;
+use lyncpin_cluster::mutant::Mutant;
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::json;

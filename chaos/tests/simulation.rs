@@ -26,7 +26,7 @@ fn a_run_signs_users_in_makes_calls_and_keeps_its_promises() {
 #[cfg(feature = "mutants")]
 #[test]
 fn a_planted_bug_is_seen() {
-    lyncpin_cluster::mutant::plant(Some(lyncpin::mutant::Mutant::VersionReused));
+    lyncpin_cluster::mutant::plant(Some(lyncpin_cluster::mutant::Mutant::VersionReused));
     let outcome = run_seed(1, Profile::Mixed, false);
     lyncpin_cluster::mutant::plant(None);
     assert!(outcome.violations.iter().any(|violation| violation.invariant == "I14"), "{:?}", outcome.violations);

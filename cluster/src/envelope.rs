@@ -13,9 +13,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-#[doc(hidden)]
-pub use crate::old_paths::envelope::*;
-
 /// Version of the envelope's format.
 const VERSION: u8 = 1;
 

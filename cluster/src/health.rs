@@ -58,7 +58,6 @@ pub struct Report {
     pub silent: BTreeSet<u64>,
     /// The voters that are too far away for its pace, each with the round trip.
     #[serde(default)]
-    #[doc(hidden)]
     pub distant: BTreeMap<u64, Duration>,
 }
 

@@ -128,7 +128,6 @@ impl Lease {
     }
 
     /// The time until the lease expires. A leader's acknowledgements count only up to the last [`Lease::is_valid`].
-    #[doc(hidden)]
     pub fn remaining(&self) -> Duration {
         // `led` still counts after a hand-over: no other node fences a former leader before its lease has expired.
         let last = self.last_from_leader.load(Ordering::Acquire).max(self.led.load(Ordering::Acquire));

@@ -15,10 +15,8 @@ pub mod body;
 pub mod compression;
 pub mod delta;
 mod detached;
-#[doc(hidden)]
 pub mod dns;
 pub mod envelope;
-#[doc(hidden)]
 pub mod health;
 pub mod lease;
 mod lineage;
@@ -26,11 +24,9 @@ pub mod log;
 pub mod machine;
 pub mod membership;
 pub mod memory;
-#[doc(hidden)]
 pub mod messages;
 pub mod mutant;
 pub mod node;
-mod old_paths;
 pub mod peer;
 pub mod raft;
 pub mod record;
@@ -43,7 +39,6 @@ pub mod runtime;
 pub mod snapshot_format;
 pub mod snapshot_store;
 pub mod snapshot_transfer;
-#[doc(hidden)]
 pub mod standings;
 pub mod stop_notice;
 pub mod store;
@@ -55,6 +50,3 @@ pub use machine::{Command, Machine, Reply, Snapshot};
 pub use memory::MemoryStore;
 pub use record::{Body, Change, Claim, Claims, Incarnation, Limit, Record, Refusal, SITE};
 pub use store::{CommitError, FencedStore, Member, Notice, Pending, Watch, Watched};
-
-#[doc(hidden)]
-pub use crate::old_paths::*;

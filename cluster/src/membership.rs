@@ -16,8 +16,6 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use crate::apply::Raft;
-#[doc(hidden)]
-pub use crate::old_paths::membership::*;
 use crate::peer::Links;
 use crate::raft::Voter;
 use crate::replica::Replica;

@@ -28,13 +28,11 @@ impl Timers {
 
     /// The longest round trip between two voters. A lease must outlast two of them and one heartbeat, and a connection
     /// must open in time.
-    #[doc(hidden)]
     pub fn round_trip_max_ms(self) -> u64 {
         (self.election_max_ms / 3).min(250)
     }
 
     /// Whether a measured round trip is short enough. It includes the work of both machines.
-    #[doc(hidden)]
     pub fn carry(self, round_trip: Duration) -> bool {
         round_trip <= Duration::from_millis(self.round_trip_max_ms() * 11 / 10)
     }

@@ -92,20 +92,17 @@ impl CentreBoard {
         self.changed.notify_one();
     }
 
-    #[doc(hidden)]
     pub fn put_statuses(&self, system: Option<Arc<str>>, ids: Vec<String>) {
         self.statuses.lock().insert(system, ids);
         self.are_statuses_changed.store(true, Ordering::Release);
         self.changed.notify_one();
     }
 
-    #[doc(hidden)]
     pub fn take_statuses_changed(&self) -> bool {
         self.are_statuses_changed.swap(false, Ordering::AcqRel)
     }
 
     /// The ids of all statuses. `None`: not every one of these `centres` has sent its list.
-    #[doc(hidden)]
     pub fn statuses(&self, centres: usize) -> Option<Vec<String>> {
         let statuses = self.statuses.lock();
         (statuses.len() >= centres.max(1)).then(|| statuses.values().flatten().cloned().collect())
@@ -116,13 +113,11 @@ impl CentreBoard {
         news.into_iter().map(|((phone, _), news)| (phone, news)).collect()
     }
 
-    #[doc(hidden)]
     pub fn set_faults(&self, link: &str, faults: Vec<CentreFault>) {
         self.faults.lock().insert(link.to_owned(), faults);
     }
 
     /// The present faults, each with its link's name.
-    #[doc(hidden)]
     pub fn faults(&self) -> Vec<(String, CentreFault)> {
         let all = self.faults.lock();
         all.iter().flat_map(|(link, faults)| faults.iter().map(move |fault| (link.clone(), fault.clone()))).collect()

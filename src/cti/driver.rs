@@ -112,21 +112,17 @@ pub trait Driver: Send {
 
     /// Marks a standby monitor: no session of this node uses it, so another node may serve its phone.
     /// The driver must change nothing because of it.
-    #[doc(hidden)]
     fn set_lookout(&mut self, _xref: &str, _is_standby: bool) {}
 
     /// From now on the driver follows all calls of the phone system, if it can do that without monitors.
-    #[doc(hidden)]
     fn follow_all_calls(&mut self) {}
 
     /// Returns the driver's news about whole calls since this was last called.
-    #[doc(hidden)]
     fn take_call_news(&mut self) -> Vec<CallNews> {
         Vec::new()
     }
 
     /// Asks the driver to mark parties with their origin from now on, at least the ambiguous ones. False: it cannot.
-    #[doc(hidden)]
     fn mark_parties(&mut self, _is_ambiguous: IsAmbiguous) -> bool {
         false
     }

@@ -9,9 +9,7 @@
 
 pub mod centre;
 pub mod connector;
-#[doc(hidden)]
 pub mod driver;
-#[doc(hidden)]
 pub mod external_driver;
 mod party_origins;
 #[macro_use]

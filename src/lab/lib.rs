@@ -7,7 +7,6 @@
 pub mod accounts;
 pub mod balancer;
 pub mod embedded;
-#[doc(hidden)]
 pub mod graph;
 pub mod icws;
 pub mod lines;
@@ -22,6 +21,5 @@ pub mod random;
 pub mod trunk;
 pub mod users;
 pub mod views;
-#[doc(hidden)]
 pub mod webhook_receiver;
 pub mod workload;

@@ -137,7 +137,6 @@ impl Pair {
     }
 
     /// Starts the voters like [`Self::start`], each in the network namespace of this name.
-    #[doc(hidden)]
     pub fn start_in(
         namespace: Option<fn(u32) -> String>,
         program: &Path,
@@ -177,7 +176,6 @@ impl Pair {
     }
 
     /// Starts a process like [`Self::start_part`], with another build than that of the voters.
-    #[doc(hidden)]
     pub fn start_part_with<'a>(
         &self,
         program: &Path,
@@ -284,7 +282,6 @@ impl Pair {
     }
 
     /// The number of sessions that a node serves.
-    #[doc(hidden)]
     pub async fn sessions(&self, id: u32) -> io::Result<u64> {
         let status: serde_json::Value = serde_json::from_slice(&self.ctl_output(id, "--json status").await?)?;
         status["node"]["service"]["sessions"].as_u64().ok_or_else(|| io::Error::other(format!("voter {id} is no node")))

@@ -12,7 +12,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     lyncpin_node::runtime::polls::align();
-    let ended = cli::run_program();
+    let ended = cli::run(std::env::args_os());
     lyncpin_node::logging::flush();
     match ended {
         Ok(code) => code,

@@ -80,7 +80,6 @@ impl Clock {
     }
 
     /// The clock of another machine, which is ahead by this time.
-    #[doc(hidden)]
     pub fn ahead(self, ms: u64) -> Self {
         Self { origin_ms: self.origin_ms + ms, ..self }
     }

@@ -17,7 +17,6 @@ pub struct SessionId(Arc<str>);
 
 impl SessionId {
     /// Whether the session has no client, and only watches a phone.
-    #[doc(hidden)]
     pub fn is_watch(&self) -> bool {
         self.as_str().starts_with(WATCH_PREFIX)
     }
@@ -31,13 +30,11 @@ impl SessionId {
     }
 
     /// Names a call of the trunk, which is routed and moved like a session. It is the key of the call's record.
-    #[doc(hidden)]
     pub fn of_call(call: &str) -> Self {
         Self::new(format!("{CALL_PREFIX}{call}"))
     }
 
     /// The inverse of [`SessionId::of_call`]. `None`: it names a session.
-    #[doc(hidden)]
     pub fn call(&self) -> Option<&str> {
         self.0.strip_prefix(CALL_PREFIX)
     }

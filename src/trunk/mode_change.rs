@@ -224,7 +224,6 @@ impl Trunk {
 
     /// Answers 503 to each new emergency call that still waits, so that its caller tries another gateway. After
     /// 100 Trying the caller has no timer that would do so. False: none waits.
-    #[doc(hidden)]
     pub fn refuse_held(self: &Arc<Self>) -> bool {
         let settings = self.settings();
         let mut held = std::mem::take(&mut *self.mode_change.unanswered.lock());

@@ -44,7 +44,6 @@ impl Trunk {
     }
 
     /// Closes all connections, and waits at most this long for their last messages. A paused trunk keeps them.
-    #[doc(hidden)]
     pub async fn close(self: &Arc<Self>, within: Duration) {
         if self.mode_change.is_paused() {
             return;

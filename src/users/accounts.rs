@@ -11,7 +11,6 @@ impl UserList {
     /// False: the list has this account at another address, or another account at this one. Reads one record.
     ///
     /// `account`: an objectGUID. An account that is not listed may have an entered user or one of the users file.
-    #[doc(hidden)]
     pub fn may_be_address_of(&self, user: &str, account: &str) -> bool {
         let Ok(listed) = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)) else { return false };
         match listed.into_iter().find(|listed| listed.id == account) {
@@ -26,7 +25,6 @@ impl UserList {
 
     /// The objectGUID of the account that is listed with this address, also if another source overrules its entry.
     /// Waits while the list is merged: call it on a thread that serves no session.
-    #[doc(hidden)]
     pub fn account_of(&self, user: &str) -> Option<String> {
         let user = user_hash(user)?;
         let keys = self.index.lock().records_under(&prefix(Source::ActiveDirectory), user);
@@ -34,7 +32,6 @@ impl UserList {
         records.flatten().find(|listed| user_hash(&listed.appearance.sip) == Some(user)).map(|listed| listed.id)
     }
 
-    #[doc(hidden)]
     pub fn has_account(&self, account: &str) -> bool {
         let listed = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)).unwrap_or_default();
         listed.iter().any(|listed| listed.id == account)

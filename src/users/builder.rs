@@ -62,7 +62,6 @@ impl UserList {
     }
 
     /// False: a source is being written, or this node's file is newer than the store, so the nodes may list other users.
-    #[doc(hidden)]
     pub fn is_whole(&self) -> bool {
         let file = self.local_file();
         // A source that was never read has no users.

@@ -210,14 +210,12 @@ impl UserList {
     }
 
     /// The address of an entered user.
-    #[doc(hidden)]
     pub fn address_of_entry(&self, id: &str) -> Option<Address> {
         let Ok(Some(stored)) = self.records().load::<EnteredUser>(&entered_key(id)) else { return None };
         Some(Address::of(&stored.value.user.appearance.sip))
     }
 
     /// A warning if no link leads to this phone system.
-    #[doc(hidden)]
     pub fn unlinked_system(&self, system: &str) -> Option<Problem> {
         unlinked_system(&self.config, Some(system))
     }

@@ -53,13 +53,11 @@ impl UserList {
     }
 
     /// Whether a record of a backup is one for [`Self::restore`].
-    #[doc(hidden)]
     pub fn is_entered(key: &str) -> bool {
         key.starts_with(ENTERED)
     }
 
     /// The entered users after a restore, at most. `true`: it comes from the backup.
-    #[doc(hidden)]
     pub fn entered_with<'s>(&'s self, saved: &'s [Record]) -> impl Iterator<Item = (ListedUser, bool)> + 's {
         let present = self.records().store().scan(ENTERED).into_iter().map(|record| (record, false));
         let missing = saved.iter().filter(|record| self.records().store().read(&record.key).is_none());
@@ -69,7 +67,6 @@ impl UserList {
 
     /// For each address with an entry in the backup: whether its person will be here after [`Self::restore`]. That is so
     /// if one of the entries is restored, or if an entry here has the address with the same phone or name.
-    #[doc(hidden)]
     pub fn returning(
         &self,
         saved: &[Record],
@@ -97,7 +94,6 @@ impl UserList {
 
     /// Changes no entry that is here. `is_removed`: whether a right was removed after the backup. It may be repeated
     /// after an error.
-    #[doc(hidden)]
     pub async fn restore(
         &self,
         saved: Vec<Record>,

@@ -6,8 +6,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use lyncpin::machine::refusal::Refusal;
-use lyncpin::transport::Refused;
+use lyncpin_node::transport::Refused;
+use lyncpin_proto::machine::refusal::Refusal;
 
 use crate::support::node::write_certificates;
 use crate::support::programs::{Program, require};
@@ -197,7 +197,7 @@ fn the_units_are_sandboxed() {
 /// The memory of a pair is measured in the laboratory.
 #[test]
 fn units_and_container_set_the_allocator_as_the_laboratory_does() {
-    let (name, value) = lyncpin::lab::pair::ALLOCATOR;
+    let (name, value) = lyncpin_lab::pair::ALLOCATOR;
     for (file, begin) in [
         ("systemd/lyncpin.service", "Environment="),
         ("systemd/lyncpin-witness.service", "Environment="),

@@ -8,10 +8,11 @@ use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use lyncpin::admin::{AdminServer, metric_names};
-use lyncpin::client::{FrontEnd, FrontEndOptions, Phase, UserOptions};
-use lyncpin::config::Admin;
-use lyncpin::lab::pbx::Request;
+use lyncpin::gateway::api::{API, metric_names};
+use lyncpin_admin::AdminServer;
+use lyncpin_lab::pbx::Request;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, UserOptions};
+use lyncpin_proto::config::Admin;
 
 use crate::support::gateway::{Lab, Plan, line};
 use crate::support::http;
@@ -25,7 +26,7 @@ const WITHIN: Duration = Duration::from_secs(20);
 fn everything(folder: &Path) -> &'static str {
     write_certificates(folder, &["--fqdn", "rccgw.contoso.com", "--voters", "1"]);
     let file = |name: &str| format!("\"{}\"", folder.join(name).display());
-    let (voter, pool) = (lyncpin::lab::ports::free_address().unwrap(), lyncpin::lab::ports::free_address().unwrap());
+    let (voter, pool) = (lyncpin_lab::ports::free_address().unwrap(), lyncpin_lab::ports::free_address().unwrap());
     let text = format!(
         "[sip.tls]\ncert = {sip}\nkey = {sip_key}\n[node]\ndata_dir = {data}\nstop_linger_s = 0\n\
          [cluster]\npace = \"wan\"\n[[cluster.voter]]\nid = 1\naddress = \"{voter}\"\n\
@@ -83,7 +84,7 @@ fn checked_scrape() -> String {
             key: Some(folder.path().join("sip.key")),
             ..Admin::default()
         };
-        let api = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
+        let api = AdminServer::start(&API, &admin, lab.gateway.backend(), None).await.unwrap();
         let address = api.addresses()[0];
         let scrape = async || scraped(address).await;
 

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use lyncpin::admin::metric_names;
+use lyncpin::gateway::api::metric_names;
 
 use crate::support::programs::{Program, require};
 

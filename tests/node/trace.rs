@@ -8,10 +8,11 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use lyncpin::admin::AdminServer;
-use lyncpin::client::Phase;
-use lyncpin::config::Admin;
-use lyncpin::trace::{Capture, Line, Way, What};
+use lyncpin::gateway::api::API;
+use lyncpin_admin::AdminServer;
+use lyncpin_node::client::Phase;
+use lyncpin_node::trace::{Capture, Line, Way, What};
+use lyncpin_proto::config::Admin;
 
 use crate::support::gateway::{Lab, Plan};
 use crate::support::programs::{Program, require};
@@ -123,7 +124,7 @@ fn checked_trace() -> Traced {
     lyncpin::gateway::block_on(async {
         let lab = Lab::start(Plan { users: 3, links: 1, arbiters: 1, sip: "keepalive_s = 0", cti: "" }).await;
         let admin = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
-        let api = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
+        let api = AdminServer::start(&API, &admin, lab.gateway.backend(), None).await.unwrap();
         let address = api.addresses()[0];
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("alice.pcap");
@@ -241,7 +242,7 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
         let sip = "[trace]\ntraces_max = 1\n";
         let lab = Lab::start(Plan { users: 1, links: 1, arbiters: 1, sip, cti: "" }).await;
         let admin = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
-        let api = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
+        let api = AdminServer::start(&API, &admin, lab.gateway.backend(), None).await.unwrap();
         let address = api.addresses()[0];
         let refused = async |arguments: &'static [&'static str]| {
             let run = tokio::task::spawn_blocking(move || {

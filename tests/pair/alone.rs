@@ -1,11 +1,11 @@
 //! `without_quorum = "serve_alone"`: the last node takes users, and the pair is whole again without an operator.
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, Unanswered};
-use lyncpin::lab::pbx::Request;
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::trunk::Phase;
-use lyncpin::lab::workload;
+use lyncpin_lab::pbx::Request;
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::trunk::Phase;
+use lyncpin_lab::workload;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, Unanswered};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 

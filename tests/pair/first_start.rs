@@ -4,9 +4,9 @@ use std::cell::RefCell;
 use std::fs;
 use std::net::TcpStream;
 
-use lyncpin::lab::pair::{Addresses, Settings, config_of, configure, csta_links, log_of};
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::process::{Launch, Process};
+use lyncpin_lab::pair::{Addresses, Settings, config_of, configure, csta_links, log_of};
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::process::{Launch, Process};
 
 use crate::support::wait::until;
 

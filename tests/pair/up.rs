@@ -4,10 +4,10 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, ExitStatus, Stdio};
 
-use lyncpin::lab::lines::ControlClient;
-use lyncpin::lab::load_generator::{self, LoadGeneratorOptions};
-use lyncpin::lab::pbx::{self, PbxLab, PbxOptions};
-use lyncpin::lab::ports::free_address;
+use lyncpin_lab::lines::ControlClient;
+use lyncpin_lab::load_generator::{self, LoadGeneratorOptions};
+use lyncpin_lab::pbx::{self, PbxLab, PbxOptions};
+use lyncpin_lab::ports::free_address;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::sync::SemaphorePermit;

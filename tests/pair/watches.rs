@@ -2,10 +2,10 @@
 
 use std::net::SocketAddr;
 
-use lyncpin::lab::accounts::line_of;
-use lyncpin::lab::pbx::{Reply, Request};
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::trunk::{Answering, Phase, Sides};
+use lyncpin_lab::accounts::line_of;
+use lyncpin_lab::pbx::{Reply, Request};
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::trunk::{Answering, Phase, Sides};
 use serde_json::{Value, json};
 
 use crate::admin::fake_node::PASSWORD;

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
-use lyncpin::lab::pbx::Request;
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::webhook_receiver::{Behaviour, Receiver, SECRET};
+use lyncpin_lab::pbx::Request;
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::webhook_receiver::{Behaviour, Receiver, SECRET};
 use serde_json::{Value, json};
 use tempfile::{TempDir, tempdir};
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -119,7 +119,7 @@ fn the_sites_proxy_is_used_unless_a_section_has_its_own_or_its_host_is_excepted(
         receiver("inside", "crm.contoso.com", ""),
         receiver("here", "127.0.0.1", ""),
     ];
-    let config = lyncpin::config::examine(&text.concat()).config;
+    let config = lyncpin_proto::config::examine(&text.concat()).config;
     let keys = [config.mail.proxy_keys(), config.teams.proxy_keys(), config.sign_on.proxy_keys()];
     let keys = keys.into_iter().chain(config.webhooks.receivers.iter().map(|receiver| receiver.proxy_keys()));
     let used = keys.map(|keys| keys.proxy().map(|proxy| format!("{} {}", proxy.url.host(), proxy.login.is_some())));

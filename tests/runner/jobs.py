@@ -86,7 +86,7 @@ def small_test_programs() -> Iterator[Job]:
     workspace = json.loads(subprocess.check_output(["cargo", "metadata", "--no-deps", "--format-version", "1"]))
     for package in workspace["packages"]:
         for target in package["targets"]:
-            if target["kind"] == ["test"] and target["name"] not in [*MODULES, "released"]:
+            if target["kind"] == ["test"] and target["name"] not in MODULES:
                 load = IDLE if target["name"] in PROGRAMS_WITHOUT_TIMERS else 1
                 job = rust_tests(target["name"], ["--test", target["name"]], load=load)
                 if job.subject == "protocol":
@@ -151,7 +151,7 @@ def table() -> list[Job]:
         Job("tidy", ["cargo", "test", "--package", "lyncpin-tidy", "--locked", "--target-dir", "target/tidy"]),
         Job("format", ["cargo", "fmt", "--all", "--check"]),
         Job("lint", [".ci/lint.sh"]),
-        # With the test programs, Cargo builds `lyncpin` and `chaos`. `released` guards the interface of the library.
+        # With the test programs, Cargo builds `lyncpin` and `chaos`.
         Job("build", [*BUILD, "--test=*"], environment=CARGO_ENVIRONMENT),
         Job("dependencies", [".ci/deny.sh"]),
         Job("runner", [sys.executable, "-B", "tests/runner/test_runner.py"], after=["install"]),

@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use lyncpin::client::{Spread, Unanswered};
-use lyncpin::trace::{Line, What};
+use lyncpin_node::client::{Spread, Unanswered};
+use lyncpin_node::trace::{Line, What};
 
 use crate::support::pair::{self, PATIENCE, Pair, until};
 use crate::support::retry::insist;

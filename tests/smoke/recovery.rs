@@ -3,8 +3,8 @@
 
 use std::fs;
 
-use lyncpin::store::{Change, Command, Record, Reply};
 use lyncpin_cluster::{Machine, backup};
+use lyncpin_node::store::{Change, Command, Record, Reply};
 use serde_json::Value;
 
 use crate::support::pair::{Pair, run, until};

@@ -6,13 +6,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::client::{Call, FrontEnd, RccUser};
-use lyncpin::config::{Config, Lines, check};
-use lyncpin::csta::LocalState;
-use lyncpin::directory::DirectoryWatch;
 use lyncpin::gateway::{Gateway, Options};
-use lyncpin::lab::accounts::{account, line_of, users_csv};
-use lyncpin::lab::pbx::{CallSeen, Entry, PbxLab, Reply, Request};
+use lyncpin_lab::accounts::{account, line_of, users_csv};
+use lyncpin_lab::pbx::{CallSeen, Entry, PbxLab, Reply, Request};
+use lyncpin_node::client::{Call, FrontEnd, RccUser};
+use lyncpin_proto::config::{Config, Lines, check};
+use lyncpin_proto::csta::LocalState;
+use lyncpin_users::files::DirectoryWatch;
 
 use super::pbx;
 pub use super::pbx::FIRST;

@@ -9,9 +9,9 @@ use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use lyncpin::client::{Direction, FlowId, FrontEnd, FrontEndOptions, RccUser, Tap, UserOptions};
-use lyncpin::sip::Message;
-use lyncpin::sip::stream::{Frame, Framer, Limits};
+use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, RccUser, Tap, UserOptions};
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -238,7 +238,7 @@ type Cable = (SocketAddr, Arc<Gate>);
 
 impl Cables {
     /// Lays cables between all voters, and makes each voter reach the others through them.
-    pub async fn between(addresses: &mut lyncpin::lab::pair::Addresses) -> Self {
+    pub async fn between(addresses: &mut lyncpin_lab::pair::Addresses) -> Self {
         let cables = Self::lay(&(1..).zip(addresses.voters[0]).collect()).await;
         for (id, other) in (1..=3).flat_map(|id| (1..=3).map(move |other| (id, other))).filter(|(a, b)| a != b) {
             addresses.voters[id as usize - 1][other as usize - 1] = cables.address(id, other);

@@ -5,9 +5,9 @@ use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 
-use lyncpin::admin::LinkView;
-use lyncpin::client::FrontEnd;
-use lyncpin::lab::ports::free_address;
+use lyncpin_admin::LinkView;
+use lyncpin_lab::ports::free_address;
+use lyncpin_node::client::FrontEnd;
 use serde_json::Value;
 use tempfile::TempDir;
 

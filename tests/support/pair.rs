@@ -10,11 +10,11 @@ use std::process::{Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, Spread, UserOptions};
-use lyncpin::lab::accounts;
-use lyncpin::lab::pair::{Addresses, Settings, WITNESS, config_of};
-use lyncpin::lab::pbx::{Entry, Reply, Request};
-use lyncpin::trace::{Line, What};
+use lyncpin_lab::accounts;
+use lyncpin_lab::pair::{Addresses, Settings, WITNESS, config_of};
+use lyncpin_lab::pbx::{Entry, Reply, Request};
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, Spread, UserOptions};
+use lyncpin_node::trace::{Line, What};
 use tempfile::TempDir;
 use tokio::net::{TcpListener, TcpStream};
 

@@ -4,10 +4,10 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use lyncpin::lab::pbx::{
+use lyncpin_lab::pbx::{
     CallSeen, DeviceRange, Entry, LinkOptions, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request,
 };
-use lyncpin::lab::ports::free_address;
+use lyncpin_lab::ports::free_address;
 
 /// Extension of the first phone.
 pub const FIRST: usize = 10_001;

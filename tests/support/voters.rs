@@ -3,14 +3,14 @@
 use std::path::Path;
 use std::time::Duration;
 
-use lyncpin::client::RccUser;
-use lyncpin::csta::Service;
-use lyncpin::lab::accounts::users_csv;
-use lyncpin::lab::pair::{Addresses, Pair, Settings, configure, csta_links, log_of, name_of};
-use lyncpin::lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request};
-use lyncpin::lab::pbx_control::PbxControl;
-use lyncpin::lab::process::Process;
-use lyncpin::lab::views::{by_phone, difference};
+use lyncpin_lab::accounts::users_csv;
+use lyncpin_lab::pair::{Addresses, Pair, Settings, configure, csta_links, log_of, name_of};
+use lyncpin_lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request};
+use lyncpin_lab::pbx_control::PbxControl;
+use lyncpin_lab::process::Process;
+use lyncpin_lab::views::{by_phone, difference};
+use lyncpin_node::client::RccUser;
+use lyncpin_proto::csta::Service;
 use tempfile::TempDir;
 
 use super::http::{self, Response};

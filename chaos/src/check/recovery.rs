@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin::config::Cti;
 use lyncpin_cluster::backoff::Backoff;
+use lyncpin_proto::config::Cti;
 use serde::{Deserialize, Serialize};
 
 use super::{Breach, Checked, slow_disks, stalled_us};

@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use lyncpin::lab::pair::log_of;
-use lyncpin::lab::process::{Launch, Process};
+use lyncpin_lab::pair::log_of;
+use lyncpin_lab::process::{Launch, Process};
 
 use super::machines::Machines;
 use super::place::{Build, Place, Variant, command};

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
-use lyncpin::client::{FrontEnd, FrontEndOptions, Io, Secure};
 use lyncpin_cluster::peer::crypto_provider;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, Io, Secure};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 
 use anyhow::Result;
-use lyncpin::lab::pair::{Addresses, WITNESS};
+use lyncpin_lab::pair::{Addresses, WITNESS};
 
 use crate::live::network::{CLIENTS, PAIR, namespace, node};
 use crate::live::pair_address::{self, Agents};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use lyncpin::lab::pair::Addresses;
+use lyncpin_lab::pair::Addresses;
 
 use super::place::{Build, Place};
 use super::table::{Goal, Table};

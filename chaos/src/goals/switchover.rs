@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use lyncpin::lab::pair::Addresses;
+use lyncpin_lab::pair::Addresses;
 use tokio::time::sleep;
 
 use super::place::{Build, Place, commands_during, ms_since};

@@ -1,8 +1,8 @@
 //! Converts reports of the product's client, and services of the PBX, to history entries. Live and simulated
 //! runs use the same code.
 
-use lyncpin::client::{self, OperationResult};
-use lyncpin::csta::{EventBody, MonitorObject, Service};
+use lyncpin_node::client::{self, OperationResult};
+use lyncpin_proto::csta::{EventBody, MonitorObject, Service};
 
 use super::{Asked, Done, Entry, Operation, What};
 

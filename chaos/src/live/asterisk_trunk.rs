@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use lyncpin::lab::trunk::Phase;
-use lyncpin::lab::workload::Shift;
+use lyncpin_lab::trunk::Phase;
+use lyncpin_lab::workload::Shift;
 use tokio::time::Instant;
 
 use super::LiveError;

@@ -7,8 +7,8 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use clap::Args;
-use lyncpin::lab::balancer::Balancer;
-use lyncpin::lab::process::{Launch, Process};
+use lyncpin_lab::balancer::Balancer;
+use lyncpin_lab::process::{Launch, Process};
 
 use super::shell;
 

@@ -5,10 +5,10 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use lyncpin::lab::accounts::{row, users_csv};
-pub use lyncpin::lab::pair::WITNESS;
-use lyncpin::lab::pair::{self, Settings, csta_links};
-use lyncpin::lab::workload::Mix;
+use lyncpin_lab::accounts::{row, users_csv};
+pub use lyncpin_lab::pair::WITNESS;
+use lyncpin_lab::pair::{self, Settings, csta_links};
+use lyncpin_lab::workload::Mix;
 use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, date_time_ymd};
 
 use super::network::PAIR;

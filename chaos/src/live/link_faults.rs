@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use lyncpin::lab::pbx::Request;
-use lyncpin::lab::pbx_control::PbxControl;
+use lyncpin_lab::pbx::Request;
 use lyncpin_lab::pbx::stop_server;
+use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::pbx_control::set_habits;
 use serde_json::json;
 use tokio::time::sleep;

@@ -78,13 +78,13 @@ pub enum LiveError {
     #[error("this machine cannot: {0}; see `chaos doctor`")]
     Unavailable(&'static str),
     #[error("the simulated PBX does not start: {0}")]
-    Pbx(#[from] lyncpin::lab::pbx::StartError),
+    Pbx(#[from] lyncpin_lab::pbx::StartError),
     #[error("the nodes do not serve within {0} s; see the logs in the run's folder")]
     NeverServed(u64),
     #[error("{user} cannot sign in: {error}")]
-    SignIn { user: String, error: lyncpin::client::SignInError },
+    SignIn { user: String, error: lyncpin_node::client::SignInError },
     #[error("user {user} cannot make the call that is to last: {error}")]
-    NoCall { user: String, error: lyncpin::lab::workload::CallFailure },
+    NoCall { user: String, error: lyncpin_lab::workload::CallFailure },
     #[error("no such scenario: {0}; `chaos live --list` names them")]
     NoScenario(String),
     #[error("certificates: {0}")]

@@ -11,8 +11,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use clap::Args;
-use lyncpin::admin::{ClusterView, SeenNode, SessionView};
-use lyncpin::lab::views::PhoneCalls;
+use lyncpin_admin::{ClusterView, SeenNode, SessionView};
+use lyncpin_lab::views::PhoneCalls;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
@@ -342,7 +342,7 @@ pub fn in_api(looks: &BTreeMap<u32, Look>, node: u32) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin::csta::LocalState;
+    use lyncpin_proto::csta::LocalState;
 
     use super::*;
 

@@ -130,7 +130,7 @@ impl Live {
         #[cfg(feature = "mutants")]
         if let Some(bug) = &self.bug {
             // This program includes the product with all planted bugs.
-            let environment = vec![(lyncpin::mutant::VARIABLE.to_owned(), bug.clone())];
+            let environment = vec![(lyncpin_cluster::mutant::VARIABLE.to_owned(), bug.clone())];
             let program = std::env::current_exe()?;
             return Ok(Product { program, arguments: vec!["part-product".to_owned()], environment });
         }

@@ -9,10 +9,10 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::lab::accounts::account;
-use lyncpin::lab::process::{Launch, Process};
-use lyncpin::lab::workload::Shift;
 use lyncpin_cluster::peer::crypto_provider;
+use lyncpin_lab::accounts::account;
+use lyncpin_lab::process::{Launch, Process};
+use lyncpin_lab::workload::Shift;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};

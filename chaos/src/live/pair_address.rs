@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
-use lyncpin::lab::pair::config_of;
+use lyncpin_lab::pair::config_of;
 
 use super::network::{self, PAIR};
 use super::process::{Process, Product, Voter};

@@ -1,6 +1,6 @@
 //! Faults of the PBX itself, on all its links.
 
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx::Request;
 
 use super::LiveError;
 use super::pbx_history::Seen;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Instant;
 
-use lyncpin::lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionTurn};
+use lyncpin_lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionTurn};
 
 use super::recorder::Recorder;
 use crate::history::{Asked, WATCHED_PREFIX, WatchedSeen, What};

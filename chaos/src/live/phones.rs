@@ -8,11 +8,11 @@ use std::process::{Child, Command, ExitCode, Stdio};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use clap::Args;
-use lyncpin::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser};
-use lyncpin::lab::accounts::{account, phone_of, users_csv};
-use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions};
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::workload::{CallFailure, Caller};
+use lyncpin_lab::accounts::{account, phone_of, users_csv};
+use lyncpin_lab::pbx::{DeviceRange, PbxLab, PbxOptions};
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::workload::{CallFailure, Caller};
+use lyncpin_node::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser};
 use serde::Serialize;
 use tokio::task::JoinSet;
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use anyhow::{Context, ensure};
-use lyncpin::mutant::Mutant;
+use lyncpin_cluster::mutant::Mutant;
 use serde_json::json;
 
 use super::options::Live;

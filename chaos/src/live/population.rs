@@ -6,10 +6,10 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::client::{self, FrontEnd, FrontEndOptions, RccUser, UserOptions};
-use lyncpin::lab::accounts::account;
-use lyncpin::lab::views::{PhoneCalls, seen_by};
-use lyncpin::lab::workload::Results;
+use lyncpin_lab::accounts::account;
+use lyncpin_lab::views::{PhoneCalls, seen_by};
+use lyncpin_lab::workload::Results;
+use lyncpin_node::client::{self, FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use tokio::net::TcpListener;
 
 use super::LiveError;

@@ -7,11 +7,11 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use lyncpin::lab::accounts::line_of;
-use lyncpin::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request, StatusSeen};
-use lyncpin::lab::pool::{PoolLab, PoolOptions};
-use lyncpin::lab::ports::free_address;
-use lyncpin::machine::presence::LyncPresence;
+use lyncpin_lab::accounts::line_of;
+use lyncpin_lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request, StatusSeen};
+use lyncpin_lab::pool::{PoolLab, PoolOptions};
+use lyncpin_lab::ports::free_address;
+use lyncpin_presence::machine::LyncPresence;
 use tokio::sync::RwLock;
 use tokio::time::{sleep, timeout};
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx::Request;
 
 use super::LiveError;
 use super::presence::SYSTEM;

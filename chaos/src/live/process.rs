@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-pub use lyncpin::lab::process::Process;
-use lyncpin::lab::process::{Launch, state_in, state_of};
+pub use lyncpin_lab::process::Process;
+use lyncpin_lab::process::{Launch, state_in, state_of};
 
 use super::LiveError;
 use super::shell;

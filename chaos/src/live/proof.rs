@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use lyncpin::lab::process::state_of;
+use lyncpin_lab::process::state_of;
 
 use super::observer::{self, Observers};
 use super::pbx_history::Seen;

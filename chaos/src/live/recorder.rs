@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
-use lyncpin::client::{self, Direction, FlowId, RccUser, Tap};
-use lyncpin::lab::workload::Results;
-use lyncpin::sip::Message as SipMessage;
+use lyncpin_lab::workload::Results;
+use lyncpin_node::client::{self, Direction, FlowId, RccUser, Tap};
+use lyncpin_proto::sip::Message as SipMessage;
 use parking_lot::Mutex;
 
 pub use crate::history::convert::device_of;

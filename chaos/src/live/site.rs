@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lyncpin::lab::balancer::Balancer;
-use lyncpin::lab::pair;
-use lyncpin::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
-use lyncpin::lab::pbx_control::PbxControl;
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::views::{PhoneCalls, by_phone};
+use lyncpin_lab::balancer::Balancer;
+use lyncpin_lab::pair;
+use lyncpin_lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
+use lyncpin_lab::pbx_control::PbxControl;
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::views::{PhoneCalls, by_phone};
 
 use super::asterisk_trunk::{self, AsteriskTrunk};
 use super::balancer::{BalancerProcess, Make};

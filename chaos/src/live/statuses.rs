@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::lab::workload::Shift;
-use lyncpin::machine::presence::LyncPresence;
+use lyncpin_lab::workload::Shift;
+use lyncpin_presence::machine::LyncPresence;
 use tokio::time::sleep;
 
 use super::presence::{CHOICES, PresenceLab, device};

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use lyncpin::lab::pbx::{Reply, Request};
+use lyncpin_lab::pbx::{Reply, Request};
 
 use super::site::Site;
 

@@ -2,8 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::trunk::{Answering, Sides};
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::trunk::{Answering, Sides};
 
 use super::recorder::Recorder;
 use super::{LiveError, network};

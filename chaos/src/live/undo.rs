@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx::Request;
 use lyncpin_lab::pbx_control::set_habits;
 use serde_json::json;
 use tokio::task::JoinHandle;

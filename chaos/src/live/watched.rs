@@ -8,12 +8,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use lyncpin::lab::accounts::account;
-use lyncpin::lab::graph::Graph;
-use lyncpin::lab::pbx::{Reply, Request};
-use lyncpin::lab::pbx_control::PbxControl;
-use lyncpin::lab::webhook_receiver::{Behaviour, Received, Receiver, SECRET};
-use lyncpin::lab::workload::Shift;
+use lyncpin_lab::accounts::account;
+use lyncpin_lab::graph::Graph;
+use lyncpin_lab::pbx::{Reply, Request};
+use lyncpin_lab::pbx_control::PbxControl;
+use lyncpin_lab::webhook_receiver::{Behaviour, Received, Receiver, SECRET};
+use lyncpin_lab::workload::Shift;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 

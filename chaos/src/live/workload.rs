@@ -5,10 +5,10 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::client::RccUser;
-use lyncpin::csta::Service;
-use lyncpin::lab::pbx_control::PbxControl;
-use lyncpin::lab::workload::{self, Mix};
+use lyncpin_lab::pbx_control::PbxControl;
+use lyncpin_lab::workload::{self, Mix};
+use lyncpin_node::client::RccUser;
+use lyncpin_proto::csta::Service;
 use tokio::task::JoinSet;
 
 use super::alone;

@@ -4,15 +4,16 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::actor::alone::Modes;
-use lyncpin::actor::failover::takeover::Stopped;
-use lyncpin::actor::node::Node;
-use lyncpin::actor::record;
-use lyncpin::machine::alone::{LAST_RESORT, Mode};
-use lyncpin::machine::session::Session;
-use lyncpin::store::voter::LocalVoter;
-use lyncpin::store::{Change, Claims, Command, CommitRefused, Records, Reply};
 use lyncpin_cluster::replica::Replica;
+use lyncpin_node::actor::alone::Modes;
+use lyncpin_node::actor::failover::takeover::Stopped;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::record;
+use lyncpin_node::store::voter::LocalVoter;
+use lyncpin_node::store::{Change, Claims, Command, CommitRefused, Records, Reply};
+use lyncpin_proto::machine::alone::{LAST_RESORT, Mode};
+use lyncpin_proto::machine::session::Session;
+use lyncpin_trunk::records::CALL_READER;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio::task::LocalSet;
 use tokio::time::{Instant, sleep, timeout};
@@ -121,7 +122,7 @@ pub(super) async fn serve(running: &Rc<Running>, gateways: &Gateways, run_log: &
         run_log.clone(),
         gateways.clocks.clone(),
     );
-    let (machine, mut modes) = (running.machine, Modes::new(voter, gateways.clocks.right));
+    let (machine, mut modes) = (running.machine, Modes::new(voter, gateways.clocks.right, CALL_READER));
     loop {
         let Ok((mode, records)) = modes.begin().await else { return Stopped::StoreClosed };
         log_line!(run_log, "node {machine} serves: {mode:?}");
@@ -232,7 +233,7 @@ impl World {
         let (mut near, far) = duplex(4_096);
         self.accept(machine, far);
         let asking = async {
-            near.write_all(lyncpin::lab::balancer::health_check(user).as_bytes()).await?;
+            near.write_all(lyncpin_lab::balancer::health_check(user).as_bytes()).await?;
             let mut status = [0; 12];
             near.read_exact(&mut status).await.map(|_| &status == b"SIP/2.0 200 ")
         };

@@ -22,7 +22,7 @@ pub struct Batch {
     pub shows_progress: bool,
     /// The bug that is planted in each run.
     #[cfg(feature = "mutants")]
-    pub mutant: Option<lyncpin::mutant::Mutant>,
+    pub mutant: Option<lyncpin_cluster::mutant::Mutant>,
 }
 
 /// Runs one seed. A panic of the product counts as a violation.

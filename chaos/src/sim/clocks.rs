@@ -7,10 +7,10 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use lyncpin::clock::Clock;
-use lyncpin::id::Moment;
-use lyncpin::store::Records;
-use lyncpin::store::pair_clock::{Compared, PairClock};
+use lyncpin_node::clock::Clock;
+use lyncpin_node::store::Records;
+use lyncpin_node::store::pair_clock::{Compared, PairClock};
+use lyncpin_proto::id::Moment;
 use tokio::time::Instant;
 
 use super::net::Net;

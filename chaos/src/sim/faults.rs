@@ -3,9 +3,9 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin::actor::failover::switchover;
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::wire::StopNotice;
+use lyncpin_node::actor::failover::switchover;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 

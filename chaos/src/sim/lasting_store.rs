@@ -3,8 +3,8 @@
 //! Consensus has a runtime of its own in the product. Here its tasks start in the caller's task set. They must not
 //! end with a mode: a leader whose writers are dropped never commits a batch again.
 
-use lyncpin::store::{Command, CommitError, FencedStore, Member, Pending, Record, Reply, Watch};
 use lyncpin_cluster::replica::Replica;
+use lyncpin_node::store::{Command, CommitError, FencedStore, Member, Pending, Record, Reply, Watch};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_local;
 

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::csta::Service;
 use lyncpin_cluster::{Change, Claims, Command, FencedStore};
+use lyncpin_proto::csta::Service;
 use tokio::time::{sleep, timeout};
 
 use super::net::{Conditions, LineSpeed};

@@ -9,15 +9,15 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use actix::Actor;
-use lyncpin::actor::link::LinkActor;
-use lyncpin::actor::node::Node;
-use lyncpin::actor::record;
-use lyncpin::config::Cti;
-use lyncpin::csta::Service;
-use lyncpin::cti::{BoxedStream, Connecting, CtiAddress, Driver, EncodeError, LinkBroken, Output};
-use lyncpin::id::{Moment, SessionId};
-use lyncpin::machine::link::{LinkRequest, Received, Ticket};
-use lyncpin::machine::session::Session;
+use lyncpin_cti::{BoxedStream, Connecting, CtiAddress, Driver, EncodeError, LinkBroken, Output};
+use lyncpin_node::actor::link::LinkActor;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::record;
+use lyncpin_proto::config::Cti;
+use lyncpin_proto::csta::Service;
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::link::{LinkRequest, Received, Ticket};
+use lyncpin_proto::machine::session::Session;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 

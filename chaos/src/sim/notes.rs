@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use lyncpin::client::{self, Direction, FlowId, Tap};
-use lyncpin::sip;
+use lyncpin_node::client::{self, Direction, FlowId, Tap};
+use lyncpin_proto::sip;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 

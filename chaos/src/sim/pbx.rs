@@ -7,10 +7,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::csta::{DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
-use lyncpin::lab::pbx::{Due, Model, ModelOptions};
-use lyncpin::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 use lyncpin_lab::pbx::RequestLimit;
+use lyncpin_lab::pbx::{Due, Model, ModelOptions};
+use lyncpin_proto::csta::{DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
+use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, sleep_until};

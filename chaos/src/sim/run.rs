@@ -5,13 +5,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::client::Spread;
-use lyncpin::csta::Features;
-use lyncpin::machine::directory::{Appearance, Directory};
-use lyncpin::machine::rules::{OUT_OF_SERVICE_AFTER_MS, Rules, STATUS_GRACE_MS};
 use lyncpin_cluster::node::{FEATURE_LEVEL, FIRST_RELEASED_LEVEL};
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{Command, FencedStore, runtime};
+use lyncpin_node::client::Spread;
+use lyncpin_proto::csta::Features;
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::rules::{OUT_OF_SERVICE_AFTER_MS, Rules, STATUS_GRACE_MS};
 use serde::Serialize;
 use tokio::io::DuplexStream;
 use tokio::sync::mpsc;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::lab::trunk::{Phase, TrunkPeer};
-use lyncpin::lab::workload::Shift;
+use lyncpin_lab::trunk::{Phase, TrunkPeer};
+use lyncpin_lab::workload::Shift;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::patience::{GIVES_UP, LOOK, TRIES_AGAIN, comes, does};

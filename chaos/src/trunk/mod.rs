@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use lyncpin::lab::trunk::{Phase, SeenCall, Sides};
+use lyncpin_lab::trunk::{Phase, SeenCall, Sides};
 use tokio::time::{Instant, sleep};
 
 pub use self::callers::{CALLERS, TrunkCaller};

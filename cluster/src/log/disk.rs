@@ -2,9 +2,6 @@
 
 use std::io;
 
-#[doc(hidden)]
-pub use crate::old_paths::log::disk::*;
-
 /// One change of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Write {

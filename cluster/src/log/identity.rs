@@ -9,11 +9,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
 pub use super::error::OpenError;
 use super::high_water_mark::HighWaterMark;
-#[doc(hidden)]
-pub use crate::old_paths::log::identity::*;
 
 pub(super) const IDENTITY: &str = "identity.json";
 pub(super) const MARK: &str = "mark";

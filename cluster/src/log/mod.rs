@@ -55,8 +55,6 @@ use crate::log::fragments::{Name, put, removals};
 use crate::log::tail::Tail;
 use crate::log::writer::{Done, Job, Queue};
 use crate::mutant::{Mutant, mutant};
-#[doc(hidden)]
-pub use crate::old_paths::log::*;
 use crate::raft::{Entry, LogId, Types, Vote};
 use crate::runtime::polls;
 

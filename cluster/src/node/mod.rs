@@ -37,8 +37,6 @@ use crate::log::migration::FILES_SINCE;
 use crate::log::store_folder;
 use crate::machine::Command;
 use crate::membership;
-#[doc(hidden)]
-pub use crate::old_paths::node::*;
 use crate::peer::{Acceptor, Links, Relay, Security, Service};
 use crate::raft::{Role, Voter};
 use crate::record::Incarnation;

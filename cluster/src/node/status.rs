@@ -35,7 +35,6 @@ pub struct Status {
 
 impl Node {
     /// Whether a commit could wait for seconds, if it needed the other voter. `own` must be read before `other`.
-    #[doc(hidden)]
     pub fn is_far_behind(&self, other: &Status, own: &Status) -> bool {
         let missing = self.0.log.bytes_between(other.last.unwrap_or_default(), own.applied.unwrap_or_default());
         other.last < own.applied && missing.is_none_or(|bytes| bytes > MISSING_BYTES_MAX)

@@ -147,7 +147,6 @@ impl Link {
     }
 
     /// Whether the peer's machine has started with an empty store, and so answers under another id.
-    #[doc(hidden)]
     pub fn has_lost_its_store(&self) -> bool {
         let LinkOptions { to, hello: local, .. } = &self.0.options;
         self.0.mismatch.lock().as_ref().is_some_and(|peer| {

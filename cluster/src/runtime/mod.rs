@@ -72,9 +72,7 @@ pub async fn ends_node_by_panic(what: &'static str, over: Sender<Option<String>>
     }
 }
 
-#[doc(hidden)]
 pub mod boxed;
-#[doc(hidden)]
 pub mod polls;
 #[cfg(feature = "sim")]
 mod sim;

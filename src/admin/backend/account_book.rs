@@ -37,18 +37,15 @@ pub struct AccountBook {
     sign_ins: Vec<SignIn>,
     /// The checks of signed-in domain accounts that fail, for either page, and since when.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[doc(hidden)]
     pub unchecked_since_ms: BTreeMap<String, u64>,
     /// The person whom each account names, by the account's name. Without an entry, it is the holder of its address.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     people: BTreeMap<String, PersonId>,
     /// Rises with each change of the further records. See [`Self::split`].
     #[serde(default)]
-    #[doc(hidden)]
     pub revision: u64,
     /// The one that has signed in last is last.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub bindings: Vec<AdminBinding>,
 }
 
@@ -82,21 +79,18 @@ pub struct SignIn {
     pub id: String,
     /// The name of the account, which has the role unless it is a domain account.
     pub name: String,
-    #[doc(hidden)]
     pub began_ms: u64,
     used_ms: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub domain: Option<DomainRole>,
     /// When the password of its domain account was set. A later one ends the sign-in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub password_set_ms: Option<u64>,
     /// The role that the provider of single sign-on has given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) provided_role: Option<Role>,
     /// `None` beside a `provided_role`: an older version has made this sign-in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub provided: Option<ProvidedAccount>,
 }
 
@@ -130,31 +124,26 @@ impl SignIn {
     }
 
     /// No account can have the resulting name. So an older node, which does not know the role, finds none for it.
-    #[doc(hidden)]
     pub fn of_provider(id: String, name: &str, role: Role, now_ms: u64) -> Self {
         Self { provided_role: Some(role), ..Self::new(id, format!("sso:{name}"), now_ms) }
     }
 
     /// The objectGUID, whether the account has signed in with its password or through the provider.
-    #[doc(hidden)]
     pub fn domain_account(&self) -> Option<&str> {
         let provided = || self.provided.as_ref()?.domain.as_deref();
         self.domain.as_ref().map(|domain| domain.account.as_str()).or_else(provided)
     }
 
     /// The hash of the account's id at the provider of single sign-on.
-    #[doc(hidden)]
     pub fn subject(&self) -> Option<&str> {
         Some(self.provided.as_ref()?.subject.as_str()).filter(|subject| !subject.is_empty())
     }
 
-    #[doc(hidden)]
     pub fn has_same_account(&self, other: &Self) -> bool {
         let is_same = |id: fn(&Self) -> Option<&str>| id(self).is_some() && id(self) == id(other);
         self.id == other.id || is_same(Self::subject) || is_same(Self::domain_account)
     }
 
-    #[doc(hidden)]
     pub fn proof(&self) -> Proof {
         match (&self.domain, self.provided_role) {
             (Some(_), _) => Proof::Domain(self.id.clone()),
@@ -245,19 +234,16 @@ impl AccountBook {
         self.accounts.binary_search_by(|account| account.name.as_str().cmp(name))
     }
 
-    #[doc(hidden)]
     pub fn person_of(&self, name: &str) -> Option<&PersonId> {
         self.people.get(name)
     }
 
-    #[doc(hidden)]
     pub fn name_person(&mut self, name: &str, person: PersonId) {
         self.people.entry(name.to_owned()).or_insert(person);
     }
 
     /// The person of an account has another address, or none after a removal. An account that only served for the phone
     /// page then ends.
-    #[doc(hidden)]
     pub fn follow_person(&mut self, name: &str, person: &PersonId, address: Option<&Address>) {
         let (Ok(at), true) = (self.place_of(name), self.person_of(name) == Some(person)) else { return };
         self.accounts[at].user = address.map(Address::sip);
@@ -271,7 +257,6 @@ impl AccountBook {
 
     /// Moves accounts of the phone page out of this book, which must fit into one record, into further books by their
     /// `part`. `stored`: the first record before the change. Its accounts stay there, because older versions read only it.
-    #[doc(hidden)]
     pub fn split<P: Ord>(&mut self, stored: &Self, part: impl Fn(&str) -> P) -> BTreeMap<P, Self> {
         let must_stay = |account: &Account| account.role != Role::User || stored.account(&account.name).is_some();
         let mut room = ACCOUNTS_MAX.saturating_sub(self.accounts.iter().filter(|account| must_stay(account)).count());
@@ -290,7 +275,6 @@ impl AccountBook {
     }
 
     /// Undoes [`Self::split`].
-    #[doc(hidden)]
     pub fn join(mut self, further: impl IntoIterator<Item = Self>) -> Self {
         for book in further {
             self.accounts.extend(book.accounts);
@@ -405,14 +389,12 @@ impl AccountBook {
     }
 
     /// The valid sign-ins, each with its present role.
-    #[doc(hidden)]
     pub fn sign_ins(&self, now_ms: u64) -> impl Iterator<Item = (&SignIn, Role)> {
         self.sign_ins.iter().filter_map(move |sign_in| self.sign_in(&sign_in.id, now_ms))
     }
 
     /// Ends the sign-ins through the provider that other settings have given. `terms`: `None` if single sign-on is off.
     /// The sign-ins of an older version adopt the present settings. Returns whether the book has changed.
-    #[doc(hidden)]
     pub fn follow_terms(&mut self, terms: Option<&str>) -> bool {
         let before = self.sign_ins.clone();
         self.sign_ins.retain_mut(|sign_in| match (sign_in.provided_role, terms) {
@@ -442,7 +424,6 @@ impl AccountBook {
     }
 
     /// Replaces the account's former binding. Of too many, the oldest is forgotten.
-    #[doc(hidden)]
     pub fn bind(&mut self, binding: AdminBinding) {
         self.bindings.retain(|other| other.subject != binding.subject);
         self.bindings.push(binding);
@@ -450,7 +431,6 @@ impl AccountBook {
     }
 
     /// `roles`: by the id of a sign-in. `None` ends it.
-    #[doc(hidden)]
     pub fn change_domain_sign_ins(&mut self, roles: &BTreeMap<String, Option<Role>>) {
         // The sign-in of an older version has no binding yet.
         let changed = self.sign_ins.iter().filter(|sign_in| roles.contains_key(&sign_in.id));

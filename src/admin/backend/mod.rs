@@ -9,7 +9,6 @@ pub mod phone;
 pub mod phone_error;
 pub mod phone_order;
 pub mod refusal;
-pub mod released;
 pub(super) mod restore;
 
 use std::any::{Any, TypeId};
@@ -311,13 +310,11 @@ pub trait Backend: Send + Sync + 'static {
     }
 
     /// The name of its cluster. `None`: it is a single node.
-    #[doc(hidden)]
     fn cluster_name(&self) -> Option<String> {
         None
     }
 
     /// The running feature of this type. Err: this machine serves no users, or not yet.
-    #[doc(hidden)]
     fn find_feature(&self, _kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
         Err(Refusal::ServesNoUsers.into())
     }
@@ -349,7 +346,6 @@ pub trait Backend: Send + Sync + 'static {
 
 impl dyn Backend {
     /// The running feature, for its routes and metrics.
-    #[doc(hidden)]
     pub fn feature<F: Any + Send + Sync>(&self) -> Result<Arc<F>, NotDone> {
         Ok(self.find_feature(TypeId::of::<F>())?.downcast().expect("it was found by this type"))
     }

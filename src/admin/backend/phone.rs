@@ -56,19 +56,16 @@ pub trait PhoneBackend: Send + Sync {
     }
 
     /// Whether this sign-in at the provider of single sign-on still gives access. `None`: an older version has made it.
-    #[doc(hidden)]
     fn is_confirmed(&self, _provided: Option<&Provided>) -> bool {
         false
     }
 
     /// Whether a password that was checked at this time still gives access.
-    #[doc(hidden)]
     fn trusts_password(&self, _checked_ms: u64) -> bool {
         true
     }
 
     /// Whether it is not known yet who the person at this address is.
-    #[doc(hidden)]
     fn is_in_doubt(&self, _user: &str) -> bool {
         false
     }

@@ -41,7 +41,6 @@ impl PhoneProblem {
         self.because(NotDone::Failed(self.text().to_owned()))
     }
 
-    #[doc(hidden)]
     pub fn refused_with(self, detail: &str) -> PhoneError {
         self.because(NotDone::Refused(self.text_with(detail)))
     }

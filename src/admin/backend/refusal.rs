@@ -71,12 +71,10 @@ pub enum Failure {
 
 /// The text of a [`NotDone`] is only shown. It is the released form, in which a reason reaches a client or another node.
 impl NotDone {
-    #[doc(hidden)]
     pub fn refused(reason: impl Error) -> Self {
         Self::Refused(reason.to_string())
     }
 
-    #[doc(hidden)]
     pub fn failed(error: impl Error) -> Self {
         Self::Failed(error.to_string())
     }

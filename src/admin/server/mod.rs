@@ -76,21 +76,15 @@ fn page_port_remedy(error: &io::Error) -> &'static str {
 
 /// Serves until it is dropped.
 pub struct AdminServer {
-    #[doc(hidden)]
     pub api: &'static Api,
-    #[doc(hidden)]
     pub slot: Arc<BackendSlot>,
     troubles: TroubleSource,
     addresses: Vec<SocketAddr>,
-    #[doc(hidden)]
     pub phone_addresses: Vec<SocketAddr>,
     /// Stops the phone page at once. It is closed when the ports are free.
-    #[doc(hidden)]
     pub phone_stop: Option<watch::Sender<bool>>,
-    #[doc(hidden)]
     pub closing: watch::Sender<bool>,
     /// The admin page answers there, too.
-    #[doc(hidden)]
     pub pair_address: watch::Sender<Option<IpAddr>>,
     thread: Option<JoinHandle<()>>,
 }
@@ -101,7 +95,6 @@ impl AdminServer {
     ///
     /// With `copies` of the last good files, a broken file stops neither the node nor this API after its first start.
     /// Without its token, the API answers health checks only.
-    #[doc(hidden)]
     pub async fn start(
         api: &'static Api,
         config: &Admin,

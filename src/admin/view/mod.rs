@@ -302,13 +302,11 @@ pub struct SeenNode {
 
 impl SeenNode {
     /// Its name in texts.
-    #[doc(hidden)]
     pub fn label(&self) -> &str {
         if self.role == "witness" { "the witness" } else { &self.name }
     }
 
     /// The text, with its label in place of its name.
-    #[doc(hidden)]
     pub fn labelled_in(&self, text: &str) -> String {
         let word = |word: &str| match word.strip_prefix(self.name.as_str()) {
             Some(rest @ ("" | "." | "," | ":" | ";")) => format!("{}{rest}", self.label()),

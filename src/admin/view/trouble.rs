@@ -20,7 +20,6 @@ pub const EXPIRES_SOON_S: i64 = 14 * 86_400;
 
 impl TroubleView {
     /// For the section of a certificate and the seconds until it expires. `None`: that is not soon.
-    #[doc(hidden)]
     pub fn for_expiry((section, left_s): (&str, i64)) -> Option<Self> {
         let (what, when) = match left_s {
             ..0 => (AlertName::CertificateExpired, "has expired".to_owned()),

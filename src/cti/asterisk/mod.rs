@@ -150,20 +150,17 @@ impl AsteriskDriver {
     }
 
     /// The driver also examines the link and each monitored phone.
-    #[doc(hidden)]
     pub fn examining(self, findings: mpsc::Sender<Finding>) -> Self {
         Self { examination: Some(Examination::new(findings)), ..self }
     }
 
     /// The driver lists all extensions at once after its log-in.
-    #[doc(hidden)]
     pub fn listing(mut self) -> Self {
         self.survey.is_requested = true;
         self
     }
 
     /// The driver sends the rows of this list after its log-in.
-    #[doc(hidden)]
     pub fn listing_rows(self, of: ListOf, reply: mpsc::Sender<Vec<(String, String)>>) -> Self {
         Self { list: Some(RequestedList::new(of, reply)), ..self }
     }

@@ -18,7 +18,6 @@ mod view;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::backend::released::{Returns, WebhooksMethod};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{Done, NotDone, TroubleView};
 use lyncpin_node::actor::node::Node;
@@ -40,10 +39,7 @@ pub struct Webhooks {
     endpoints: Vec<Arc<Endpoint>>,
 }
 
-impl Returns<Webhooks> for WebhooksMethod {}
-
 impl Webhooks {
-    #[doc(hidden)]
     pub fn new(context: &Context<'_>) -> Self {
         let Context { config, node, .. } = *context;
         let settings = config.webhooks.clone();

@@ -90,7 +90,6 @@ impl Graph {
     }
 
     /// Each change of this user's presence then gets 403.
-    #[doc(hidden)]
     pub fn forbid(&self, sip: &str) {
         self.cloud.tenant.lock().forbidden.push(sip.to_owned());
     }

@@ -81,7 +81,6 @@ impl Habits {
 
 impl Model {
     /// Names each outside party of a SnapshotCall by its trunk, as an AES does.
-    #[doc(hidden)]
     pub fn name_trunks(&self, outcome: &mut Outcome) {
         let Outcome::SnapshotCall { parties, .. } = outcome else { return };
         for party in parties {

@@ -31,7 +31,7 @@ mod tests {
     #[test]
     fn a_script_names_the_commands() {
         let mut script = Vec::new();
-        Completions { shell: Shell::Bash }.run(&mut script).expect("written");
+        assert_eq!(Completions { shell: Shell::Bash }.run(&mut script).expect("written"), ExitCode::SUCCESS);
         assert!(String::from_utf8_lossy(&script).contains("check-config"));
     }
 }

@@ -310,7 +310,7 @@ mod tests {
             domain: "contoso.com".to_owned(),
             number_prefix: "+1425555".to_owned(),
         };
-        made.run(&mut std::fs::File::create(&path).expect("file")).expect("written");
+        assert_eq!(made.run(&mut std::fs::File::create(&path).expect("file")).expect("written"), ExitCode::SUCCESS);
         let mut config = Config::default();
         config.users.file = Some(path);
         let loaded = lyncpin_users::files::load(&config, &Lines::default()).expect("good");

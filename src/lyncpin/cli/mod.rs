@@ -2,47 +2,38 @@
 //! to standard error. The exit status is 0 for success, 1 if something must be fixed, and 2 if the command
 //! line is invalid.
 
-pub mod certs;
-pub mod check_config;
-pub mod check_directory;
-pub mod check_phones;
-pub(crate) mod check_teams;
-pub mod completions;
+mod certs;
+mod check_config;
+mod check_directory;
+mod check_phones;
+mod check_teams;
+mod completions;
 mod contacts;
-pub mod ctl;
-pub mod dial_plan;
+mod ctl;
+mod dial_plan;
 mod duration;
-pub mod exit_watch;
+mod exit_watch;
 mod hanging_files;
 mod installed;
-pub(crate) mod keep_address;
-pub mod lab;
+mod keep_address;
+mod lab;
 mod link;
 mod notify;
 mod opening;
 mod password;
-pub(crate) mod program;
-pub(crate) mod reference;
+mod program;
+mod reference;
 pub mod serve;
-pub(crate) mod setup;
+mod setup;
 mod signals;
-pub mod up;
-pub mod users;
-pub mod witness;
-
-use std::process::ExitCode;
+mod up;
+mod users;
+mod witness;
 
 use lyncpin_cluster::peer::crypto_provider;
 use ureq::tls::{TlsConfig, TlsConfigBuilder};
 
-use self::program::{Program, parse_or_exit};
-pub use crate::offered::cli::{Cli, Command, parse, run};
-
-/// Parses the command line, and runs its command.
-#[doc(hidden)]
-pub fn run_program() -> std::io::Result<ExitCode> {
-    parse_or_exit::<Program>().run()
-}
+pub use self::program::run;
 
 /// The start of the TLS settings for a request to a node.
 fn tls_config() -> TlsConfigBuilder {

@@ -3,6 +3,7 @@
 //! The help lists the commands in the order in which a new site needs them: the demonstration, the set-up, daily work,
 //! checks, the services that systemd starts, and tools.
 
+use std::ffi::OsString;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
@@ -26,9 +27,9 @@ pub(crate) struct Program {
     pub until_input_ends: bool,
 }
 
-pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("LYNCPIN_COMMIT"));
+const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("LYNCPIN_COMMIT"));
 
-pub(crate) const EXAMPLES: &str = "\
+const EXAMPLES: &str = "\
 Examples:
   lyncpin up                                # try it, with a simulated PBX
   lyncpin up --drill                        # measure a failover under load
@@ -102,7 +103,7 @@ pub(crate) enum Command {
 
 impl Program {
     /// Runs the command with the standard streams. An `Err` means that a stream cannot be written.
-    pub fn run(self) -> io::Result<ExitCode> {
+    fn run(self) -> io::Result<ExitCode> {
         if self.until_input_ends {
             std::thread::spawn(|| {
                 // An error also means that the input is closed.
@@ -141,9 +142,10 @@ impl Program {
     }
 }
 
-/// Parses the arguments of this process. If they are invalid or request help, it prints that and exits.
-pub(crate) fn parse_or_exit<P: Parser>() -> P {
-    P::try_parse().unwrap_or_else(|error| with_whole_command(error).exit())
+/// Runs a command line, whose first word is the program. If it is invalid or requests help, this prints that and exits.
+/// `Err`: a standard stream cannot be written.
+pub fn run(words: impl IntoIterator<Item = OsString>) -> io::Result<ExitCode> {
+    Program::try_parse_from(words).unwrap_or_else(|error| with_whole_command(error).exit()).run()
 }
 
 /// If the first word is missing (`lyncpin status`), the error suggests the whole command.

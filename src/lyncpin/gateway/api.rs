@@ -22,7 +22,7 @@ use lyncpin_site::turn;
 use lyncpin_trunk as trunk;
 use lyncpin_users as users;
 
-pub(crate) static API: Api = Api {
+pub static API: Api = Api {
     routes: &[
         accounts::routes::declare,
         sign_on::routes::declare,

@@ -4,7 +4,7 @@
 //! threads. If that is 0, they run on the calling thread, as in tests with a paused clock.
 
 mod alerts;
-pub(crate) mod api;
+pub mod api;
 mod backend;
 mod features;
 pub(crate) mod file_checks;
@@ -77,8 +77,6 @@ use self::listeners::{accept, network};
 pub(crate) use self::membership::Membership;
 use self::options::{collector, flow_options};
 use self::takeover::takeover_child;
-#[doc(hidden)]
-pub use crate::offered::old_paths::gateway::*;
 
 /// Below `[node] data_dir`: entered users and accounts of a node that runs alone.
 const SITE_FILE: &str = "site";

@@ -46,7 +46,6 @@ pub struct CallFeed {
     /// The phone page is on.
     pub(crate) has_page: bool,
     /// Set by the register of people, before the first call is written.
-    #[doc(hidden)]
     pub person_at: OnceLock<PersonAt>,
     index: Mutex<Index>,
     events: broadcast::Sender<Arc<CallEvent>>,
@@ -142,7 +141,6 @@ fn is_call_of(call: &PhoneCall, user: Option<u64>) -> bool {
 
 impl CallFeed {
     /// A feed that has read no journal yet.
-    #[doc(hidden)]
     pub fn new(records: Records, clock: Clock, config: &Config) -> Arc<Self> {
         let privacy = Privacy::from_config(config);
         let has_outbox = config.has_webhooks();
@@ -168,19 +166,16 @@ impl CallFeed {
     }
 
     /// The events of all phones, from now on.
-    #[doc(hidden)]
     pub fn subscribe(&self) -> broadcast::Receiver<Arc<CallEvent>> {
         self.events.subscribe()
     }
 
     /// The running calls whose entries change without an event, as when a name or a group becomes known.
-    #[doc(hidden)]
     pub fn subscribe_to_details(&self) -> broadcast::Receiver<Arc<PhoneCall>> {
         self.details.subscribe()
     }
 
     /// Whether this user has an answered call.
-    #[doc(hidden)]
     pub fn is_in_call(&self, user: &str) -> bool {
         let user = user_hash(user);
         let index = self.index.lock();
@@ -188,7 +183,6 @@ impl CallFeed {
         phones.flat_map(JournalSummary::talking).any(|other| user_hash(other) == user)
     }
 
-    #[doc(hidden)]
     pub fn users_in_call(&self) -> Vec<String> {
         let users: BTreeSet<String> =
             self.index.lock().phones.values().flat_map(JournalSummary::talking).cloned().collect();
@@ -196,26 +190,22 @@ impl CallFeed {
     }
 
     /// The users whom any journal names.
-    #[doc(hidden)]
     pub fn users(&self) -> Vec<String> {
         let index = self.index.lock();
         let of_open = index.phones.values().flat_map(|phone| &phone.open).flat_map(|open| &open.call.users);
         of_open.chain(index.phones.values().flat_map(|phone| &phone.users)).cloned().collect()
     }
 
-    #[doc(hidden)]
     pub fn users_count(&self) -> usize {
         self.index.lock().users.len()
     }
 
     /// The calls that a user's phones have now.
-    #[doc(hidden)]
     pub fn open_of(&self, user: &str) -> Vec<PhoneCall> {
         self.index.lock().open_calls_of(user_hash(user)).into_iter().cloned().collect()
     }
 
     /// A user's last ended calls, newest first.
-    #[doc(hidden)]
     pub fn recent(&self, user: &str) -> Vec<PhoneCall> {
         let keys = self.index.lock().keys_of(user_hash(user)).to_vec();
         self.last_of(user, keys.iter().flat_map(|key| self.ended_calls(key)).collect(), RECENT_MAX)
@@ -223,7 +213,6 @@ impl CallFeed {
 
     /// A user's recent calls and the archived ones of the last week. `phones`: the hashes of the user's phones, whose
     /// journals may now have only a colleague's calls.
-    #[doc(hidden)]
     pub fn of_last_week(&self, user: &str, phones: &[u64]) -> Vec<PhoneCall> {
         let mut keys = BTreeSet::from_iter(phones.iter().copied().map(journal_key));
         keys.extend(self.index.lock().keys_of(user_hash(user)).iter().cloned());
@@ -252,13 +241,11 @@ impl CallFeed {
     }
 
     /// Whether the site no longer keeps a call that ended at this time.
-    #[doc(hidden)]
     pub fn has_expired(&self, ended_ms: u64) -> bool {
         self.privacy.has_expired(ended_ms, self.clock.now())
     }
 
     /// The detail of [`Self::recent`].
-    #[doc(hidden)]
     pub fn list(&self) -> CallRecords {
         self.privacy.list
     }
@@ -288,7 +275,6 @@ impl CallFeed {
     }
 
     /// Reads the journals that have changed.
-    #[doc(hidden)]
     pub async fn read_all(self: &Arc<Self>) {
         let feed = self.clone();
         let reading = runtime::run_blocking(move || {
@@ -302,7 +288,6 @@ impl CallFeed {
     }
 
     /// Follows the journals until the store is closed.
-    #[doc(hidden)]
     pub async fn follow(self: &Arc<Self>) {
         let mut changes = self.records.follow(JOURNALS);
         self.read_all().await;

@@ -102,7 +102,6 @@ impl CallFeed {
     }
 
     /// Keeps this node's seat, and forgets ended calls.
-    #[doc(hidden)]
     pub async fn keep_seat(&self) -> ! {
         if self.links.systems.is_empty() {
             std::future::pending::<!>().await;

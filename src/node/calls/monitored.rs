@@ -113,7 +113,6 @@ impl CallFeed {
     }
 
     /// Whether a monitor at any node shows that the phone of this open entry rings.
-    #[doc(hidden)]
     pub fn is_ringing(&self, entry: &PhoneCall) -> bool {
         let Ok(Some(journal)) = self.records.load::<Journal>(&journal_key(journal_of_call(&entry.key))) else {
             return false;
@@ -131,7 +130,6 @@ impl CallFeed {
         observer
     }
 
-    #[doc(hidden)]
     pub async fn check_calls(&self, links: &Links) -> ! {
         let mut up_since = UpSince::new();
         while self.is_recording() || !self.monitored.timers.lock().is_empty() {

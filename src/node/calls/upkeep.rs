@@ -31,7 +31,6 @@ struct Upkeep {
 }
 
 impl CallFeed {
-    #[doc(hidden)]
     pub async fn keep_up(self: &Arc<Self>, has_call: HasCall) -> ! {
         let mut upkeep = Upkeep::default();
         let mut tidy_at = Moment::default();

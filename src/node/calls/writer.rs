@@ -101,7 +101,6 @@ impl CallFeed {
     }
 
     /// The call of this entry was answered in Lync, so its phone has not missed it.
-    #[doc(hidden)]
     pub fn answer_in_lync(&self, entry: &PhoneCall) {
         let update = Update::AnswerInLync { key: entry.key.clone(), entry_id: entry.id.clone() };
         self.push(journal_of_call(&entry.key), update);
@@ -117,7 +116,6 @@ impl CallFeed {
     }
 
     /// The line with which version 0.5 has settled the missed call with this key. Empty: the site's lists are masked.
-    #[doc(hidden)]
     pub fn settled_by(&self, key: &str) -> Option<String> {
         let mut journal = self.records.load::<Journal>(&journal_key(journal_of_call(key))).ok()??.value;
         Some(journal.recent.pop()?.answered_by)
@@ -135,7 +133,6 @@ impl CallFeed {
 
     /// Takes over the updates that the node's previous gateway could not write, and leaves this feed's queue in their
     /// place. So a node that begins to serve alone stores the calls of the time without a quorum.
-    #[doc(hidden)]
     pub fn continue_queue(&self, previous: &mut Arc<Queue>) {
         let mut unwritten = std::mem::take(&mut *previous.updates.lock());
         for (_, update) in &mut unwritten {
@@ -147,7 +144,6 @@ impl CallFeed {
         *previous = self.queue.clone();
     }
 
-    #[doc(hidden)]
     pub async fn write_reports(&self) -> ! {
         loop {
             // They stay in the queue until they are written, because this task may be aborted.

@@ -27,10 +27,8 @@ pub struct CallView {
     /// Active forwarding: (type, destination).
     pub forwarding: Option<(String, Option<String>)>,
     /// Where calls go always, if the phone is busy, and if it is not answered.
-    #[doc(hidden)]
     pub forwarded_to: [Option<String>; 3],
     /// The last outgoing call that has failed, as it was then.
-    #[doc(hidden)]
     pub last_failed: Option<Box<Call>>,
     pub do_not_disturb: bool,
     pub message_waiting: bool,

@@ -209,7 +209,6 @@ impl FrontEnd {
     }
 
     /// From now on, events of unknown dialogs are answered 200 and dropped. Keep-alives still get 481.
-    #[doc(hidden)]
     pub fn accept_stray_events(&self) {
         self.shared.accepts_stray_events.store(true, Ordering::Relaxed);
     }

@@ -67,7 +67,6 @@ impl RccUser {
     }
 
     /// A handle whose services expire at this time of the node's clock.
-    #[doc(hidden)]
     pub fn with_deadline(self, deadline: Moment) -> Self {
         Self { deadline: Some(deadline), ..self }
     }
@@ -288,7 +287,6 @@ impl RccUser {
     }
 
     /// The number with which this user has placed one of the last calls.
-    #[doc(hidden)]
     pub fn number_dialled(&self, call: &str) -> Option<String> {
         self.state.core().number_dialled(call)
     }

@@ -8,7 +8,6 @@ use super::{Record, Records};
 
 impl Records {
     /// All records of this node's copy at one moment, and their approximate size in a file.
-    #[doc(hidden)]
     pub fn snapshot(&self) -> (Snapshot, usize) {
         let records = self.store().scan("");
         let bytes = records.iter().map(bytes_of).sum();

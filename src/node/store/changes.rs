@@ -19,7 +19,6 @@ pub struct Changes {
 
 impl Records {
     /// The changes from now on. Call it before the first scan, so that none is missed.
-    #[doc(hidden)]
     pub fn follow(&self, prefix: &'static str) -> Changes {
         Changes { notices: self.store().watch(), prefix }
     }

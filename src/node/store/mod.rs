@@ -8,7 +8,6 @@ pub(crate) mod detached_store;
 pub mod job;
 pub mod kinds;
 pub mod lone_store;
-#[doc(hidden)]
 pub mod pair_clock;
 mod parts;
 pub mod peers;
@@ -277,7 +276,6 @@ impl Records {
         }
     }
 
-    #[doc(hidden)]
     pub fn propose(&self, change: Change) -> Commit {
         Commit(Ok(self.0.store.propose(Command::Batch { changes: vec![change] })))
     }

@@ -13,7 +13,6 @@ pub trait Peers: Send + Sync + 'static {
     /// Whether this node may still execute effects: no other node can have fenced it yet.
     fn may_act(&self) -> bool;
     /// The time for which the lease certainly does not expire. Zero if that is not known.
-    #[doc(hidden)]
     fn lease_remaining(&self) -> Duration {
         Duration::ZERO
     }

@@ -57,7 +57,6 @@ impl Removals {
 impl Records {
     /// Call it before the rights are removed. If the removal then fails, the note is harmless: a restore leaves present
     /// rights alone.
-    #[doc(hidden)]
     pub async fn note_removed(&self, rights: &[String], now_ms: u64) -> Result<(), EditError<!>> {
         let removals = Removals(rights.iter().map(|right| (fingerprint(right.as_bytes()), now_ms)).collect());
         // The clock of another node may be ahead.
@@ -65,7 +64,6 @@ impl Records {
     }
 
     /// Adds those of a backup, for the case that an older backup is restored after it.
-    #[doc(hidden)]
     pub async fn add_removals(&self, removals: &Removals) -> Result<(), EditError<!>> {
         self.write_removals(removals, u64::max).await
     }

@@ -49,7 +49,6 @@ impl Records {
     /// Waits until the state of the record is known and `may_act` is true. Returns the record's version if it is as
     /// expected: the effects may then be executed. `None`: it differs, or is still unknown after 5 s. The caller then
     /// drops its state, and continues from the record.
-    #[doc(hidden)]
     pub async fn settle<T: RecordBody>(
         &self,
         key: &str,

@@ -64,7 +64,6 @@ impl ChildSpec {
     }
 
     /// A permanent child that runs `work` on a clone of `state`. The work is dropped when the child is stopped.
-    #[doc(hidden)]
     pub fn task<S, W>(id: &'static str, state: S, work: impl Fn(S) -> W + 'static) -> Self
     where
         S: Clone + 'static,

@@ -51,7 +51,6 @@ impl Connector {
     }
 
     /// Puts every stream that it opens behind this gate.
-    #[doc(hidden)]
     pub fn behind(self, gate: Gate) -> Self {
         Self { gate: Some(gate), ..self }
     }
@@ -79,7 +78,6 @@ impl Connector {
     }
 
     /// [`Self::connect`], to those addresses of the name that `choose` returns. `NotFound`: it has returned none.
-    #[doc(hidden)]
     pub async fn connect_among(
         &self,
         host: &str,

@@ -25,7 +25,6 @@ pub enum FileForm {
 
 impl FileForm {
     /// Err: the file contains no PEM certificate, but something known.
-    #[doc(hidden)]
     pub fn of_certificates(bytes: &[u8]) -> Result<(), Self> {
         match Self::of(bytes) {
             Some(Self::CertificateOnly) | None => Ok(()),
@@ -34,7 +33,6 @@ impl FileForm {
     }
 
     /// Err: the file contains no usable PEM key, but something known.
-    #[doc(hidden)]
     pub fn of_key(bytes: &[u8]) -> Result<(), Self> {
         if holds(bytes, "-----BEGIN ENCRYPTED PRIVATE KEY-----") || holds(bytes, "Proc-Type: 4,ENCRYPTED") {
             return Err(Self::EncryptedKey);

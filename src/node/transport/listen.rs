@@ -120,7 +120,6 @@ impl Listener {
     }
 
     /// Binds a listener like [`Self::bind`], to an address that this machine has only at times.
-    #[doc(hidden)]
     pub fn bind_ahead(options: ListenOptions, tls: Option<Arc<dyn TlsEngine>>) -> io::Result<Self> {
         Self::over(listen(&options, true)?, options, tls)
     }

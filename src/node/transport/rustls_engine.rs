@@ -45,7 +45,6 @@ impl RustlsEngine {
         Self::preferring(options, PreferredCertificate::default())
     }
 
-    #[doc(hidden)]
     pub fn preferring(options: TlsOptions, preferred: PreferredCertificate) -> Result<Self, TlsError> {
         Ok(Self { files: Reloading::new(options)?, preferred })
     }

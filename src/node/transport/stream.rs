@@ -80,13 +80,11 @@ impl Stream {
     }
 
     /// From now on bytes leave only through this gate. Flush after writing: until then all bytes need the lease.
-    #[doc(hidden)]
     pub fn behind(mut self, gate: Gate) -> Self {
         self.set_gate(gate);
         self
     }
 
-    #[doc(hidden)]
     pub fn set_gate(&mut self, gate: Gate) {
         self.guard = Some(Box::new(Guard::new(gate)));
     }

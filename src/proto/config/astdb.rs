@@ -31,7 +31,6 @@ impl AstDb {
         Self { always: "*".to_owned(), ..Self::default() }
     }
 
-    #[doc(hidden)]
     pub fn is_auto(&self) -> bool {
         *self == Self::auto()
     }

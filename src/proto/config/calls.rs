@@ -22,7 +22,6 @@ settings! {
 
 impl Calls {
     /// Whether the calls of all phones at this link are recorded.
-    #[doc(hidden)]
     pub fn is_watched(&self, link: &Cti) -> bool {
         self.watch && (self.watch_contact_centre || !link.address.system.facts().is_contact_centre)
     }
@@ -30,13 +29,11 @@ impl Calls {
 
 impl Config {
     /// `[calls] list`, or its default.
-    #[doc(hidden)]
     pub fn call_list(&self) -> CallRecords {
         self.calls.list.unwrap_or(if self.history.days_max == 0 { CallRecords::Off } else { self.history.calls })
     }
 
     /// Whether call events are queued for delivery.
-    #[doc(hidden)]
     pub fn has_webhooks(&self) -> bool {
         !self.webhooks.receivers.is_empty()
     }

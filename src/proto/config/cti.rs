@@ -169,26 +169,22 @@ impl Cti {
     }
 
     /// The context that replaces those of the phones.
-    #[doc(hidden)]
     pub fn context_for_all(&self) -> Option<&str> {
         Some(self.dial_context.as_str()).filter(|context| *context != AUTO_CONTEXT)
     }
 
     /// Whether its driver answers GetCSTAFeatures for a single phone.
-    #[doc(hidden)]
     pub fn has_features_by_phone(&self) -> bool {
         self.address.system.can(Capability::FeaturesByPhone)
     }
 
     /// Whether its driver follows all calls without monitors. It then also has the parked calls and the queues.
-    #[doc(hidden)]
     pub fn has_whole_calls(&self) -> bool {
         self.address.system.can(Capability::WholeCalls)
     }
 
     /// Whether a node also monitors the phones of the other node's users. A driver that follows all calls needs no
     /// monitor at the phone system for that, so the site need not allow it.
-    #[doc(hidden)]
     pub fn has_standby_monitors(&self) -> bool {
         self.standby_monitors || self.has_whole_calls()
     }

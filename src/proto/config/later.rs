@@ -15,7 +15,6 @@ pub struct LaterKeys {
 }
 
 impl Config {
-    #[doc(hidden)]
     pub fn later(&self) -> &LaterKeys {
         &self.web_services.later
     }

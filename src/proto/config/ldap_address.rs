@@ -28,7 +28,6 @@ impl LdapAddress {
     }
 
     /// Whether it answers for all domains of the forest.
-    #[doc(hidden)]
     pub fn is_global_catalog(&self) -> bool {
         GLOBAL_CATALOG_PORTS.contains(&self.port)
     }

@@ -69,7 +69,6 @@ settings! {
 }
 
 impl Mail {
-    #[doc(hidden)]
     pub fn port(&self) -> u16 {
         self.port.unwrap_or(match self.security {
             MailSecurity::StartTls => 587,
@@ -78,13 +77,11 @@ impl Mail {
         })
     }
 
-    #[doc(hidden)]
     pub fn password(&self) -> Option<SecretSource> {
         self.password_file.clone().map(SecretSource::File)
     }
 
     /// `None`: the node logs in with a password, or not at all.
-    #[doc(hidden)]
     pub fn application(&self) -> Option<EntraApplication> {
         Some(EntraApplication {
             tenant: self.tenant.clone()?,
@@ -96,7 +93,6 @@ impl Mail {
         })
     }
 
-    #[doc(hidden)]
     pub fn proxy_keys(&self) -> ProxyKeys<'_> {
         ProxyKeys { url: &self.proxy, user: &self.proxy_user, password_file: &self.proxy_password_file }
     }

@@ -100,14 +100,12 @@ impl PairFolder {
 
 impl Config {
     /// `None`: this is a single node.
-    #[doc(hidden)]
     pub fn own_machine(&self) -> Option<Machine> {
         let voter = self.cluster.voter.iter().find(|voter| voter.id == self.node.id)?;
         Some(Machine { number: voter.id, address: voter.address.clone(), is_witness: self.is_witness() })
     }
 
     /// The voters of the last membership that the file does not list.
-    #[doc(hidden)]
     pub fn unlisted_voters(&self) -> io::Result<Vec<Voter>> {
         let Some(folder) = PairFolder::of(self) else { return Ok(Vec::new()) };
         let mut unlisted = Vec::new();

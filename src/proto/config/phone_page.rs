@@ -60,13 +60,11 @@ impl PhonePage {
     }
 
     /// The first listener with TLS.
-    #[doc(hidden)]
     pub fn secure_listener(&self) -> Option<&ListenAddress> {
         self.listen.iter().find(|address| address.security.is_secure())
     }
 
     /// The address at which people open it. `name`: that of the pair. `None`: the page is off.
-    #[doc(hidden)]
     pub fn url(&self, name: &str) -> Option<String> {
         let listener = self.secure_listener().or(self.listen.first())?;
         let host = listener.host.to_string();

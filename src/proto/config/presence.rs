@@ -55,19 +55,16 @@ settings! {
 }
 
 impl PresencePool {
-    #[doc(hidden)]
     pub fn has_address(&self) -> bool {
         !self.address.host.is_empty()
     }
 
     /// A pool that is found in DNS always uses TLS.
-    #[doc(hidden)]
     pub fn is_secure(&self) -> bool {
         self.address.secure || !self.has_address()
     }
 
     /// The pool in messages.
-    #[doc(hidden)]
     pub fn subject(&self) -> String {
         if self.has_address() { self.address.to_string() } else { format!("the pool of {}", self.domain) }
     }
@@ -75,7 +72,6 @@ impl PresencePool {
 
 impl Presence {
     /// Whether a pool gets the certificate of `[sip.tls]` as that of a client.
-    #[doc(hidden)]
     pub fn uses_sip_certificate(&self) -> bool {
         self.pools.iter().any(|pool| pool.cert.is_none())
     }

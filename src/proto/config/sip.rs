@@ -138,7 +138,6 @@ impl Sip {
 
     /// Warns if other machines connect, and our Contact names no address of ours. Front ends send the later requests of
     /// a dialog there.
-    #[doc(hidden)]
     pub fn unreachable_name(&self) -> Option<Problem> {
         let name = self.fqdn.as_str();
         let is_no_name = is_loopback(name) || name.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified());

@@ -42,17 +42,14 @@ settings! {
 }
 
 impl Teams {
-    #[doc(hidden)]
     pub fn is_on(&self) -> bool {
         self.tenant.is_some()
     }
 
-    #[doc(hidden)]
     pub fn password(&self) -> Option<SecretSource> {
         self.password_file.clone().map(SecretSource::File)
     }
 
-    #[doc(hidden)]
     pub fn application(&self) -> EntraApplication {
         EntraApplication {
             tenant: self.tenant.clone().unwrap_or_default(),
@@ -64,7 +61,6 @@ impl Teams {
         }
     }
 
-    #[doc(hidden)]
     pub fn proxy_keys(&self) -> ProxyKeys<'_> {
         ProxyKeys { url: &self.proxy, user: &self.proxy_user, password_file: &self.proxy_password_file }
     }

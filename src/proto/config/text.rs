@@ -56,7 +56,6 @@ pub enum NotText {
 
 impl NotText {
     /// A workbook is a zip archive, an old one a compound file.
-    #[doc(hidden)]
     pub fn is_workbook(bytes: &[u8]) -> bool {
         bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\xd0\xcf\x11\xe0")
     }
@@ -68,7 +67,6 @@ impl Text {
     }
 
     /// Decodes a large file like [`Text::of`], without copying UTF-8.
-    #[doc(hidden)]
     pub fn of_owned(mut bytes: Vec<u8>) -> Result<Self, NotText> {
         if NotText::is_workbook(&bytes) {
             return Err(NotText::Workbook);
@@ -101,7 +99,6 @@ impl Text {
 
     /// Settles a guess by words that the caller expects, such as the names of columns. `found` counts them in the
     /// beginning of a text. The text stays a guess if the same words are found without any letter beyond ASCII.
-    #[doc(hidden)]
     pub fn settled_by(self, found: impl Fn(&str) -> usize) -> Self {
         if !self.is_guess {
             return self;

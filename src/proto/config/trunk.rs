@@ -138,7 +138,6 @@ impl Trunk {
 
 impl TrunkPeer {
     /// Where the password is stored; `None`: the peer has none.
-    #[doc(hidden)]
     pub fn password(&self) -> Option<SecretSource> {
         let file = self.password_file.clone().map(SecretSource::File);
         file.or_else(|| self.password_env.clone().map(SecretSource::Environment))

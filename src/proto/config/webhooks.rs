@@ -64,7 +64,6 @@ settings! {
 }
 
 impl Webhooks {
-    #[doc(hidden)]
     pub fn keep_ms(&self) -> u64 {
         u64::from(self.keep_hours) * 3_600_000
     }

@@ -42,13 +42,11 @@ impl Failure {
     }
 
     /// Whether the device of a MonitorStart does not exist.
-    #[doc(hidden)]
     pub fn means_no_such_device(&self) -> bool {
         [Self::invalid_device_id(), Self::invalid_monitor_object(), Self::object_not_known()].contains(self)
     }
 
     /// Whether the switch has too much work at present, or is restarting, so that the same request may soon succeed.
-    #[doc(hidden)]
     pub fn means_busy(&self) -> bool {
         let busy = [
             Self::resource_busy(),
@@ -67,7 +65,6 @@ impl Failure {
     }
 
     /// Whether the switch names no reason, so that it may have carried the service out all the same.
-    #[doc(hidden)]
     pub fn is_uncertain(&self) -> bool {
         *self == Self::Unspecified || *self == Self::generic()
     }

@@ -143,7 +143,6 @@ impl<'t, 'a> Element<'t, 'a> {
     }
 
     /// The names of the attributes, as written.
-    #[doc(hidden)]
     pub fn attribute_names(self) -> Vec<String> {
         let mut attributes = Attributes::new(self.tree.nodes[self.index].attributes, 0);
         attributes.with_checks(false).flatten().map(|attribute| attribute.key.as_ref().to_owned()).collect()

@@ -83,7 +83,6 @@ impl EventBody {
     }
 
     /// Whether its parties come from another call, or from a parking space.
-    #[doc(hidden)]
     pub fn is_handed_on(&self) -> bool {
         const CAUSES: [&str; 6] =
             ["transfer", "singleStepTransfer", "conference", "singleStepConference", "park", "recall"];

@@ -54,20 +54,17 @@ impl Appearance {
     }
 
     /// Equal for entries with the same phone system, partition and device.
-    #[doc(hidden)]
     pub fn phone_hash(&self) -> u64 {
         let system = self.system.as_deref().unwrap_or_default();
         fingerprint(format!("{system}\n{}", self.device_in_partition()).to_lowercase().as_bytes())
     }
 
     /// This entry at one of the phones with its number. `*` requests their list.
-    #[doc(hidden)]
     pub fn at_phone(&self, phone: &str) -> Self {
         Self { device: format!("{}{PHONE}{phone}", self.device), ..self.clone() }
     }
 
     /// The entry that [`Self::at_phone`] was called on.
-    #[doc(hidden)]
     pub fn without_phone(&self) -> Self {
         Self { device: split_phone(&self.device).0.to_owned(), ..self.clone() }
     }

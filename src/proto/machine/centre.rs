@@ -25,7 +25,6 @@ pub struct CentreStatus {
 
 impl CentreStatus {
     /// Whether a status was set since `before`. The id does not show that if the person has returned to it.
-    #[doc(hidden)]
     pub fn is_set_since(&self, before: &Self) -> bool {
         // A new connection reports the same time without any `+`.
         !before.changed_at.is_empty() && !before.changed_at.starts_with(&self.changed_at)

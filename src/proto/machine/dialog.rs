@@ -248,7 +248,6 @@ impl Dialog {
     }
 
     /// First Route, else the target (RFC 3261 §8.1.2).
-    #[doc(hidden)]
     pub fn next_hop(&self, routed: bool, secure_by_default: bool) -> NextHop {
         let route = self.routes.first().filter(|_| routed);
         let Some(uri) = dialog::next_hop(route.map(String::as_str), &self.target) else {

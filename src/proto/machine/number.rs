@@ -81,14 +81,12 @@ impl Numbers<'_> {
     }
 
     /// [`Self::dialled`], with the party and the deciding setting.
-    #[doc(hidden)]
     pub fn target_for_lync(&self, text: &str) -> Result<Target, NumberError> {
         let route = self.routes(text, Writer::LYNC)?.pop().ok_or(NumberError::NotANumber)?;
         Ok(self.target(text, route))
     }
 
     /// All valid readings of a text, for a preview and for a command alike. `dial_plan/typed.rs` has the rules.
-    #[doc(hidden)]
     pub fn readings(&self, text: &str, source: Source) -> Result<Readings, NumberError> {
         let writer = match source {
             Source::Person => Writer::Person,
@@ -247,7 +245,6 @@ impl Numbers<'_> {
 
     /// [`Self::shown`] for digits of this origin, unless the link has marked another one. Digits that may mean two
     /// parties get the context [`UNCERTAIN`].
-    #[doc(hidden)]
     pub fn shown_from(&self, device: &str, origin: Origin) -> String {
         let Party { device, origin } = Party::parse(device, origin);
         if let Some((digits, host)) = split_external_host(device)
@@ -267,7 +264,6 @@ impl Numbers<'_> {
     }
 
     /// Whether this device is one outside party if it was dialled, and another one as a caller.
-    #[doc(hidden)]
     pub fn depends_on_origin(&self, device: &str) -> bool {
         device.len() > self.plan.settings().extension_digits
             && Tel::of_device(device).is_ok_and(|tel| self.plan.depends_on_origin(&tel, self.link))

@@ -39,7 +39,6 @@ impl Refusal {
     ];
 
     /// The refusals that depend on the user list alone.
-    #[doc(hidden)]
     pub const OF_USER_LIST: [Self; 5] =
         [Self::UserUnknown, Self::LineUnknown, Self::LineNotAllowed, Self::NoClientLicense, Self::UserAmbiguous];
 

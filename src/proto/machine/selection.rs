@@ -1,6 +1,5 @@
 //! Which link a new session gets: round robin over the links that are up, in configured order.
 
-#[doc(hidden)]
 pub use crate::config::LINKS_MAX;
 
 /// There are too few or too many CTI addresses.

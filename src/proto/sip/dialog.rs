@@ -120,7 +120,6 @@ pub fn default_port(is_secure: bool) -> u16 {
 
 impl Uri {
     /// The host to connect to: `maddr` overrides the URI's own (RFC 3261 §19.1.1, RFC 3263 §4). IPv6 is in brackets.
-    #[doc(hidden)]
     pub fn target_host(&self) -> &str {
         self.param("maddr").filter(|maddr| !maddr.is_empty()).unwrap_or(&self.host)
     }

@@ -21,7 +21,6 @@ pub struct Uri {
 
 impl Uri {
     /// Whether a Request-URI has another scheme than `sip`, `sips` or `tel`.
-    #[doc(hidden)]
     pub fn has_unknown_scheme(text: &str) -> bool {
         let is_known = |scheme: &str| ["sip", "sips", "tel"].iter().any(|known| known.eq_ignore_ascii_case(scheme));
         text.split_once(':').is_some_and(|(scheme, _)| !is_known(scheme))

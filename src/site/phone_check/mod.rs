@@ -17,7 +17,6 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use lyncpin_admin::Refusal;
-use lyncpin_admin::backend::released::{PhoneSystemsMethod, Returns};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{self as admin, LinkTestView, PhoneTestView, TroubleView};
 use lyncpin_cti::dmcc;
@@ -36,7 +35,6 @@ use self::function::functions;
 
 /// An administrator's requests to the phone systems.
 pub struct PhoneCheck {
-    #[doc(hidden)]
     pub link_tests: LinkTests,
     pub(crate) node: Arc<Node>,
     pub(crate) users: Arc<UserList>,
@@ -50,14 +48,11 @@ impl Feature for PhoneCheck {
     }
 }
 
-impl Returns<PhoneCheck> for PhoneSystemsMethod {}
-
 impl PhoneCheck {
     fn running(backend: &dyn admin::Backend) -> Result<Arc<Self>, admin::NotDone> {
         backend.feature().map_err(|_| admin::NotDone::refused(TestRefusal::NoPhoneSystems))
     }
 
-    #[doc(hidden)]
     pub fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
         let running = context.node.links.iter().cloned().collect();
         Self {

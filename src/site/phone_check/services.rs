@@ -8,7 +8,6 @@ use super::conversation::refusal_at;
 use super::view::ServiceResultsView;
 
 impl PhoneCheck {
-    #[doc(hidden)]
     pub fn own_services(&self) -> Vec<ServiceResultsView> {
         let mut views = Vec::new();
         for (link, _) in &self.link_tests.links {

@@ -26,7 +26,6 @@ mod visitors;
 use std::sync::Arc;
 
 use lyncpin_admin::Backend;
-use lyncpin_admin::backend::released::{Returns, SettingsMethod};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{LinkTestView, NotDone, TroubleView};
 use lyncpin_node::actor::node::Node;
@@ -64,8 +63,6 @@ impl Feature for Settings {
     }
 }
 
-impl Returns<Settings> for SettingsMethod {}
-
 impl Settings {
     pub fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
         backend.feature().map_err(|error| match error {
@@ -74,7 +71,6 @@ impl Settings {
         })
     }
 
-    #[doc(hidden)]
     pub fn new(
         context: &Context<'_>,
         process: Option<Arc<NodeSettings>>,

@@ -60,7 +60,6 @@ pub(super) fn node_view((name, answer): Answer) -> NodeSettingsView {
 
 impl Settings {
     /// Answers another node. A witness gets no keys.
-    #[doc(hidden)]
     pub async fn exchange_settings(&self, from: &str, keys: KeyRing) -> Result<Report, NotDone> {
         if !self.node.pair.iter().flat_map(|pair| pair.other_data_nodes()).any(|name| name == from) {
             return Err(NotDone::refused(SettingsRefusal::NotANode { name: from.to_owned() }));

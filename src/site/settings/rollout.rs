@@ -24,7 +24,6 @@ const ROLLBACK_WITHIN_MS: u64 = 10 * 60_000;
 
 impl Settings {
     /// Resolves when it is this node's turn to replace its gateway by one with these settings.
-    #[doc(hidden)]
     pub async fn next_settings(&self) -> Arc<Merged> {
         let settings = match self.process.as_deref() {
             Some(settings) if !self.node.serves_alone => settings,

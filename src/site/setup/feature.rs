@@ -4,7 +4,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::backend::released::{Returns, SetupMethod};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{NotDone, TroubleView};
 use lyncpin_node::clock::now_ms;
@@ -48,10 +47,7 @@ impl Feature for Setup {
     }
 }
 
-impl Returns<Setup> for SetupMethod {}
-
 impl Setup {
-    #[doc(hidden)]
     pub fn new(context: &Context<'_>) -> Self {
         let Context { config, node, certificates, .. } = *context;
         Self {

@@ -78,7 +78,6 @@ impl ActiveDirectory {
 
     /// Reads what has changed like [`read`](Self::read), but after an `Err` the old list always remains. See
     /// [`gaps`](Self::gaps).
-    #[doc(hidden)]
     pub async fn poll(&mut self) -> Result<bool, NotRead> {
         // The LDAP library panics if an answer has another form than LDAP's.
         let read = AssertUnwindSafe(self.0.read()).catch_unwind().await;
@@ -90,7 +89,6 @@ impl ActiveDirectory {
     }
 
     /// The gaps of the last successful read: what it could not see.
-    #[doc(hidden)]
     pub fn gaps(&self) -> Vec<Gap> {
         self.0.gaps()
     }
@@ -102,7 +100,6 @@ impl ActiveDirectory {
     }
 
     /// The forest's domains and the configured groups. Call it after a successful read.
-    #[doc(hidden)]
     pub async fn survey(&mut self) -> Result<Survey, NotRead> {
         // As above.
         let survey = AssertUnwindSafe(self.0.survey()).catch_unwind().await;
@@ -110,19 +107,16 @@ impl ActiveDirectory {
     }
 
     /// Without Lync, lines are made with this dial plan, and not with one that lacks the rules.
-    #[doc(hidden)]
     pub fn use_dial_plan(&mut self, plan: Arc<DialPlan>) {
         self.0.mapping.plan = plan;
     }
 
     /// `false`: the configuration or the forest's schema excludes Lync.
-    #[doc(hidden)]
     pub fn has_lync(&self) -> bool {
         self.0.mapping.has_lync
     }
 
     /// `false`: there is no Lync, and no attribute names phones.
-    #[doc(hidden)]
     pub fn reads_users(&self) -> bool {
         self.0.reads_users()
     }

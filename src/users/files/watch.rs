@@ -131,7 +131,6 @@ impl DirectoryWatch {
     }
 
     /// The fault for which a node with these copies holds the file back.
-    #[doc(hidden)]
     pub fn loss_fault(&self, copies: &LastGood) -> Option<Problem> {
         self.loss_since(copies).map(|(loss, _)| loss.fault(KEY, "users"))
     }

@@ -1,10 +1,10 @@
 //! The link to an Asterisk: its lines, and their effect on a driver with monitors and open services.
 
-use lyncpin::config::{Cti, Secret};
-use lyncpin::csta::{ConnectionId, MonitorObject, Service};
-use lyncpin::cti::{self, Output};
-use lyncpin::id::Moment;
-use lyncpin::machine::link::{LinkRequest, Ticket};
+use lyncpin_cti::Output;
+use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, Ticket};
 
 use super::deliveries;
 
@@ -13,10 +13,10 @@ const NOW: Moment = Moment(1_000_000);
 /// The result does not depend on how the bytes are split, and everything pending ends after its time limit.
 pub fn conversation(data: &[u8]) {
     let mut link = Cti::lab();
-    link.address.system = cti::asterisk::SYSTEM;
+    link.address.system = lyncpin_cti::asterisk::SYSTEM;
     link.astdb = "freepbx".parse().expect("a preset");
     let came = deliveries(data).map(|pieces| {
-        let mut driver = cti::driver(&link, &Secret::new("a password"));
+        let mut driver = lyncpin_cti::driver(&link, &Secret::new("a password"));
         driver.connected();
         let opened = [driver.send_own(LinkRequest::Login, NOW), driver.send_own(LinkRequest::AskStatus, NOW)];
         assert!(opened.iter().all(Result::is_ok));

@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 use std::sync::LazyLock;
 
-use lyncpin::config::{self, Config, Lines, Problem};
-use lyncpin::directory::{self, PROBLEMS_MAX, Refusal, workbook};
-use lyncpin::machine::dial_plan::DialPlan;
-use lyncpin::machine::presence::rules::{self, Person};
-use lyncpin::machine::presence::{CentreStatus, LyncPresence};
-use lyncpin::machine::tel::{DIGITS_MAX, TEXT_BYTES_MAX, Tel};
+use lyncpin_presence::machine::rules::{self, Person};
+use lyncpin_presence::machine::{CentreStatus, LyncPresence};
+use lyncpin_proto::config::{self, Config, Lines, Problem};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::tel::{DIGITS_MAX, TEXT_BYTES_MAX, Tel};
 use lyncpin_proto::machine::written_number::{Pin, WrittenNumber};
+use lyncpin_users::files::{self, workbook};
+use lyncpin_users::files::{PROBLEMS_MAX, Refusal};
 
 use super::lines;
 
@@ -38,7 +39,7 @@ fn users(data: &[u8], name: &str) {
     let mut config = Config::embedded();
     config.user.clear();
     config.users.file = Some(path);
-    match directory::load(&config, &Lines::default()) {
+    match files::load(&config, &Lines::default()) {
         Ok(loaded) => {
             are_reported(&loaded.warnings, data);
             for one in loaded.users.directory.iter().filter(|one| one.licensed) {
@@ -67,7 +68,7 @@ pub fn contacts(data: &[u8]) {
     std::fs::write(&path, data).expect("written");
     let mut config = Config::embedded();
     config.users.contacts_file = Some(path);
-    match directory::contacts(&config, &DialPlan::default()) {
+    match files::contacts(&config, &DialPlan::default()) {
         Ok(loaded) => {
             are_reported(&loaded.warnings, data);
             assert!(loaded.people.iter().all(|(_, contact)| !contact.numbers.is_empty()));
@@ -131,7 +132,7 @@ pub fn dial_rules(data: &[u8]) {
     let mut config = Config::embedded();
     config.dial_plan.country_code = Some("49".to_owned());
     config.dial_plan.address_book_rules = Some(path);
-    match directory::dial_plan(&config) {
+    match files::dial_plan(&config) {
         Ok(plan) => {
             for number in ["+498912345678", "5102", "0018005550199", "*21#"] {
                 let tel = Tel::parse(number).expect("a number");

@@ -1,11 +1,11 @@
 //! The link to a contact centre: the messages of its HTTP client, and the stream of events.
 
-use lyncpin::config::{Cti, Secret};
-use lyncpin::csta::{ConnectionId, MonitorObject, Service};
-use lyncpin::cti::icws::sse::EventReader;
-use lyncpin::cti::{self, Output};
-use lyncpin::id::Moment;
-use lyncpin::machine::link::{LinkRequest, Ticket};
+use lyncpin_cti::Output;
+use lyncpin_cti::icws::sse::EventReader;
+use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, Ticket};
 
 use super::deliveries;
 
@@ -23,9 +23,9 @@ pub fn events(data: &[u8]) {
 /// The result does not depend on how the bytes are split, and each timer is later than the one before.
 pub fn conversation(data: &[u8]) {
     let mut link = Cti::lab();
-    link.address.system = cti::icws::SYSTEM;
+    link.address.system = lyncpin_cti::icws::SYSTEM;
     let came = deliveries(data).map(|pieces| {
-        let mut driver = cti::driver(&link, &Secret::new("a password"));
+        let mut driver = lyncpin_cti::driver(&link, &Secret::new("a password"));
         driver.connected();
         let mut came: Vec<Output> = driver.send_own(LinkRequest::Login, NOW).expect("a log-in can be written");
         let monitor =

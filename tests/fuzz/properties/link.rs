@@ -1,11 +1,11 @@
 //! CTI links: frames on the stream, and the documents in them for each protocol.
 
-use lyncpin::config::{Cti, PhoneSystem, Secret};
-use lyncpin::csta::Service;
-use lyncpin::cti::csta::frame::{self, FRAME_BYTES_MAX, Frame, FrameReader};
-use lyncpin::cti::{self, Output};
-use lyncpin::id::Moment;
-use lyncpin::machine::link::{LinkRequest, Ticket};
+use lyncpin_cti::Output;
+use lyncpin_cti::csta::frame::{self, FRAME_BYTES_MAX, Frame, FrameReader};
+use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
+use lyncpin_proto::csta::Service;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, Ticket};
 
 use super::deliveries;
 
@@ -32,11 +32,11 @@ pub fn frames(data: &[u8]) {
 }
 
 pub fn csta(data: &[u8]) {
-    conversation(cti::csta::SYSTEM, data);
+    conversation(lyncpin_cti::csta::SYSTEM, data);
 }
 
 pub fn dmcc(data: &[u8]) {
-    conversation(cti::dmcc::SYSTEM, data);
+    conversation(lyncpin_cti::dmcc::SYSTEM, data);
 }
 
 /// Each line is a document, after four digits of its invoke id. It arrives while a log-in and services are open.
@@ -52,7 +52,7 @@ fn conversation(system: PhoneSystem, data: &[u8]) {
         stream.extend(frame::encode(invoke, body).unwrap_or_default());
     }
     let came = deliveries(&stream).map(|pieces| {
-        let mut driver = cti::driver(&link, &Secret::new("a password"));
+        let mut driver = lyncpin_cti::driver(&link, &Secret::new("a password"));
         driver.connected();
         let opened = [driver.send_own(LinkRequest::Login, NOW), driver.send_own(LinkRequest::AskStatus, NOW)];
         assert!(opened.iter().all(Result::is_ok));

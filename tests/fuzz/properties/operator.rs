@@ -1,7 +1,7 @@
 //! Requests of operators to the admin API, and the masking of users' messages in traces.
 
-use lyncpin::admin::{ClusterView, LogLevelRequest, TraceRequest};
-use lyncpin::trace::{masked, masked_head, masked_xml};
+use lyncpin_admin::{ClusterView, LogLevelRequest, TraceRequest};
+use lyncpin_node::trace::{masked, masked_head, masked_xml};
 
 /// Requests are read or refused. A masked text is as long as its source.
 pub fn words(data: &[u8]) {

@@ -4,11 +4,11 @@ use std::future::Future;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
-use lyncpin::actor::router::relay::PeerMessage;
-use lyncpin::transport::read_proxy_header;
 use lyncpin_cluster::machine::{Command, Machine};
 use lyncpin_cluster::snapshot_format::SnapshotDecoder;
 use lyncpin_cluster::wire::{self, Hello, Kind};
+use lyncpin_node::actor::router::relay::PeerMessage;
+use lyncpin_node::transport::read_proxy_header;
 
 use super::lines;
 

@@ -1,13 +1,13 @@
 //! Presence in Lync: the documents, and the conversation with a pool.
 
-use lyncpin::id::Moment;
-use lyncpin::machine::presence::LyncPresence;
-use lyncpin::machine::presence::document::{
+use lyncpin_presence::machine::LyncPresence;
+use lyncpin_presence::machine::document::{
     Batch, Categories, DocumentError, Fault, Publish, ResourceList, RoamingData, parts,
 };
-use lyncpin::machine::presence::pool::{Effect, Input, Pool, PoolMemory, PoolRequest, Settings};
-use lyncpin::sip::Message;
-use lyncpin::sip::stream::{Frame, Framer};
+use lyncpin_presence::machine::pool::{Effect, Input, Pool, PoolMemory, PoolRequest, Settings};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::stream::{Frame, Framer};
 
 use super::deliveries;
 

@@ -3,22 +3,22 @@
 use std::sync::{Arc, LazyLock};
 
 use bytes::Bytes;
-use lyncpin::config::Config;
-use lyncpin::csta::{Payload, decode};
 use lyncpin::gateway::rules;
-use lyncpin::id::{Moment, SessionId};
-use lyncpin::machine::dial_plan::DialPlan;
-use lyncpin::machine::directory::{Appearance, Directory};
-use lyncpin::machine::effect::Effect;
-use lyncpin::machine::input::{FlowId, Input, Retire};
-use lyncpin::machine::rules::Rules;
-use lyncpin::machine::service_request::ServiceId;
-use lyncpin::machine::session::{Context, Session};
-use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::OpenRequest;
-use lyncpin::sip::Message;
-use lyncpin::store::RecordBody;
 use lyncpin_cluster::{Limit, compression, envelope};
+use lyncpin_node::store::RecordBody;
+use lyncpin_proto::config::Config;
+use lyncpin_proto::csta::{Payload, decode};
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::effect::Effect;
+use lyncpin_proto::machine::input::{FlowId, Input, Retire};
+use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::service_request::ServiceId;
+use lyncpin_proto::machine::session::{Context, Session};
+use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
+use lyncpin_proto::machine::transaction::OpenRequest;
+use lyncpin_proto::sip::Message;
 
 const FLOW: FlowId = FlowId(1);
 const BEGAN: Moment = Moment(1_700_000_000_000);

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::path::Path;
 
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, Mod, Scope, SearchEntry};
-use lyncpin::transport::library_tls;
+use lyncpin_node::transport::library_tls;
 
 use super::lab::Lab;
 

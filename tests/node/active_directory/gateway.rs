@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use lyncpin::admin::{Backend, UserSourceView};
-use lyncpin::config::{LastGood, Lines, check};
-use lyncpin::directory::active_directory::LeftOutAccounts;
-use lyncpin::directory::{Appearance, DirectoryWatch};
 use lyncpin::gateway::{self, Gateway, Options};
-use lyncpin::machine::user_list::Source;
+use lyncpin_admin::{Backend, UserSourceView};
+use lyncpin_proto::config::{LastGood, Lines, check};
+use lyncpin_proto::machine::user_list::Source;
+use lyncpin_users::active_directory::LeftOutAccounts;
+use lyncpin_users::files::{Appearance, DirectoryWatch};
 
 use super::administrator::Administrator;
 use super::lab::{Lab, WAIT_FOR_DOMAIN};

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::OnceLock;
 
-use lyncpin::config::{self, Config};
-use lyncpin::directory::active_directory::ActiveDirectory;
+use lyncpin_proto::config::{self, Config};
+use lyncpin_users::active_directory::ActiveDirectory;
 
 use crate::support::programs::{Program, require};
 use crate::support::wait::{WAIT, Wait};
@@ -100,7 +100,7 @@ impl Lab {
     }
 
     pub fn directory(&self, changes: &str) -> ActiveDirectory {
-        lyncpin::gateway::active_directory(&self.config(changes))
+        lyncpin_users::active_directory::poll::active_directory(&self.config(changes))
     }
 }
 

@@ -4,12 +4,13 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use lyncpin::admin::{Account, AdminServer, Backend, Role, hash_of};
-use lyncpin::config::{Admin, Secret};
-use lyncpin::directory::active_directory::{DomainAccounts, LogOn, NotSignedIn};
+use lyncpin::gateway::api::API;
 use lyncpin::gateway::{self, Gateway};
-use lyncpin::machine::personal_phone::{Choice, PersonalPhone, PhoneAccount, PhoneSignIn};
-use lyncpin::transport::library_tls;
+use lyncpin_admin::{Account, AdminServer, Backend, Role, hash_of};
+use lyncpin_node::transport::library_tls;
+use lyncpin_proto::config::{Admin, Secret};
+use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_users::active_directory::{DomainAccounts, LogOn, NotSignedIn};
 use serde_json::{Value, json};
 
 use super::administrator::Administrator;
@@ -123,7 +124,7 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         let grace = Account { name: "grace".into(), role: Role::Viewer, password, user: None };
         backend.accounts().unwrap().change(Box::new(move |book| book.add(grace.clone()))).await.unwrap();
         let config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
-        let server = AdminServer::start(&config, backend).await.unwrap();
+        let server = AdminServer::start(&API, &config, backend, None).await.unwrap();
         let at = server.addresses()[0];
 
         let is_listed = || gateway.node().rules.load().directory.appearance("sip:user8@contoso.test", None).is_ok();

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
-use lyncpin::lab::accounts::line_of;
+use lyncpin_lab::accounts::line_of;
 
 use super::rig::{Person, Wanted, block_on, done, link, start_gateway, talk};
 use crate::active_directory::administrator::Administrator;

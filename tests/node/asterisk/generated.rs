@@ -1,6 +1,6 @@
 //! Sites with dial plans of their own, written by a test or drawn from a seed.
 
-use lyncpin::lab::random::Rng;
+use lyncpin_lab::random::Rng;
 
 use crate::support::asterisk::{lab, lab_command};
 use crate::support::asterisk_lab::Lab;

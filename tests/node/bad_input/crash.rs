@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
-use lyncpin::client::RccUser;
-use lyncpin::csta::{Outcome, Service};
-use lyncpin::cti::{BoxedStream, Connecting, Connector, CtiAddress};
 use lyncpin::gateway::Options;
-use lyncpin::id::SessionId;
-use lyncpin::lab::pbx::{Entry, Occurrence, Request};
+use lyncpin_cti::{BoxedStream, Connecting, Connector, CtiAddress};
+use lyncpin_lab::pbx::{Entry, Occurrence, Request};
+use lyncpin_node::client::RccUser;
+use lyncpin_proto::csta::{Outcome, Service};
+use lyncpin_proto::id::SessionId;
 
 use super::raw::{CSTA, HandMade, service, status_request};
 use super::rig::{Rig, config_text, one_call, run, run_with};
@@ -50,9 +50,11 @@ fn a_crashed_session_continues_with_the_same_dialog_and_monitor() {
         kill(rig, &carol).await;
         kill(rig, &dave).await;
         assert!(carol.answer(&theirs).await.unwrap().is_done());
-        dave.until(super::rig::PATIENCE, |view| (view.phase(&call)? == lyncpin::client::Phase::Talking).then_some(()))
-            .await
-            .unwrap();
+        dave.until(super::rig::PATIENCE, |view| {
+            (view.phase(&call)? == lyncpin_node::client::Phase::Talking).then_some(())
+        })
+        .await
+        .unwrap();
         kill(rig, &dave).await;
         assert!(carol.hang_up(&theirs).await.unwrap().is_done());
         for user in [&carol, &dave] {

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin::lab::pbx::Request;
-use lyncpin::sip::Message;
+use lyncpin_lab::pbx::Request;
+use lyncpin_proto::sip::Message;
 
 use super::raw::{CSTA, HandMade, Raw, options, service};
 use super::rig::{account, run};

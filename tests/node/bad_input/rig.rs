@@ -7,13 +7,13 @@ use std::process::Command;
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin::admin::{AdminCommand, Backend, Done, NotDone};
 use lyncpin::cli::serve::Serve;
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin::lab::embedded;
-use lyncpin::lab::pbx::PbxLab;
-use lyncpin::machine::session::Session;
+use lyncpin_admin::{AdminCommand, Backend, Done, NotDone};
+use lyncpin_lab::embedded;
+use lyncpin_lab::pbx::PbxLab;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
+use lyncpin_proto::machine::session::Session;
 use tempfile::TempDir;
 use tokio::task::{JoinHandle, spawn_local};
 

@@ -2,14 +2,14 @@
 
 use std::sync::{Arc, Mutex, OnceLock};
 
-use lyncpin::actor::node::Connect;
-use lyncpin::client::{Direction, EventAnswer, FlowId, FrontEnd, FrontEndOptions, Spread, Tap};
 use lyncpin::gateway::Options;
-use lyncpin::lab::pbx::Request;
-use lyncpin::machine::effect::NextHop;
-use lyncpin::machine::session::Session;
-use lyncpin::sip::Message;
-use lyncpin::transport::Stream;
+use lyncpin_lab::pbx::Request;
+use lyncpin_node::actor::node::Connect;
+use lyncpin_node::client::{Direction, EventAnswer, FlowId, FrontEnd, FrontEndOptions, Spread, Tap};
+use lyncpin_node::transport::Stream;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::session::Session;
+use lyncpin_proto::sip::Message;
 
 use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run};
 use crate::support::wait::until;

@@ -3,9 +3,9 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use lyncpin::client::{FrontEndOptions, SignInError};
-use lyncpin::lab::pbx::{Reply, Request};
-use lyncpin::transport::{Peer, Stream};
+use lyncpin_lab::pbx::{Reply, Request};
+use lyncpin_node::client::{FrontEndOptions, SignInError};
+use lyncpin_node::transport::{Peer, Stream};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use lyncpin::client::FrontEndOptions;
-use lyncpin::cti::{BoxedStream, Connecting, Connector, CtiAddress};
 use lyncpin::gateway::Options;
-use lyncpin::lab::pbx::{Occurrence, PbxOptions, Request, SessionTurn};
+use lyncpin_cti::{BoxedStream, Connecting, Connector, CtiAddress};
+use lyncpin_lab::pbx::{Occurrence, PbxOptions, Request, SessionTurn};
+use lyncpin_node::client::FrontEndOptions;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run, talk};
@@ -22,7 +22,8 @@ fn sessions_go_round_robin_over_the_links_that_are_up_and_stay_there() {
             let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
             let users: Vec<_> = (0..8).map(|n| front_end.user(account(n))).collect();
             let links = || {
-                let records = rig.gateway.node().records.load_all::<lyncpin::machine::session::Session>("session/");
+                let records =
+                    rig.gateway.node().records.load_all::<lyncpin_proto::machine::session::Session>("session/");
                 let mut links: Vec<_> =
                     records.map(|session| session.unwrap().value).map(|s| (s.appearance.sip.clone(), s.link)).collect();
                 links.sort();
@@ -187,8 +188,8 @@ fn features_are_those_of_the_pbx() {
                 .await;
             let alice = front_end.user(account(0));
             let signed_in = alice.sign_in().await.unwrap();
-            let offered = lyncpin::lab::pbx::features();
-            let gateway = lyncpin::csta::Features::standard();
+            let offered = lyncpin_lab::pbx::features();
+            let gateway = lyncpin_proto::csta::Features::standard();
             assert_eq!(signed_in.features, gateway.without(&gateway.lacking(&offered)), "what both can do");
         },
     );
@@ -245,7 +246,8 @@ fn each_user_is_offered_what_the_pbx_of_its_own_link_offers() {
                 let user = front_end.user(account(n % 4));
                 let features = user.sign_in().await.unwrap().features;
                 let key = format!("session/{}", user.remote_tag().unwrap());
-                let session = rig.gateway.node().records.load::<lyncpin::machine::session::Session>(&key).unwrap();
+                let session =
+                    rig.gateway.node().records.load::<lyncpin_proto::machine::session::Session>(&key).unwrap();
                 let has = |leaf: &str| features.services.iter().any(|(_, leaves)| leaves.iter().any(|own| own == leaf));
                 let link = session.unwrap().value.link;
                 offers.entry(link).or_insert_with(Vec::new).push(["makeCall", "deflectCall", "xxflectCall"].map(has));

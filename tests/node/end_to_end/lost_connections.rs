@@ -5,15 +5,15 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use futures_util::join;
-use lyncpin::actor::node::Connect;
-use lyncpin::client::{
+use lyncpin::gateway::Options;
+use lyncpin_lab::pbx::Request;
+use lyncpin_node::actor::node::Connect;
+use lyncpin_node::client::{
     CallView, Direction, EventAnswer, FlowId, FrontEnd, FrontEndOptions, Phase, RccUser, Spread, Tap,
 };
-use lyncpin::gateway::Options;
-use lyncpin::lab::pbx::Request;
-use lyncpin::machine::effect::NextHop;
-use lyncpin::sip::Message;
-use lyncpin::transport::Stream;
+use lyncpin_node::transport::Stream;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::sip::Message;
 
 use super::rig::{Files, PATIENCE, Rig, Wanted, account, run};
 use crate::support::wait::until;

@@ -1,11 +1,11 @@
 //! A phone system that exists only in this file: the gateway needs no other change to accept, check and use it.
 
-use lyncpin::config::{Facts, check};
-use lyncpin::cti::csta::CstaDriver;
+use lyncpin_cti::csta::CstaDriver;
+use lyncpin_proto::config::{Facts, check};
 
 use super::rig::{Files, Wanted, is_clean, one_call, run};
 
-lyncpin::register_phone_system! {
+lyncpin_cti::register_phone_system! {
     facts: Facts {
         scheme: "acme",
         port: 7100,

@@ -1,8 +1,8 @@
 //! A link whose password is refused rests, so that its account is not locked.
 
-use lyncpin::admin::{AdminCommand, Backend};
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin::lab::pbx::{PbxLab, PbxOptions};
+use lyncpin_admin::{AdminCommand, Backend};
+use lyncpin_lab::pbx::{PbxLab, PbxOptions};
 
 use super::rig::Files;
 use crate::support::gateway::links_are_up;

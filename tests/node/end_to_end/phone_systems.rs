@@ -4,8 +4,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use lyncpin::gateway::{Options, block_on};
-use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions, Sessions, Snapshots};
-use lyncpin::transport::{Accepted, ClientCertificates, ListenOptions, Listener, RustlsEngine, TlsFiles, TlsOptions};
+use lyncpin_lab::pbx::{DeviceRange, PbxLab, PbxOptions, Sessions, Snapshots};
+use lyncpin_node::transport::{
+    Accepted, ClientCertificates, ListenOptions, Listener, RustlsEngine, TlsFiles, TlsOptions,
+};
 use rcgen::ExtendedKeyUsagePurpose as Purpose;
 use tokio::net::TcpStream;
 

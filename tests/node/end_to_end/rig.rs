@@ -5,11 +5,11 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
-use lyncpin::config::check;
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin::lab::pbx::{DeviceRange, Entry, PbxLab, PbxOptions, Reply, Request};
 use lyncpin_cluster::peer::crypto_provider;
+use lyncpin_lab::pbx::{DeviceRange, Entry, PbxLab, PbxOptions, Reply, Request};
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
+use lyncpin_proto::config::check;
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -123,7 +123,7 @@ impl Rig {
 
     /// How many services with this name the PBX has received.
     pub async fn asked(&self, name: &str) -> usize {
-        use lyncpin::lab::pbx::Occurrence;
+        use lyncpin_lab::pbx::Occurrence;
         let is_it = |entry: &&Entry| match &entry.what {
             Occurrence::Service { service, .. } => service.name() == name,
             _ => false,

@@ -5,9 +5,9 @@ use std::fs;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
 use lyncpin_cluster::peer::crypto_provider;
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
 use rcgen::ExtendedKeyUsagePurpose as Purpose;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};

@@ -4,9 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::lab::pool::{PoolLab, PoolOptions};
-use lyncpin::presence::pool::{PoolEvent, PoolRequest};
-use lyncpin::transport::{ConnectOptions, Connector, RustlsEngine, TlsEngine, TlsFiles, TlsOptions};
+use lyncpin_lab::pool::{PoolLab, PoolOptions};
+use lyncpin_node::transport::{ConnectOptions, Connector, RustlsEngine, TlsEngine, TlsFiles, TlsOptions};
+use lyncpin_presence::pool::{PoolEvent, PoolRequest};
 
 use super::client::{ALICE, Client, WAIT_FOR_POOL, pool, presence, settings};
 use crate::support::node::write_certificates;

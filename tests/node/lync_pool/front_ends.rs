@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use lyncpin::lab::pool::PoolOptions;
-use lyncpin::lab::ports::free_address;
+use lyncpin_lab::pool::PoolOptions;
+use lyncpin_lab::ports::free_address;
 use tokio::net::TcpListener;
 
 use super::connection::{certificates, engine};

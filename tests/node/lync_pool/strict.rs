@@ -1,13 +1,13 @@
 //! The simulated pool refuses what a real one refuses. Otherwise, tests against it would prove little.
 
 use bytes::Bytes;
-use lyncpin::lab::pool::PoolLab;
-use lyncpin::machine::presence::document::{
+use lyncpin_lab::pool::PoolLab;
+use lyncpin_presence::machine::document::{
     BATCH_TYPE, Batch, BatchAction, ExpireType, PUBLISH_TYPE, Publication, Publish, ROAMING_SELF, ROAMING_SELF_TYPE,
     roaming_list,
 };
-use lyncpin::sip::Message;
-use lyncpin::sip::stream::{Frame, Framer};
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::stream::{Frame, Framer};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 

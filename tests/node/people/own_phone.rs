@@ -1,6 +1,6 @@
 //! A person of the domain is an account, whichever address it has.
 
-use lyncpin::lab::pbx::Request::{Hangup, Ring};
+use lyncpin_lab::pbx::Request::{Hangup, Ring};
 use serde_json::{Value, json};
 
 use super::domain::Domain;

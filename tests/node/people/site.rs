@@ -3,10 +3,10 @@
 use std::fs;
 use std::net::SocketAddr;
 
-use lyncpin::client::{FrontEnd, FrontEndOptions, UserOptions};
-use lyncpin::csta::Service;
-use lyncpin::lab::pbx::Occurrence;
-use lyncpin::lab::ports::free_address;
+use lyncpin_lab::pbx::Occurrence;
+use lyncpin_lab::ports::free_address;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, UserOptions};
+use lyncpin_proto::csta::Service;
 use serde_json::{Value, json};
 
 use crate::support::http::{Request, Response};
@@ -180,7 +180,7 @@ impl Site {
 
     /// The reception calls this phone and hangs up.
     pub async fn miss_a_call(&self, token: &str, device: &str) {
-        use lyncpin::lab::pbx::Request::{Dial, Hangup};
+        use lyncpin_lab::pbx::Request::{Dial, Hangup};
         self.until_ready(token, device).await;
         assert!(self.phones.ask(Dial { device: "10010".into(), to: device.into() }).await.is_ok());
         WAIT_FOR_API

@@ -1,7 +1,7 @@
 //! The gateway never undoes a choice that the person has made after its own change.
 
-use lyncpin::lab::pbx::Request;
-use lyncpin::lab::pool::ClientAction::Unlock;
+use lyncpin_lab::pbx::Request;
+use lyncpin_lab::pool::ClientAction::Unlock;
 use tokio::time::sleep;
 
 use super::site::{Site, System};

@@ -5,8 +5,8 @@ mod site;
 
 use std::time::Duration;
 
-use lyncpin::lab::pbx::Request;
-use lyncpin::lab::pool::ClientAction::{Appointment, Call, ChooseForADay, Close, Lock, Unlock};
+use lyncpin_lab::pbx::Request;
+use lyncpin_lab::pool::ClientAction::{Appointment, Call, ChooseForADay, Close, Lock, Unlock};
 use tokio::time::sleep;
 
 use self::site::{Site, System};

@@ -1,12 +1,12 @@
 //! One person, their phone system, a Lync pool, and the node between them.
 
-use lyncpin::client::{FrontEnd, RccUser};
-use lyncpin::lab::accounts::{account, users_csv};
-use lyncpin::lab::icws::Centre;
-use lyncpin::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
-use lyncpin::lab::pool::{ClientAction, PoolLab, PoolOptions};
-use lyncpin::lab::ports::free_address;
-use lyncpin::machine::presence::LyncPresence;
+use lyncpin_lab::accounts::{account, users_csv};
+use lyncpin_lab::icws::Centre;
+use lyncpin_lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
+use lyncpin_lab::pool::{ClientAction, PoolLab, PoolOptions};
+use lyncpin_lab::ports::free_address;
+use lyncpin_node::client::{FrontEnd, RccUser};
+use lyncpin_presence::machine::LyncPresence;
 use tokio::time::sleep;
 
 use super::QUIET;

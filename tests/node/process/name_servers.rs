@@ -4,7 +4,7 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpListener, TcpStream, UdpSocket};
 use std::process::Command;
 
-use lyncpin::lab::process::{Launch, Process};
+use lyncpin_lab::process::{Launch, Process};
 
 use crate::support::node::Node;
 use crate::support::programs::{Program, require};

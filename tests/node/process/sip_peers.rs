@@ -4,9 +4,9 @@ use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
-use lyncpin::lab::ports::free_address;
-use lyncpin::sip::Message;
-use lyncpin::sip::stream::{Frame, Framer};
+use lyncpin_lab::ports::free_address;
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::stream::{Frame, Framer};
 use socket2::{Domain, Socket, Type};
 
 use crate::support::node::Node;

@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use lyncpin::admin::Role;
+use lyncpin_admin::Role;
 use serde_json::{Value, json};
 
 use super::fake_node::{AdminRig, PASSWORD};

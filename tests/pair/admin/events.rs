@@ -7,13 +7,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin::admin::{
+use lyncpin::gateway::api::API;
+use lyncpin_admin::{
     AdminCommand, AdminServer, Backend, CallView, ClusterView, Done, LinkView, NodeView, NotDone, RefusalView,
     ServiceView, SessionColumn, SessionView, TakeoverView,
 };
-use lyncpin::config::Admin;
-use lyncpin::machine::order::Order;
-use lyncpin::store::{Change, Claims, Command, FencedStore, Incarnation, MemoryStore, Reply, Watch};
+use lyncpin_node::store::{Change, Claims, Command, FencedStore, Incarnation, MemoryStore, Reply, Watch};
+use lyncpin_proto::config::Admin;
+use lyncpin_proto::machine::sort_order::Order;
 use serde_json::Value;
 
 use crate::support::wait::until;
@@ -159,7 +160,7 @@ impl Rig {
         let state = Mutex::new(State { node, link, sessions: Vec::new(), refusals });
         let backend = Arc::new(Set { was_read: AtomicBool::new(false), store, state });
         let config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
-        let server = AdminServer::start(&config, backend.clone()).await.unwrap();
+        let server = AdminServer::start(&API, &config, backend.clone(), None).await.unwrap();
         Self { backend, server, incarnation }
     }
 

@@ -6,21 +6,22 @@ use std::sync::{Arc, Mutex};
 
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, Version};
 use futures_util::future::BoxFuture;
-use lyncpin::admin::{
+use lyncpin::gateway::api::API;
+use lyncpin_admin::Refusal;
+use lyncpin_admin::auth::read_tokens::ReadTokens;
+use lyncpin_admin::{
     Account, AccountStore, AdminCommand, AdminServer, Author, Availability, Backend, ClusterView, DirectoryColumn,
     DirectoryEntryView, Done, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
     NodePointsView, NodeView, NotDone, PhoneBackend, PhoneState, RefusalView, Role, SessionColumn, SessionView,
     ShownPresenceView, UserColumn, UserSourceView,
 };
-use lyncpin::config::{Admin, Users};
-use lyncpin::gateway::SiteAccounts;
-use lyncpin::history::{Point, Query, Span};
-use lyncpin::machine::order::Order;
-use lyncpin::machine::phone_book::{Contact, PhoneBook};
-use lyncpin::machine::user_list::{ListedUser, Person, Source};
-use lyncpin::store::{FencedStore, MemoryStore, Records};
-use lyncpin_admin::Refusal;
-use lyncpin_admin::auth::read_tokens::ReadTokens;
+use lyncpin_node::history::{Point, Query, Span};
+use lyncpin_node::store::{FencedStore, MemoryStore, Records};
+use lyncpin_proto::config::{Admin, Users};
+use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
+use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
+use lyncpin_site::accounts::records::SiteAccounts;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -385,7 +386,7 @@ impl AdminRig {
         let tokens = Arc::new(ReadTokens::new(store));
         let backend =
             Arc::new(FakeBackend(Mutex::new(well()), SiteAccounts::new(records), OnePhone::default(), tokens));
-        let server = AdminServer::start(&config, backend.clone()).await.unwrap();
+        let server = AdminServer::start(&API, &config, backend.clone(), None).await.unwrap();
         config.listen = vec![format!("tcp://{}", server.addresses()[0]).parse().unwrap()];
         Self { backend, _server: server, config, _folder: folder }
     }

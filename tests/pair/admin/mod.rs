@@ -28,12 +28,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin::admin::{
+use lyncpin::gateway::api::API;
+use lyncpin_admin::{
     AdminCommand, AdminServer, Backend, ClusterView, Done, LinkView, NodeView, NotDone, RefusalView, SessionColumn,
     SessionView, hash_of,
 };
-use lyncpin::config::Admin;
-use lyncpin::machine::order::Order;
+use lyncpin_proto::config::Admin;
+use lyncpin_proto::machine::sort_order::Order;
 use tempfile::TempDir;
 
 use crate::support::wait::{WAIT_FOR_CTL, accept_if};
@@ -113,7 +114,7 @@ impl AdminRig {
         let mut config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
         change(&mut config, &folder);
         let backend = Arc::new(Counting::default());
-        let server = AdminServer::start(&config, backend.clone()).await.unwrap();
+        let server = AdminServer::start(&API, &config, backend.clone(), None).await.unwrap();
         Self { backend, server, _folder: folder }
     }
 

@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use lyncpin::admin::{
+use lyncpin_admin::{
     Account, AccountStore, BackupView, CallView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent,
     Readiness, RefusalView, RestoredView, Role, SessionView, SkippedView, TakeoverView, TroubleView, hash_of,
 };

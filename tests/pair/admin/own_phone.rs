@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
 use super::fake_node::PASSWORD;

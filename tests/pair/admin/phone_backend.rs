@@ -4,12 +4,12 @@ use std::future::ready;
 use std::sync::{Arc, Mutex};
 
 use futures_util::future::BoxFuture;
-use lyncpin::admin::{
+use lyncpin_admin::{
     AppearanceView, DomainRefusal, Done, MissedCallView, NotDone, PhoneBackend, PhoneCallState, PhoneCallView,
     PhoneChange, PhoneCommand, PhoneStatus, PhoneView,
 };
-use lyncpin::config::Secret;
-use lyncpin::machine::personal_phone::{Choice, PersonalPhone};
+use lyncpin_proto::config::Secret;
+use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use tokio::sync::watch;
 
 pub struct OnePhone {

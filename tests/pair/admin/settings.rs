@@ -4,10 +4,10 @@ use std::fs;
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
-use lyncpin::lab::pair::config_of;
-use lyncpin::lab::ports::free_address;
-use lyncpin::lab::workload;
+use lyncpin_lab::pair::config_of;
+use lyncpin_lab::ports::free_address;
+use lyncpin_lab::workload;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use serde_json::{Value, json};
 
 use super::single_node::SingleNode;

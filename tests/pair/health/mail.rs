@@ -1,6 +1,6 @@
 //! Alerts by mail.
 
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx::Request;
 use serde_json::json;
 
 use super::mail_server::MailServer;

@@ -4,8 +4,8 @@ mod mail;
 pub mod mail_server;
 mod memory;
 
-use lyncpin::lab::accounts;
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::accounts;
+use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
 use crate::admin::fake_node::PASSWORD;

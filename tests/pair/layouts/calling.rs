@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use lyncpin::client::RccUser;
+use lyncpin_node::client::RccUser;
 
 use crate::support::pair::{PATIENCE, Pair};
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin::lab::process::{Launch, Process};
+use lyncpin_lab::process::{Launch, Process};
 use tempfile::TempDir;
 
 use crate::support::voters::print_tail;

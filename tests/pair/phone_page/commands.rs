@@ -1,6 +1,6 @@
 //! People control their own phones through the API, and no other phones.
 
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
 use super::site::{Site, line};

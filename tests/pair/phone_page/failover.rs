@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
 use super::site::Site;

@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::lab::ports::free_address;
 use lyncpin_cluster::peer::crypto_provider;
+use lyncpin_lab::ports::free_address;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;

@@ -16,10 +16,10 @@ use std::fs;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
-use lyncpin::clock::seconds_until;
-use lyncpin::lab::workload;
-use lyncpin::transport::CertificateFacts;
+use lyncpin_lab::workload;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser};
+use lyncpin_node::clock::seconds_until;
+use lyncpin_node::transport::CertificateFacts;
 use rcgen::{CertificateParams, Issuer, KeyPair};
 use serde_json::{Value, json};
 

@@ -4,8 +4,8 @@ use std::fs;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use lyncpin::lab::graph::Graph;
 use lyncpin_cluster::peer::crypto_provider;
+use lyncpin_lab::graph::Graph;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
 use serde_json::{Value, json};
 use tokio_rustls::TlsAcceptor;

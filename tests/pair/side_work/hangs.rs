@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lyncpin::lab::accounts::users_csv;
+use lyncpin_lab::accounts::users_csv;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

@@ -7,9 +7,9 @@ use std::cell::Cell;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use lyncpin::client::RccUser;
-use lyncpin::lab::accounts::users_csv;
 use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, Report};
+use lyncpin_lab::accounts::users_csv;
+use lyncpin_node::client::RccUser;
 
 use crate::support::http::Request;
 use crate::support::pair::{PATIENCE, Pair, run, until};

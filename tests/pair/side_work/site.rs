@@ -5,8 +5,8 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use lyncpin::lab::pair::config_of;
-use lyncpin::lab::ports::free_address;
+use lyncpin_lab::pair::config_of;
+use lyncpin_lab::ports::free_address;
 
 use crate::support::node::write_certificates;
 use crate::support::pair::Pair;

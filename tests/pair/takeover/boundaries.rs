@@ -8,9 +8,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::client::{RccUser, Violation, is_for_now};
-use lyncpin::lab::pbx::{Did, Entry, Occurrence, Request};
-use lyncpin::sip::Message;
+use lyncpin_lab::pbx::{Did, Entry, Occurrence, Request};
+use lyncpin_node::client::{RccUser, Violation, is_for_now};
+use lyncpin_proto::sip::Message;
 use tokio::time::Instant;
 
 use super::stages::{ACTS, Act, ClientOutcome, Fault, Moment, Stage, asks, names};

@@ -11,9 +11,9 @@ use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin::client::{Phase, RccUser};
-use lyncpin::csta::{ConnectionId, Service};
-use lyncpin::lab::ports::free_address;
+use lyncpin_lab::ports::free_address;
+use lyncpin_node::client::{Phase, RccUser};
+use lyncpin_proto::csta::{ConnectionId, Service};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

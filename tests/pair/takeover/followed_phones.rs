@@ -1,9 +1,9 @@
 //! A phone that rings during a takeover is shown before the idle sessions have recovered.
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, Phase, RccUser};
-use lyncpin::csta::Service;
-use lyncpin::lab::pbx::{Occurrence, Request};
+use lyncpin_lab::pbx::{Occurrence, Request};
+use lyncpin_node::client::{FrontEnd, Phase, RccUser};
+use lyncpin_proto::csta::Service;
 
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, account, device, run};

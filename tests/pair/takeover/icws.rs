@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
-use lyncpin::client::Phase;
-use lyncpin::csta::{ConnectionId, LocalState, Service};
-use lyncpin::lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Request};
+use lyncpin_lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Request};
+use lyncpin_node::client::Phase;
+use lyncpin_proto::csta::{ConnectionId, LocalState, Service};
 
 use super::{all_sign_in, identities, talk};
 use crate::support::pair::{self, PATIENCE, Pair, device, until};

@@ -4,12 +4,12 @@ use std::future::pending;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lyncpin::client::{FrontEnd, FrontEndOptions};
 use lyncpin_admin::feature::rules::rules;
 use lyncpin_node::actor::flow::connection;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::actor::session::supervisor;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{
     Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Records, Reply, Watch,

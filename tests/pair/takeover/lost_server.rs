@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
-use lyncpin::csta::Service;
-use lyncpin::lab::pbx::{Occurrence, Request};
+use lyncpin_lab::pbx::{Occurrence, Request};
 use lyncpin_lab::pbx_control::{PbxControl, set_habits};
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, RccUser, UserOptions};
+use lyncpin_proto::csta::Service;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

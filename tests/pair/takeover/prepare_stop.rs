@@ -4,8 +4,8 @@ use std::cell::Cell;
 use std::process::Stdio;
 
 use futures_util::future::join_all;
-use lyncpin::lab::pair::config_of;
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pair::config_of;
+use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
 use super::{all_go_on, identities, talk};

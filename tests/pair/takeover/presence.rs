@@ -6,9 +6,9 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use lyncpin::lab::pbx::{PbxLab, Reply, Request, StatusSeen};
-use lyncpin::lab::pool::{PoolLab, PoolOptions};
-use lyncpin::machine::presence::LyncPresence;
+use lyncpin_lab::pbx::{PbxLab, Reply, Request, StatusSeen};
+use lyncpin_lab::pool::{PoolLab, PoolOptions};
+use lyncpin_presence::machine::LyncPresence;
 
 use super::icws::{USERS, contact_centre, link};
 use super::{all_sign_in, talk};

@@ -4,9 +4,9 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use lyncpin::client::{Reply, Unanswered};
-use lyncpin::csta::Outcome;
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::pbx::Request;
+use lyncpin_node::client::{Reply, Unanswered};
+use lyncpin_proto::csta::Outcome;
 use tokio::task::JoinHandle;
 
 use super::stages::asks;

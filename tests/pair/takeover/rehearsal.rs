@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
-use lyncpin::lab::pbx::Request;
-use lyncpin::lab::ports::free_address;
+use lyncpin_lab::pbx::Request;
+use lyncpin_lab::ports::free_address;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 

@@ -8,16 +8,16 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use lyncpin::actor::router::relay::PeerMessage;
-use lyncpin::admin::{ClusterView, NodeView};
-use lyncpin::machine::session::Session;
-use lyncpin::store::RecordBody;
+use lyncpin_admin::{ClusterView, NodeView};
 use lyncpin_cluster::backup;
 use lyncpin_cluster::envelope::{self, Unknown};
 use lyncpin_cluster::log::store_folder;
 use lyncpin_cluster::machine::Machine;
 use lyncpin_cluster::node::FEATURE_LEVEL;
 use lyncpin_cluster::recover::survey;
+use lyncpin_node::actor::router::relay::PeerMessage;
+use lyncpin_node::store::RecordBody;
+use lyncpin_proto::machine::session::Session;
 use serde_json::Value;
 use tempfile::TempDir;
 

@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
-use lyncpin::csta::Service;
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
+use lyncpin_proto::csta::Service;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpSocket;
 

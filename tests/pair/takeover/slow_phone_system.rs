@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::os::unix::net::UnixDatagram;
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, Phase, RccUser};
-use lyncpin::csta::Service;
-use lyncpin::lab::pbx::{Occurrence, Request};
 use lyncpin_lab::pbx::limit_requests;
+use lyncpin_lab::pbx::{Occurrence, Request};
+use lyncpin_node::client::{FrontEnd, Phase, RccUser};
+use lyncpin_proto::csta::Service;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;

@@ -4,10 +4,10 @@ use std::rc::Rc;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
-use lyncpin::client::{Phase, RccUser, Reply, SignInError, Unanswered};
-use lyncpin::csta::Service;
-use lyncpin::lab::pbx::{Did, Entry, Occurrence, Request};
-use lyncpin::sip::Message;
+use lyncpin_lab::pbx::{Did, Entry, Occurrence, Request};
+use lyncpin_node::client::{Phase, RccUser, Reply, SignInError, Unanswered};
+use lyncpin_proto::csta::Service;
+use lyncpin_proto::sip::Message;
 
 use crate::support::lines::{Cue, Line};
 use crate::support::pair::{PATIENCE, Pair, device};

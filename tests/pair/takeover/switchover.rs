@@ -6,9 +6,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
-use lyncpin::csta::Service;
-use lyncpin::lab::pbx::{Entry, Occurrence, Request};
+use lyncpin_lab::pbx::{Entry, Occurrence, Request};
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
+use lyncpin_proto::csta::Service;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 

@@ -3,9 +3,9 @@
 
 use std::fs;
 
-use lyncpin::client::{Phase, RccUser, UserOptions};
-use lyncpin::csta::LocalState;
-use lyncpin::lab::pbx::{CallSeen, DeviceRange, PbxLab, PbxOptions, Reply, Request};
+use lyncpin_lab::pbx::{CallSeen, DeviceRange, PbxLab, PbxOptions, Reply, Request};
+use lyncpin_node::client::{Phase, RccUser, UserOptions};
+use lyncpin_proto::csta::LocalState;
 use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
@@ -87,8 +87,7 @@ impl Site {
         let dialled = found(from, |call| call.parties.iter().any(|party| party.party == number)).await;
         let ring = Request::Ring { device: extension.into(), from: Some(caller.into()) };
         let Reply::Call { call } = to.control(ring).await else { panic!("{extension} does not ring") };
-        let is_answered =
-            |party: &lyncpin::lab::pbx::PartySeen| party.is_device && party.state == LocalState::Connected;
+        let is_answered = |party: &lyncpin_lab::pbx::PartySeen| party.is_device && party.state == LocalState::Connected;
         found(to, |seen| seen.call == call && seen.parties.iter().any(is_answered)).await;
         order(from, Request::Answer { device: None, call: Some(dialled.call) }).await;
     }

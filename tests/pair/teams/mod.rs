@@ -3,8 +3,8 @@
 mod check;
 mod tenant;
 
-use lyncpin::lab::graph::Graph;
-use lyncpin::lab::pbx::Request;
+use lyncpin_lab::graph::Graph;
+use lyncpin_lab::pbx::Request;
 use serde_json::Value;
 
 use self::tenant::Tenant;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use lyncpin::lab::graph::Graph;
+use lyncpin_lab::graph::Graph;
 use tempfile::TempDir;
 use tokio::process::Command;
 

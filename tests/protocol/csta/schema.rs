@@ -6,14 +6,14 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin::config::{Cti, Secret};
-use lyncpin::csta::{
+use lyncpin_cti::csta::frame::{FrameReader, encode as encode_frame};
+use lyncpin_cti::{Output, driver};
+use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::csta::{
     ConnectionId, DeviceRef, ED3, Event, EventBody, Outcome, Payload, RedirectionRef, Service, encode,
 };
-use lyncpin::cti::csta::frame::{FrameReader, encode as encode_frame};
-use lyncpin::cti::{Output, driver};
-use lyncpin::id::Moment;
-use lyncpin::machine::link::{LinkRequest, Ticket};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, Ticket};
 use proptest::prelude::*;
 use quick_xml::Reader;
 use quick_xml::events::Event as Markup;

@@ -46,7 +46,7 @@ mod rig;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use lyncpin::machine::profile::Profile;
+use lyncpin_proto::machine::profile::Profile;
 use rig::Rig;
 
 fn play(script: &str) -> String {

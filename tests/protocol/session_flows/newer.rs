@@ -5,15 +5,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use lyncpin::csta::Outcome;
-use lyncpin::id::{Moment, SessionId};
-use lyncpin::machine::effect::Effect;
-use lyncpin::machine::input::{FlowId, Input};
-use lyncpin::machine::session::{Context, Session, Waiting};
-use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::OpenRequest;
-use lyncpin::sip::Message;
-use lyncpin::store::{Claims, MemoryStore, RecordBody, Records};
+use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
+use lyncpin_proto::csta::Outcome;
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::effect::Effect;
+use lyncpin_proto::machine::input::{FlowId, Input};
+use lyncpin_proto::machine::session::{Context, Session, Waiting};
+use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
+use lyncpin_proto::machine::transaction::OpenRequest;
+use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -3,21 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use lyncpin::csta::{
+use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, LocalState, Outcome,
     PartyInSnapshot, Service,
 };
-use lyncpin::cti::{LinkFailed, ServiceId};
-use lyncpin::id::{Moment, SessionId};
-use lyncpin::machine::call::CALLS_MAX;
-use lyncpin::machine::effect::Effect;
-use lyncpin::machine::input::{FlowId, Input};
-use lyncpin::machine::outbox::{Lane, WAITING_MAX};
-use lyncpin::machine::rules::Rules;
-use lyncpin::machine::session::{Context, MONITORS_MAX, OpenQuestions, Session, UNRECORDED_MAX};
-use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::OpenRequest;
-use lyncpin::sip::Message;
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::call::CALLS_MAX;
+use lyncpin_proto::machine::effect::Effect;
+use lyncpin_proto::machine::input::{FlowId, Input};
+use lyncpin_proto::machine::outbox::{Lane, WAITING_MAX};
+use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::session::{Context, MONITORS_MAX, OpenQuestions, Session, UNRECORDED_MAX};
+use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
+use lyncpin_proto::machine::transaction::OpenRequest;
+use lyncpin_proto::sip::Message;
 use proptest::prelude::*;
 
 use super::notation::{ID, expand};

@@ -5,20 +5,20 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use lyncpin::csta::{
+use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Features, LocalState, Outcome, PartyInSnapshot, Payload,
     decode, encode,
 };
-use lyncpin::cti::{LinkFailed, ServiceId};
-use lyncpin::id::{Moment, SessionId};
-use lyncpin::machine::directory::{Appearance, Directory};
-use lyncpin::machine::effect::Effect;
-use lyncpin::machine::input::{FlowId, Input, Retire};
-use lyncpin::machine::rules::Rules;
-use lyncpin::machine::session::{Batch, Context, OpenQuestions, Session};
-use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::OpenRequest;
-use lyncpin::sip::{Message, StartLine};
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::effect::Effect;
+use lyncpin_proto::machine::input::{FlowId, Input, Retire};
+use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::session::{Batch, Context, OpenQuestions, Session};
+use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
+use lyncpin_proto::machine::transaction::OpenRequest;
+use lyncpin_proto::sip::{Message, StartLine};
 
 use super::notation::{ID, LINE, compact, event, expand};
 

@@ -5,8 +5,8 @@
 
 use Verdict::{Answered, Closed, Cut, Dropped, Framed, Waits};
 use bytes::Bytes;
-use lyncpin::sip::Malformed::{self, MethodMismatch, Missing, Repeated, StartLine};
-use lyncpin::sip::stream::StreamFault;
+use lyncpin_proto::sip::Malformed::{self, MethodMismatch, Missing, Repeated, StartLine};
+use lyncpin_proto::sip::stream::StreamFault;
 
 /// The result of a message for the owner of a TCP or TLS flow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

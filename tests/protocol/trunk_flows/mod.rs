@@ -36,8 +36,8 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use lyncpin::sip::Message;
-use lyncpin::trunk::machine::Input;
+use lyncpin_proto::sip::Message;
+use lyncpin_trunk::machine::Input;
 use rig::Rig;
 
 fn play(script: &str) -> String {

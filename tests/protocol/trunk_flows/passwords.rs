@@ -1,6 +1,6 @@
 //! Digest authentication beyond its transcripts: the keys, the record, and challenges of any form.
 
-use lyncpin::config;
+use lyncpin_proto::config;
 use proptest::prelude::*;
 
 use super::rig::{CONFIG, Rig};

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin::sip::Message;
-use lyncpin::trunk::machine::{Input, key_of};
+use lyncpin_proto::sip::Message;
+use lyncpin_trunk::machine::{Input, key_of};
 use proptest::prelude::*;
 
 use super::phone::State;

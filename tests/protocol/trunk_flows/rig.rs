@@ -5,15 +5,15 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use lyncpin::config;
-use lyncpin::csta::Features;
-use lyncpin::id::Moment;
-use lyncpin::machine::dial_plan::{DialPlan, Rule};
-use lyncpin::machine::directory::{Appearance, Directory};
-use lyncpin::machine::input::FlowId;
-use lyncpin::machine::rules::Rules;
-use lyncpin::sip::Message;
-use lyncpin::trunk::machine::{
+use lyncpin_proto::config;
+use lyncpin_proto::csta::Features;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::dial_plan::{DialPlan, Rule};
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::sip::Message;
+use lyncpin_trunk::machine::{
     AnsweredInLync, Begun, Call, Context, Effect, Input, Key, Peers, Settings, begins_call, key_of, key_replaced, stray,
 };
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin::machine::input::FlowId;
-use lyncpin::trunk::machine::probe;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_trunk::machine::probe;
 
 use super::rig::Rig;
 use super::standard::{Raw, faults};

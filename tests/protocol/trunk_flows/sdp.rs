@@ -3,8 +3,8 @@
 #[path = "../../fuzz/properties/sdp.rs"]
 mod fuzzed;
 
-use lyncpin::sip::Message;
-use lyncpin::trunk::machine::sdp;
+use lyncpin_proto::sip::Message;
+use lyncpin_trunk::machine::sdp;
 use proptest::prelude::*;
 
 const KEYS: [&str; 6] = [

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use lyncpin::csta::Service;
-use lyncpin::lab::pbx::{Occurrence, PbxLab};
-use lyncpin::lab::pbx_control::PbxControl;
+use lyncpin_lab::pbx::{Occurrence, PbxLab};
+use lyncpin_lab::pbx_control::PbxControl;
+use lyncpin_proto::csta::Service;
 use tokio::time::sleep;
 
 use crate::goals::place::PATIENCE;

@@ -231,12 +231,12 @@ fn pool_certificates(config: &Config) -> Vec<Problem> {
         let problem = Problem::fault("certificate_unusable", format!("presence.pools[{at}].cert"));
         problem.allowed(chain(&error)).remedy("check that cert, key and ca name PEM files that belong together")
     };
-    gateway::check_pool_certificates(config).into_iter().map(problem).collect()
+    lyncpin_presence::feature::check_pool_certificates(config).into_iter().map(problem).collect()
 }
 
 /// Checks the certificates of the trunk, if it has its own.
 fn trunk_certificates(config: &Config) -> Option<Problem> {
-    let error = gateway::check_trunk_certificates(config).err()?;
+    let error = lyncpin_trunk::feature::check_trunk_certificates(config).err()?;
     config.trunk.cert.as_ref()?;
     let problem = Problem::fault("certificate_unusable", "trunk.cert").allowed(chain(&error));
     Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))

@@ -81,7 +81,7 @@ impl CheckDirectory {
     }
 
     async fn read(&self, config: &Config) -> Report {
-        let mut directory = gateway::active_directory(config);
+        let mut directory = lyncpin_users::active_directory::poll::active_directory(config);
         // Err: `check-config` names the faults of the dial plan.
         if let Ok(plan) = dial_plan(config) {
             directory.use_dial_plan(Arc::new(plan));

@@ -18,7 +18,6 @@ use serde_json::Value;
 use self::import::ImportOptions;
 use self::questions::AnswerOptions;
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, printable, read, table};
-pub use crate::offered::cli::users::{Users, What};
 
 /// The arguments of `lyncpin users`.
 #[derive(Debug, Args)]

@@ -56,7 +56,6 @@ pub struct Modes<V> {
 
 impl<V: LocalVoter> Modes<V> {
     /// `clock` measures only durations, and must not step.
-    #[doc(hidden)]
     pub fn new(voter: V, clock: Clock, calls: CallReader) -> Self {
         let (timer, join_after) = (QuorumTimer::new(clock.now()), Instant::now());
         Self { voter, clock, calls, timer, copy: None, former: Vec::new(), joined: None, join_after, merge: None }

@@ -63,7 +63,6 @@ pub struct HandedOver {
 
 impl HandedOver {
     /// Records the result in the history, if there were sessions.
-    #[doc(hidden)]
     pub fn record(self, node: &Node, from: String, to: &str) {
         let Self { moved, stayed, pause_max: gap } = self;
         if moved + stayed > 0 {

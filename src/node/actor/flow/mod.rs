@@ -8,7 +8,6 @@ use lyncpin_proto::sip::Message;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::actor::node::flows::FlowHandle;
-#[doc(hidden)]
 pub use crate::actor::node::flows::FlowOptions;
 use crate::trace::Tap;
 pub(crate) use crate::transport::flow::WRITE_TIMEOUT_MS;

@@ -196,7 +196,6 @@ impl LinkActor {
     }
 
     /// Lets the gate of its streams check the lease again, when the bytes leave.
-    #[doc(hidden)]
     pub fn reporting(self, queued: QueuedCommands) -> Self {
         Self { queued, ..self }
     }

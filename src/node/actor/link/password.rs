@@ -15,7 +15,6 @@ const READ_EVERY: Duration = Duration::from_secs(1);
 
 impl LinkActor {
     /// `password`: the one that the driver has. `links`: those of this node that lead to the same phone system.
-    #[doc(hidden)]
     pub fn with_password(mut self, password: Secret, links: usize) -> Self {
         if self.config.password().is_some() {
             self.machine.use_password(links);

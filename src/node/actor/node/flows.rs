@@ -83,7 +83,6 @@ impl Flows {
     }
 
     /// Adds a flow under the next number.
-    #[doc(hidden)]
     pub fn add(&self, mut handle: FlowHandle) -> FlowHandle {
         handle.id = FlowId(self.next.fetch_add(1, Ordering::Relaxed) + 1);
         self.lock().flows.insert(handle.id, handle.clone());
@@ -127,7 +126,6 @@ impl Flows {
     }
 
     /// Leaves out the flows of the phone page and of other nodes.
-    #[doc(hidden)]
     pub fn count_sockets(&self) -> usize {
         self.lock().flows.values().filter(|handle| handle.local.is_some()).count()
     }
@@ -139,13 +137,11 @@ impl Flows {
     }
 
     /// Whether one of these connections has carried a message of a session. A test of the port carries none.
-    #[doc(hidden)]
     pub fn is_used_by_a_client(&self) -> bool {
         self.lock().accepted().any(|handle| handle.outgoing.is_used())
     }
 
     /// The addresses that have opened these connections.
-    #[doc(hidden)]
     pub fn accepted_from(&self) -> BTreeSet<IpAddr> {
         self.lock().accepted().map(|handle| handle.peer.ip()).collect()
     }

@@ -46,7 +46,6 @@ pub(crate) enum PeerSendError {
 
 impl Node {
     /// Lets nothing pass without a lease.
-    #[doc(hidden)]
     pub fn gate(self: &Arc<Self>) -> Gate {
         let node = self.clone();
         Gate::new(move || match node.may_act() {
@@ -56,7 +55,6 @@ impl Node {
         })
     }
 
-    #[doc(hidden)]
     pub fn sip_gate(self: &Arc<Self>) -> Gate {
         self.gate().except(|bytes| has_only(&STATELESS, bytes))
     }

@@ -45,7 +45,6 @@ pub struct Wanted {
 #[derive(Default)]
 pub struct Hops {
     connecting: Mutex<HashMap<NextHop, Connecting>>,
-    #[doc(hidden)]
     pub front_ends: FrontEnds,
 }
 

@@ -86,14 +86,10 @@ pub struct LinkEntry {
     has_features_by_phone: AtomicBool,
     times_up: Arc<AtomicU64>,
     /// Outdated while the link is down.
-    #[doc(hidden)]
     pub front_desk: ArcSwap<FrontDesk>,
-    #[doc(hidden)]
     pub services: ServiceResults,
-    #[doc(hidden)]
     pub recent_callers: RecentCallers,
     /// Phones of this node's sessions whose calls the link does not follow now. Refused ones have a list of their own.
-    #[doc(hidden)]
     pub unmonitored_phones: Arc<AtomicUsize>,
 }
 
@@ -163,7 +159,6 @@ impl LinkEntry {
     }
 
     /// Sends a check to the link like [`LinkEntry::check`], without waiting. Lost if the link's mailbox is full.
-    #[doc(hidden)]
     pub fn check_soon(&self, check: LinkCheck) {
         if let Some(checks) = self.checks.load_full() {
             let _ = checks.try_send(check);
@@ -321,12 +316,10 @@ impl Links {
         self.entries.iter()
     }
 
-    #[doc(hidden)]
     pub fn systems(&self) -> impl Iterator<Item = &Option<String>> {
         self.systems.iter().map(|links| &links.system)
     }
 
-    #[doc(hidden)]
     pub fn of_system<'a>(&'a self, system: &'a Option<String>) -> impl Iterator<Item = &'a Arc<LinkEntry>> {
         self.iter().filter(move |entry| entry.system == *system)
     }
@@ -409,7 +402,6 @@ impl Links {
     }
 
     /// The number of phones at each separate server that has a sibling, by the name of its link. `None`: at no server.
-    #[doc(hidden)]
     pub fn phones_by_server(&self) -> Vec<(Option<String>, usize)> {
         self.systems.iter().flat_map(PhoneLinks::phones_by_server).collect()
     }
@@ -425,13 +417,11 @@ impl Links {
 
     /// The other node's phones that no other server serves for this node yet. `None`: they are not counted,
     /// because standby monitors are not spread, or a server is not steady.
-    #[doc(hidden)]
     pub fn phones_without_standby(&self) -> Option<usize> {
         if self.spreading().all(|link| link.is_steady()) { *self.without_standby.lock() } else { None }
     }
 
     /// The phones whose users rely on this node, and whose calls it could not show now.
-    #[doc(hidden)]
     pub fn unmonitored_phones(&self) -> usize {
         self.iter().map(|link| link.unmonitored_phones.load(Ordering::Relaxed)).sum()
     }

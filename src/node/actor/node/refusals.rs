@@ -39,9 +39,7 @@ pub struct Refusals {
     /// Each with its cause in words, which may be empty.
     retained: Mutex<VecDeque<(RefusedSignIn, String)>>,
     /// Called before Lync is refused a phone that a phone page has. Not set: the phone page is off.
-    #[doc(hidden)]
     pub free_phone: OnceLock<AssertUnwindSafe<FreePhone>>,
-    #[doc(hidden)]
     pub attempts: RecentAttempts,
 }
 
@@ -57,7 +55,6 @@ impl Refusals {
     }
 
     /// A refusal at the phone page. It replaces an equal one, so that guessed passwords displace no other user.
-    #[doc(hidden)]
     pub fn add_of_page(&self, at: Moment, user: &str, reason: &'static str, agent: &str) {
         let user = cut(user);
         self.retained.lock().retain(|(refused, _)| refused.user != user || refused.reason != reason);
@@ -76,7 +73,6 @@ impl Refusals {
     }
 
     /// Newest first, each with its cause in words.
-    #[doc(hidden)]
     pub fn latest_with_causes(&self) -> Vec<(RefusedSignIn, String)> {
         self.retained.lock().iter().cloned().collect()
     }

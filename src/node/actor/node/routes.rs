@@ -88,7 +88,6 @@ impl Routes {
     }
 
     /// Registers a call, or its new address after a restart.
-    #[doc(hidden)]
     pub fn enter_call(&self, call: &SessionId, recipients: SessionMail) {
         let mut table = self.write();
         let _former = table.former(call);
@@ -97,18 +96,15 @@ impl Routes {
     }
 
     /// A response of a call is being sent. If its request was relayed, that is not repeated.
-    #[doc(hidden)]
     pub fn answered(&self, call: &SessionId, now: Moment, flow: FlowId, response: &Message) {
         self.write().router.answered(call, now, flow, response);
     }
 
-    #[doc(hidden)]
     pub fn has_relayed(&self) -> bool {
         self.read().router.has_relayed()
     }
 
     /// Sends a notice to every actor, in the order of their ids.
-    #[doc(hidden)]
     pub fn notify_all(&self, notice: &SessionNotice) {
         let mut ids = self.ids();
         ids.sort_unstable();

@@ -15,7 +15,6 @@ const WOKEN_MAX: usize = 1_024;
 pub struct Takeovers {
     wanted: Notify,
     /// Held while sessions are started.
-    #[doc(hidden)]
     pub in_progress: tokio::sync::Mutex<()>,
     lost: Mutex<Vec<Lost>>,
     /// Sessions whose phones have had a call, the latest first. At a standby they wait here for the takeover.

@@ -50,7 +50,6 @@ use crate::actor::node::links::{LinkMail, TableMail};
 use crate::actor::node::live_calls::CallsOfOne;
 use crate::actor::node::phone_links::LinkUse;
 use crate::actor::node::refused_phones::RefusedPhone;
-#[doc(hidden)]
 pub use crate::actor::node::session_handle::MAILBOX_MAX;
 use crate::actor::node::session_handle::{LastFlows, SessionMail};
 use crate::actor::record::resolve::Expected;

@@ -65,14 +65,12 @@ impl Budget {
 
 impl CallFeed {
     /// The budget in MiB, if this node has shortened the lists for it within the last week.
-    #[doc(hidden)]
     pub fn exceeded_budget_mib(&self) -> Option<usize> {
         let (at, bytes) = (*self.budget.exceeded.lock())?;
         (self.clock.now().ms_from(at) < WEEK_MS).then_some(bytes / MIB)
     }
 
     /// Keeps the past calls within their budget, whenever this node has that job.
-    #[doc(hidden)]
     pub async fn enforce_budget(self: &Arc<Self>) -> ! {
         loop {
             sleep(CHECK_EVERY).await;

@@ -78,24 +78,20 @@ impl ClusterNode {
         self.0.node.voters().len() == 1
     }
 
-    #[doc(hidden)]
     pub fn date(&self) -> Date {
         self.0.clock.date(self.is_only_voter())
     }
 
-    #[doc(hidden)]
     pub fn clock_differences(&self) -> Differences {
         self.0.clock.differences(self.is_only_voter())
     }
 
     /// The dates of the certificates in use. `None`: the voters use no TLS.
-    #[doc(hidden)]
     pub fn certificate_dates(&self) -> Option<Dates> {
         self.0.security.dates()
     }
 
     /// The voters with which the last TLS handshake has failed, by name.
-    #[doc(hidden)]
     pub fn tls_failures(&self) -> Vec<(String, TlsFailure)> {
         let others = self.0.node.voters().into_iter().filter(|(id, _)| *id != self.0.node.id());
         others.filter_map(|(id, voter)| Some((voter.name, self.0.node.links().to(id)?.tls_failure()?))).collect()

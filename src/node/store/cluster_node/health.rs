@@ -32,14 +32,12 @@ pub enum StoreProblem {
 
 impl ClusterNode {
     /// Whether a commit could wait for seconds, if it needed the other voter. `own` must be read before `other`.
-    #[doc(hidden)]
     pub fn is_far_behind(&self, other: &Status, own: &Status) -> bool {
         self.0.node.is_far_behind(other, own)
     }
 
     /// The store problems of all voters. Their reports are small, so they also arrive if the answers to status requests
     /// do not.
-    #[doc(hidden)]
     pub fn store_problems(&self) -> Vec<StoreProblem> {
         let voters = self.0.node.voters();
         let name = |id: &u64| voters.get(id).map(|voter| voter.name.clone());

@@ -8,7 +8,6 @@ use crate::store::{CommitRefused, Records};
 
 impl ClusterNode {
     /// Rejects the messages of other nodes until the next [`ClusterNode::set_peer_handler`].
-    #[doc(hidden)]
     pub fn clear_peer_handler(&self) {
         *self.0.handlers.peer_handler.lock() = None;
     }

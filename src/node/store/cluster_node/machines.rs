@@ -11,7 +11,6 @@ use super::ClusterNode;
 
 impl ClusterNode {
     /// In the order of their numbers. A machine that replaces another one is listed from when it votes.
-    #[doc(hidden)]
     pub fn machines(&self) -> Vec<Machine> {
         let node = &self.0.node;
         let present = node.voters().into_iter().filter(|(id, voter)| node.named(&voter.name) == Some(*id));
@@ -23,19 +22,16 @@ impl ClusterNode {
     }
 
     /// Includes this node's.
-    #[doc(hidden)]
     pub async fn answering_numbers(&self) -> Vec<u32> {
         let others = self.peer_statuses().await.into_iter().filter_map(|(id, status)| status.map(|_| id));
         others.chain([self.0.node.id()]).map(number_of).collect()
     }
 
     /// False while a new machine catches up: the membership that it has may be an old one.
-    #[doc(hidden)]
     pub fn is_listed(&self) -> bool {
         self.0.node.voters().contains_key(&self.0.node.id())
     }
 
-    #[doc(hidden)]
     pub fn own_address(&self) -> IpAddr {
         self.0.node.address().ip()
     }

@@ -48,7 +48,6 @@ pub trait StatusSource: Send + Sync + 'static {
     fn status(&self) -> Vec<u8>;
 
     /// Runs before [`Self::status`]. Neither may block, because they run on a thread of consensus.
-    #[doc(hidden)]
     fn refresh(&self) -> BoxFuture<'_, ()> {
         Box::pin(async {})
     }

@@ -9,18 +9,15 @@ use super::ClusterNode;
 
 impl ClusterNode {
     /// Whether the pair has replaced or removed this machine. It must serve no user then.
-    #[doc(hidden)]
     pub fn is_replaced(&self) -> bool {
         self.0.node.replica().fate() == Some(Fate::Replaced)
     }
 
-    #[doc(hidden)]
     pub fn peer_problems(&self) -> Vec<PeerProblem> {
         self.0.node.replica().peer_problems()
     }
 
     /// The names of the voters that have lost their data, and have not joined again.
-    #[doc(hidden)]
     pub fn emptied_voters(&self) -> Vec<String> {
         let node = &self.0.node;
         let is_emptied = |id: u64| id != node.id() && node.links().to(id).is_some_and(|link| link.has_lost_its_store());
@@ -28,7 +25,6 @@ impl ClusterNode {
     }
 
     /// Backups with changes that the pair has lost, and that only this machine had.
-    #[doc(hidden)]
     pub fn lost_backups(&self) -> Vec<PathBuf> {
         self.0.node.lost_backups()
     }

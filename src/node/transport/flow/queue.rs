@@ -71,12 +71,10 @@ impl Outgoing {
         Self { queue, waker, is_used, all_bytes }
     }
 
-    #[doc(hidden)]
     pub fn set_used(&self) {
         self.is_used.store(true, Ordering::Relaxed);
     }
 
-    #[doc(hidden)]
     pub fn is_used(&self) -> bool {
         self.is_used.load(Ordering::Relaxed)
     }

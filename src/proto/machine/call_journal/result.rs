@@ -39,7 +39,6 @@ pub enum CallFailure {
 
 impl CallFailure {
     /// From the cause of the Failed event (ECMA-269, EventCause).
-    #[doc(hidden)]
     pub fn from_cause(cause: &str) -> Self {
         match cause {
             "busy" | "busyOverflow" | "aCDBusy" => Self::Busy,

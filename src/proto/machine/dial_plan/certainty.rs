@@ -57,7 +57,6 @@ impl DialPlan {
     }
 
     /// Whether the digits are one party if they were dialled, and another one as a caller.
-    #[doc(hidden)]
     pub fn depends_on_origin(&self, tel: &Tel, link: &str) -> bool {
         let Some(site) = self.site_that_reads(tel, link) else { return false };
         let Some(called) = site.as_called(tel, self.called_numbers(link)) else { return false };
@@ -84,7 +83,6 @@ impl DialPlan {
     }
 
     /// The uncertain parties that have this party among their readings. All are URIs, as clients get them.
-    #[doc(hidden)]
     pub fn uncertain_spellings(&self, party: &str) -> BTreeSet<String> {
         let mut spellings = BTreeSet::new();
         let Ok(party) = Tel::parse(party) else { return spellings };

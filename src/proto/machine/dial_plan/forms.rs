@@ -42,7 +42,6 @@ pub enum CallerFit {
 
 impl DialPlan {
     /// The site's dial plan. Unlike [`Self::new`], it includes the stated forms, some of which depend on the link.
-    #[doc(hidden)]
     pub fn from_config(config: &Config, rules: Vec<Rule>, address_book: Vec<Rule>) -> Self {
         let stated = &config.later().dial_plan;
         let called = config.cti.iter().filter_map(|link| Some((link.name.clone(), config.called_numbers(link)?)));
@@ -56,7 +55,6 @@ impl DialPlan {
     }
 
     /// The form in which callers are read.
-    #[doc(hidden)]
     pub fn caller_numbers(&self) -> CallerNumbers {
         let has_line = !self.outside_line().is_empty();
         match self.forms.callers {
@@ -68,14 +66,12 @@ impl DialPlan {
         }
     }
 
-    #[doc(hidden)]
     pub fn program_numbers(&self) -> ProgramNumbers {
         self.forms.programs
     }
 
     /// The forms in which a reported caller is `true_number`, which is in E.164 or in the national form. If there are
     /// several, this call cannot distinguish them.
-    #[doc(hidden)]
     pub fn forms_of_caller(&self, reported: &Tel, true_number: &Tel) -> Vec<CallerNumbers> {
         let Some(site) = self.site() else { return Vec::new() };
         let expected = if true_number.is_global() {
@@ -99,7 +95,6 @@ impl DialPlan {
     }
 
     /// Judges a caller whose true number is not known.
-    #[doc(hidden)]
     pub fn caller_fit(&self, reported: &Tel, link: &str) -> CallerFit {
         let Some(site) = self.site() else { return CallerFit::NoEvidence };
         let digits = reported.number.as_str();

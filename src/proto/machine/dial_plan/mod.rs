@@ -152,7 +152,6 @@ impl Rule {
     }
 
     /// The first `$name` of the translation for which the pattern has no group.
-    #[doc(hidden)]
     pub fn unknown_group(&self) -> Option<&str> {
         self.translation.unknown.as_deref()
     }
@@ -191,12 +190,10 @@ impl DialPlan {
     }
 
     /// The rules of the configuration, and those of the address book.
-    #[doc(hidden)]
     pub fn rules(&self) -> (&[Rule], &[Rule]) {
         (&self.rules, &self.address_book)
     }
 
-    #[doc(hidden)]
     pub fn settings(&self) -> &config::DialPlan {
         &self.settings
     }
@@ -213,7 +210,6 @@ impl DialPlan {
     }
 
     /// [`Self::dialled`] for a number that is complete.
-    #[doc(hidden)]
     pub fn digits_for(&self, tel: &Tel, link: &str) -> Translated {
         if let Some(translated) = self.by_rules(&self.rules, tel, Direction::Dialled, link, By::Rule) {
             return translated;
@@ -312,7 +308,6 @@ impl DialPlan {
     }
 
     /// Translates a number of this origin into its global form, if that is certain.
-    #[doc(hidden)]
     pub fn shown_from(&self, tel: &Tel, origin: Origin, link: &str) -> Translated {
         if let Some(translated) = self.by_rules(&self.rules, tel, Direction::Shown, link, By::Rule) {
             return translated;
@@ -398,7 +393,6 @@ impl DialPlan {
 
     /// Whether version 0.5, which read all digits as a caller's, may have made this global number from digits that mean
     /// another party.
-    #[doc(hidden)]
     pub fn may_be_invented(&self, tel: &Tel, origin: Origin) -> bool {
         let Some((site, digits)) = self.site().zip(tel.number.strip_prefix('+')) else { return false };
         if self.extension_of(&tel.number).is_some() {
@@ -433,7 +427,6 @@ impl DialPlan {
     }
 
     /// `None`: the site has no country.
-    #[doc(hidden)]
     pub fn example(&self) -> Option<Example> {
         let country = self.country?;
         let global = format!("+{}{}", country.code, country.example);
@@ -466,7 +459,6 @@ impl DialPlan {
     }
 
     /// An extension hides a service number with the same digits, as it does at a phone, but no emergency number.
-    #[doc(hidden)]
     pub fn is_extension(&self, digits: &str) -> bool {
         let is_public =
             |site: Site<'_>| site.country.is_emergency(digits) || site.is_service_after_outside_line(digits);

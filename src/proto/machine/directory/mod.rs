@@ -261,7 +261,6 @@ impl Directory {
         faults
     }
 
-    #[doc(hidden)]
     pub fn view(&self, row: u32) -> AppearanceRef<'_> {
         match row.checked_sub(self.base.len() as u32) {
             Some(row) => self.patch.view(row),

@@ -18,7 +18,6 @@ pub struct Contact {
 }
 
 impl Contact {
-    #[doc(hidden)]
     pub fn misses_heartbeat(self, now: Moment) -> bool {
         self.received.is_some() && self.unanswered_since.is_some_and(|since| now.ms_from(since) >= OVERDUE_MS)
     }
@@ -26,7 +25,6 @@ impl Contact {
 
 impl Link {
     /// `None`: the link is not up.
-    #[doc(hidden)]
     pub fn contact(&self) -> Option<Contact> {
         let State::Up { keep_alive, .. } = &self.state else { return None };
         let answers = self.quirks.answers_heartbeat;
@@ -38,13 +36,11 @@ impl Link {
     }
 
     /// Whether a service has timed out, and nothing was received since.
-    #[doc(hidden)]
     pub fn is_unresponsive(&self) -> bool {
         matches!(&self.state, State::Up { keep_alive, .. } if keep_alive.is_unresponsive)
     }
 
     /// An additional heartbeat, unless one is unanswered. It does not count towards `heartbeat_misses_max`.
-    #[doc(hidden)]
     pub fn probe(&mut self, now: Moment) -> Option<Effect> {
         let is_due = matches!(&self.state, State::Up { keep_alive, .. } if keep_alive.unanswered_since.is_none());
         if is_due { self.heartbeat(now) } else { None }
@@ -52,7 +48,6 @@ impl Link {
 
     /// An early heartbeat for the status. Without an answer the link [is overdue](Self::is_overdue), but it is neither
     /// closed nor handed over any sooner.
-    #[doc(hidden)]
     pub fn ping_if_idle(&mut self, now: Moment) -> Option<Effect> {
         let State::Up { keep_alive, .. } = &self.state else { return None };
         let is_idle = now.ms_from(keep_alive.received_at) >= IDLE_MIN_MS.max(self.timing.heartbeat_ms / 4);
@@ -60,7 +55,6 @@ impl Link {
     }
 
     /// Whether the link is up, and the answer to a heartbeat is late.
-    #[doc(hidden)]
     pub fn is_overdue(&self, now: Moment) -> bool {
         let State::Up { keep_alive, .. } = &self.state else { return false };
         let is_late = keep_alive.awaited_since.is_some_and(|since| now.ms_from(since) >= OVERDUE_MS);
@@ -68,7 +62,6 @@ impl Link {
     }
 
     /// Whether the link is in a back-off after a fault of the network. An early attempt then locks no account.
-    #[doc(hidden)]
     pub fn may_retry_early(&self) -> bool {
         use Trouble::{Broken, ClosedByPbx, ConnectFailed, ConnectTimedOut, HeartbeatMissed};
         let Some(trouble) = self.last_trouble() else { return false };

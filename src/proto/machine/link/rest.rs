@@ -54,14 +54,12 @@ pub fn is_about_password(text: &str) -> bool {
 
 impl Link {
     /// The link logs in with a password. `links`: those of this node that may use the same account, with this one.
-    #[doc(hidden)]
     pub fn use_password(&mut self, links: usize) {
         self.has_password = true;
         self.rest.is_alone = links <= 1;
     }
 
     /// The end of the rest after a refused password. [`Input::Start`](super::Input::Start) ends it early.
-    #[doc(hidden)]
     pub fn rests_until(&self) -> Option<Moment> {
         let State::Down { next_try } = self.state else { return None };
         let trouble = self.last_trouble.as_ref()?;

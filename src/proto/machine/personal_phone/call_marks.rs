@@ -40,7 +40,6 @@ impl CallMarks {
 }
 
 impl PersonalPhone {
-    #[doc(hidden)]
     pub fn clear_recent(&mut self, now_ms: u64) {
         self.missed.clear();
         let holder_since_ms = self.marks.holder_since_ms;

@@ -57,13 +57,11 @@ pub struct Belongings {
 
 impl PersonalPhone {
     /// The favourites that are people, each with its address.
-    #[doc(hidden)]
     pub fn favourite_addresses(&self) -> impl Iterator<Item = (&String, Address)> {
         self.favourites.iter().filter(|one| one.contains('@')).map(|one| (one, Address::of(one)))
     }
 
     /// Adds the ids that this record at `address` lacks: its own person's, and those of its favourites.
-    #[doc(hidden)]
     pub fn name_people(&mut self, address: &Address, person_at: impl Fn(&Address) -> Option<PersonId>) {
         let known = std::mem::take(&mut self.favourite_people);
         let named = self.favourite_addresses().filter_map(|(favourite, address)| {
@@ -78,14 +76,12 @@ impl PersonalPhone {
     }
 
     /// The address under which this person is a favourite.
-    #[doc(hidden)]
     pub fn address_of_favourite(&self, person: &PersonId) -> Option<Address> {
         let (favourite, _) = self.favourite_people.iter().find(|(_, other)| *other == person)?;
         Some(Address::of(favourite))
     }
 
     /// Gives favourites their present addresses, and removes those who have none.
-    #[doc(hidden)]
     pub fn follow_favourites(&mut self, address_of: impl Fn(&PersonId) -> Option<Address>) {
         let known = std::mem::take(&mut self.favourite_people);
         for mut favourite in std::mem::take(&mut self.favourites) {
@@ -101,39 +97,32 @@ impl PersonalPhone {
     }
 
     /// Returns the part of this record that stays at an address after its person has left it.
-    #[doc(hidden)]
     pub fn left_behind(self) -> Self {
         Self { holders: Holders { set_aside: self.holders.set_aside, ..Holders::default() }, ..Self::default() }
     }
 
-    #[doc(hidden)]
     pub fn domain_holder(&self) -> Option<&str> {
         self.holders.domain.as_deref()
     }
 
-    #[doc(hidden)]
     pub fn local_holders(&self) -> impl Iterator<Item = &str> {
         self.holders.local.keys().map(String::as_str)
     }
 
     /// The domain account whose phone this account of the gateway was given.
-    #[doc(hidden)]
     pub fn person_of_local(&self, name: &str) -> Option<&str> {
         self.holders.local.get(name)?.as_deref()
     }
 
-    #[doc(hidden)]
     pub fn set_aside(&self) -> &[Belongings] {
         &self.holders.set_aside
     }
 
-    #[doc(hidden)]
     pub fn has_belongings(&self) -> bool {
         self.chosen.is_some() || !self.missed.is_empty() || !self.favourites.is_empty() || !self.contacts.is_empty()
     }
 
     /// The address is this domain account's. Every other one loses it.
-    #[doc(hidden)]
     pub fn hold_for_domain(&mut self, id: &str) {
         let signed_in = self.sign_ins.iter().filter_map(|sign_in| sign_in.account.domain());
         let others = self.domain_holder().into_iter().chain(signed_in).filter(|other| *other != id);
@@ -144,7 +133,6 @@ impl PersonalPhone {
     }
 
     /// `person`: the domain account that the list of users has at this address.
-    #[doc(hidden)]
     pub fn hold_for_local(&mut self, name: &str, person: Option<&str>) {
         if let Some(person) = person {
             self.hold_for_domain(person);
@@ -154,7 +142,6 @@ impl PersonalPhone {
     }
 
     /// This domain account no longer has the address. Its sign-ins and tokens end, and its belongings are set aside.
-    #[doc(hidden)]
     pub fn release_domain(&mut self, id: &str) {
         let was_signed_in = self.sign_ins.iter().any(|sign_in| sign_in.account.domain() == Some(id));
         self.end(|sign_in| sign_in.account.domain() == Some(id));
@@ -174,7 +161,6 @@ impl PersonalPhone {
     }
 
     /// This account of the gateway was removed, or names another user. The belongings end with the last holder.
-    #[doc(hidden)]
     pub fn release_local(&mut self, name: &str) {
         let is_it = |account: &PhoneAccount| matches!(account, PhoneAccount::Local { name: own, .. } if own == name);
         self.end(|sign_in| is_it(&sign_in.account));
@@ -188,7 +174,6 @@ impl PersonalPhone {
     }
 
     /// The account of these belongings has this address now. Receiving them twice changes nothing.
-    #[doc(hidden)]
     pub fn receive(&mut self, belongings: &Belongings) {
         self.hold_for_domain(&belongings.id);
         self.chosen = self.chosen.take().or_else(|| belongings.chosen.clone());
@@ -204,7 +189,6 @@ impl PersonalPhone {
 
     /// Prepares for the belongings in `saved`, this address's record in a backup. False: they are another person's. Those
     /// of a domain account are set aside for it.
-    #[doc(hidden)]
     pub fn admit(&mut self, saved: &Self) -> bool {
         // An older version shows the holder only by the sign-ins, which a restore drops.
         let signed_in = || saved.sign_ins.iter().find_map(|sign_in| sign_in.account.domain());
@@ -232,7 +216,6 @@ impl PersonalPhone {
         self.holders.set_aside.truncate(SET_ASIDE_MAX);
     }
 
-    #[doc(hidden)]
     pub fn forget_set_aside(&mut self, id: &str) {
         self.holders.set_aside.retain(|belongings| belongings.id != id);
     }

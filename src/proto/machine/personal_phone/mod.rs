@@ -44,7 +44,6 @@ pub struct PersonalPhone {
     /// The person to whom this record belongs. `None`: an older version has written it, for the present holder of its
     /// address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub person: Option<PersonId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chosen: Option<Choice>,
@@ -58,7 +57,6 @@ pub struct PersonalPhone {
     elsewhere: Option<AnsweredElsewhere>,
     /// See [`older_calls`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub dismissed: Vec<DismissedCall>,
     /// Ids of the last commands that dial, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -67,32 +65,25 @@ pub struct PersonalPhone {
     holders: Holders,
     /// SIP addresses and numbers, in the order in which they were added.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub favourites: Vec<String>,
     /// The people whom those addresses mean.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     favourite_people: BTreeMap<String, PersonId>,
     /// The names that the person has given to numbers, by `tel:` URI.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[doc(hidden)]
     pub contacts: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "CallMarks::is_empty")]
-    #[doc(hidden)]
     pub marks: CallMarks,
     #[serde(default, skip_serializing_if = "Tokens::is_empty")]
-    #[doc(hidden)]
     pub tokens: Tokens,
     /// The account behind all sign-ins and tokens of [`PhoneAccount::Provider`]. `None`: an older version has written them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub provided: Option<Provided>,
     /// The last consultations, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub consultations: Vec<Consultation>,
     /// Of the people who share a phone, the one with the highest number has taken it last.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub shift: Option<u64>,
 }
 
@@ -135,17 +126,14 @@ pub struct PhoneSignIn {
     /// The hash of its token.
     pub id: String,
     pub account: PhoneAccount,
-    #[doc(hidden)]
     pub began_ms: u64,
     used_ms: u64,
     /// When the password of its domain account was set. A later one ends the sign-in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub password_set_ms: Option<u64>,
     /// While its person changes the password here: `account` with the new one. The accounts are another record, and
     /// the sign-in must be valid before and after that one changes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub next_account: Option<PhoneAccount>,
 }
 
@@ -163,7 +151,6 @@ pub enum PhoneAccount {
 
 impl PhoneAccount {
     /// The objectGUID, if it is a domain account.
-    #[doc(hidden)]
     pub fn domain(&self) -> Option<&str> {
         match self {
             Self::Domain(id) => Some(id),
@@ -216,7 +203,6 @@ impl PersonalPhone {
         self.change_sign_in(id, |sign_in| sign_in.used_ms = now_ms);
     }
 
-    #[doc(hidden)]
     pub fn change_sign_in(&mut self, id: &str, change: impl FnOnce(&mut PhoneSignIn)) {
         if let Some(sign_in) = self.sign_ins.iter_mut().find(|sign_in| sign_in.id == id) {
             change(sign_in);
@@ -228,14 +214,12 @@ impl PersonalPhone {
         self.sign_ins.retain(|sign_in| !is_meant(sign_in));
     }
 
-    #[doc(hidden)]
     pub fn add_consultation(&mut self, consultation: Consultation) {
         self.consultations.insert(0, consultation);
         self.consultations.truncate(CONSULTATIONS_MAX);
     }
 
     /// False: a copy of the command with this id has begun to dial already.
-    #[doc(hidden)]
     pub fn begin_dialling(&mut self, id: &str) -> bool {
         let is_first = self.dialled.iter().all(|existing| existing != id);
         if is_first {
@@ -246,7 +230,6 @@ impl PersonalPhone {
     }
 
     /// Has no effect if the list is full.
-    #[doc(hidden)]
     pub fn add_favourite(&mut self, favourite: &str) {
         if self.favourites.len() < FAVOURITES_MAX && self.favourites.iter().all(|other| other != favourite) {
             self.favourites.push(favourite.to_owned());
@@ -254,7 +237,6 @@ impl PersonalPhone {
     }
 
     /// An empty name removes the contact. False: the list is full.
-    #[doc(hidden)]
     pub fn name_number(&mut self, number: &str, name: &str) -> bool {
         self.contacts.remove(number);
         let has_room = self.contacts.len() < CONTACTS_MAX;
@@ -265,7 +247,6 @@ impl PersonalPhone {
     }
 
     /// Adds the contacts whose numbers have no name here, as far as there is room.
-    #[doc(hidden)]
     pub fn add_contacts(&mut self, contacts: &BTreeMap<String, String>) {
         for (number, name) in contacts {
             if !self.contacts.contains_key(number) {

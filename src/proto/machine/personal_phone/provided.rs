@@ -24,14 +24,12 @@ impl ApiToken {
 }
 
 impl PersonalPhone {
-    #[doc(hidden)]
     pub fn has_provided_access(&self) -> bool {
         self.sign_ins.iter().any(|sign_in| sign_in.account == PhoneAccount::Provider)
             || self.tokens.all.iter().any(ApiToken::is_provided)
     }
 
     /// Sign-ins of another registration end, also if no review has noticed the change yet.
-    #[doc(hidden)]
     pub fn confirm_provided(&mut self, provided: Provided) {
         if self.provided.as_ref().is_some_and(|former| former.registration != provided.registration) {
             self.suspend_provided();
@@ -39,7 +37,6 @@ impl PersonalPhone {
         self.provided = Some(provided);
     }
 
-    #[doc(hidden)]
     pub fn suspend_provided(&mut self) {
         self.end(|sign_in| sign_in.account == PhoneAccount::Provider);
         self.provided = Some(Provided { registration: String::new(), confirmed_ms: 0, domain: None });

@@ -166,7 +166,6 @@ impl PhoneBook {
     }
 
     /// The person with this SIP address or number. `None`: it is unknown, or several people have it.
-    #[doc(hidden)]
     pub fn contact_of(&self, address_or_number: &str) -> Option<Contact> {
         if let Some(address) = address_key(address_or_number)
             && let Some(row) = self.row_of(&address)
@@ -178,7 +177,6 @@ impl PhoneBook {
     }
 
     /// All people with a SIP address, beginning with those of this department.
-    #[doc(hidden)]
     pub fn users_from(&self, department: &str) -> impl Iterator<Item = Contact> {
         let is_before = |row: &u32| self.contact(*row as usize).person.department.as_str() < department;
         let (before, from) = self.users.split_at(self.users.partition_point(is_before));

@@ -18,7 +18,6 @@ pub fn uri_of_number(plan: &DialPlan, number: &str) -> Option<String> {
 
 /// [`uri_of_number`] for a contact. It keeps what lets a click ask: the domain of `5102@example.net`, the brackets around
 /// an Italian zero that may be wrong, which RFC 3966 allows, and the groups of a number that is probably mistyped.
-#[doc(hidden)]
 pub fn contact_uri(plan: &DialPlan, number: &str) -> Option<String> {
     let uri = uri_of_number(plan, number)?;
     if number.contains('@')

@@ -176,7 +176,6 @@ impl<H: Clone> Router<H> {
     }
 
     /// The number of sessions that have one.
-    #[doc(hidden)]
     pub fn waiting_count(&self) -> usize {
         self.queues.sessions_count()
     }
@@ -301,20 +300,17 @@ impl<H: Clone> Router<H> {
 
     /// Records a call's response like [`Router::may_answer`]. The response is sent in any case, because a 2xx is
     /// repeated on purpose.
-    #[doc(hidden)]
     pub fn answered(&mut self, call: &SessionId, now: Moment, flow: FlowId, response: &Message) {
         self.relays.answered(call, now, flow, response);
     }
 
     /// Whether another node may have carried out this service. Its refusal must then leave the result open.
-    #[doc(hidden)]
     pub fn is_unsettled(&self, flow: FlowId, request: &Message) -> bool {
         request.method() == Some("INFO")
             && our_tag(request).is_some_and(|session| self.relays.is_unsettled(&session, flow, request))
     }
 
     /// The flow of this response's request, if that was relayed before its session moved here.
-    #[doc(hidden)]
     pub fn flow_awaiting(&self, session: &SessionId, response: &Message) -> Option<FlowId> {
         self.relays.flow_awaiting(session, response)
     }
@@ -353,7 +349,6 @@ impl<H: Clone> Router<H> {
     }
 
     /// Adds a running call. [`Router::remove`] removes it.
-    #[doc(hidden)]
     pub fn call_started(&mut self, call: &SessionId, actor: H) {
         self.running.insert(call.clone(), actor);
     }

@@ -9,7 +9,6 @@ use crate::sip::reason_of;
 
 impl Session {
     /// `by_phone`: the PBX reports the features of a single phone.
-    #[doc(hidden)]
     pub fn set_features_by_phone(&mut self, by_phone: bool) {
         self.pbx.has_features_by_phone = by_phone;
     }

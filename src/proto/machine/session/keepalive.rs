@@ -34,7 +34,6 @@ impl Session {
 
     /// The BYE of a node that has only a copy of the record. Its CSeq lies above every number that the owner may have
     /// used, also after a takeover that the copy has missed.
-    #[doc(hidden)]
     pub fn bye_from_copy(&mut self, rules: &Rules) -> (Message, NextHop) {
         self.dialog.local_cseq = self.dialog.local_cseq.saturating_add(100 * UNRECORDED_MAX);
         self.dialog.request("BYE", rules, None, true)

@@ -34,7 +34,6 @@ use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
 pub use self::batch::Batch;
 pub use self::keepalive::UNRECORDED_MAX;
 pub(crate) use self::pbx::{Names, Parties, keep_names};
@@ -119,11 +118,9 @@ pub struct Session {
     has_unread_settings: bool,
     /// The phone system has reported that the phone itself is out of service.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    #[doc(hidden)]
     pub is_unregistered: bool,
     /// Why the phone system has refused the last MonitorStart, for the admin API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub monitor_refusal: Option<Box<Failure>>,
     next_ask: u64,
     next_xref: u32,

@@ -79,7 +79,6 @@ impl Asked {
 
 impl Session {
     /// Before a step: whether the link is up, but its heartbeats are not answered.
-    #[doc(hidden)]
     pub fn set_link_silent(&mut self, is_silent: bool) {
         self.pbx.is_link_silent = is_silent;
     }

@@ -13,7 +13,6 @@ const TARGET: &str = "sip:watch.phone-page.invalid";
 
 impl Session {
     /// `random`: makes its id unique.
-    #[doc(hidden)]
     pub fn watch(random: u64, appearance: Appearance, link: String, now: Moment) -> Self {
         let id = SessionId::new(format!("{WATCH_PREFIX}{random:016x}"));
         let dialog = Dialog {
@@ -47,13 +46,11 @@ impl Session {
         }
     }
 
-    #[doc(hidden)]
     pub fn is_watch(&self) -> bool {
         self.id.is_watch()
     }
 
     /// The kind of its client, as administrators see it.
-    #[doc(hidden)]
     pub fn client_name(&self) -> &str {
         if self.is_watch() {
             return "watch";

@@ -33,13 +33,11 @@ pub struct ListedUser {
 
 impl ListedUser {
     /// The name, or else the address.
-    #[doc(hidden)]
     pub fn label(&self) -> &str {
         if self.person.name.is_empty() { &self.appearance.sip } else { &self.person.name }
     }
 
     /// The warning for another user who gets this user's phone.
-    #[doc(hidden)]
     pub fn shares_phone(&self) -> String {
         format!("{} has this phone too, and only one person can be signed in at a phone", self.label())
     }
@@ -82,7 +80,6 @@ impl People {
         Self::with_employee_ids(people.into_iter().map(|person| (person, None)))
     }
 
-    #[doc(hidden)]
     pub fn with_employee_ids<'p>(people: impl IntoIterator<Item = (&'p Person, Option<&'p str>)>) -> Self {
         let mut rows = TextRows::default();
         let mut is_any_known = false;

@@ -122,7 +122,6 @@ impl DomainAccounts {
     }
 
     /// Checks a name and its password like [`Self::sign_in`]. `admit` decides before the password is tried.
-    #[doc(hidden)]
     pub async fn sign_in_if<T>(
         &self,
         name: &str,
@@ -169,7 +168,6 @@ impl DomainAccounts {
     }
 
     /// The account that a typed name means. The log-on name of an enabled account comes before a mail address.
-    #[doc(hidden)]
     pub async fn find(&self, name: &str) -> Result<Option<Person>, NotRead> {
         let named = self.with_log_on_name(name).await?;
         let may_be_mail = matches!(TypedName::read(name), Some(TypedName::Principal { .. }));
@@ -193,7 +191,6 @@ impl DomainAccounts {
     }
 
     /// The accounts with these ids that exist. Without ids, it still looks for the groups.
-    #[doc(hidden)]
     pub async fn look_up(&self, ids: &[String], groups: &[String]) -> Result<Answer, NotRead> {
         let conditions: Vec<String> = ids.iter().filter_map(|id| Some(Guid::parse(id)?.condition())).collect();
         let mut conditions = conditions.chunks(ACCOUNTS_MAX).map(|some| format!("(|{})", some.concat()));

@@ -17,7 +17,6 @@ const REACH_TIMEOUT: Duration = Duration::from_secs(7);
 
 impl DomainAccounts {
     /// `may_log_on`: another part of the pair has used the password successfully.
-    #[doc(hidden)]
     pub async fn probe(&self, may_log_on: bool) -> Result<(), NotRead> {
         // First, because people would wait behind a question that gets no answer.
         let reached = self.first_reachable(&self.servers.addresses).await?;

@@ -18,7 +18,6 @@ pub enum NameKind {
 
 impl DomainAccounts {
     /// All accounts that this name may mean. Except for a SID, it is in lower case.
-    #[doc(hidden)]
     pub async fn find_provided(&self, kind: NameKind, name: &str) -> Result<Vec<Person>, NotRead> {
         let text = ldap_escape(name);
         let by = |condition: String| self.people_with(condition);

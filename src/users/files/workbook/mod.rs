@@ -82,7 +82,6 @@ pub(crate) fn users_of(mut file: impl Read + Seek, wanted: Option<&str>) -> Resu
 }
 
 /// Finds the users in `content.xml` of a LibreOffice workbook, for the fuzzer.
-#[doc(hidden)]
 pub fn users_of_open_document(xml: &[u8]) -> Result<UsersSheet, WorkbookError> {
     let mut choice = Choice::new(None);
     open_document::read(xml, &mut |sheet| choice.consider(&sheet))?;

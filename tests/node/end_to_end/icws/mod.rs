@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::time::Duration;
 
-use lyncpin::admin::Backend;
-use lyncpin::client::{CallView, Phase, RccUser};
-use lyncpin::config::check;
-use lyncpin::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin::lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Reply, Request};
+use lyncpin_admin::Backend;
+use lyncpin_lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Reply, Request};
+use lyncpin_node::client::{CallView, Phase, RccUser};
+use lyncpin_proto::config::check;
+use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
 
 use super::rig::{PATIENCE, account, is_clean, one_call, talk};
 use crate::support::users::{front_end, named_users};
@@ -367,9 +367,9 @@ fn a_number_is_dialled_at_most_once_when_the_connection_breaks() {
 
 #[test]
 fn a_refusal_has_the_contact_centres_error_name() {
-    let failure = lyncpin::cti::icws::Refusal::NoClientLicense.failure();
+    let failure = lyncpin_cti::icws::Refusal::NoClientLicense.failure();
     assert_eq!(failure, Failure::PrivateErrorCode("Cs_NoClientLicense".into()));
-    for refusal in lyncpin::cti::icws::Refusal::ALL {
+    for refusal in lyncpin_cti::icws::Refusal::ALL {
         assert!(refusal.advice().starts_with(refusal.name()) && refusal.advice().contains("; "), "{refusal:?}");
     }
 }

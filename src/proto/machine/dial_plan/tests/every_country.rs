@@ -171,7 +171,7 @@ fn no_translation_makes_an_emergency_number_or_a_service_number() {
         let drawn: Vec<String> = (1..12).map(|count| draw.digits(count)).collect();
         for digits in ends.chain(drawn).filter(|digits| !is_service(digits)) {
             let clicked = ORIGINS.map(|origin| office.uri(&digits, origin));
-            let global = Some(format!("+{}{digits}", country.code)).filter(|_| country.fit(&digits) < Fit::Assigned);
+            let global = (country.fit(&digits) < Fit::Assigned).then_some(format!("+{}{digits}", country.code));
             for text in clicked.iter().chain([&digits]).chain(&global) {
                 let dialled = office.numbers().dialled(text).unwrap_or_default();
                 if is_service(&dialled) {

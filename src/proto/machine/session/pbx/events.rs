@@ -56,7 +56,6 @@ impl Pbx {
 
 impl Session {
     /// The name that the phone system has sent for a party of one of the calls.
-    #[doc(hidden)]
     pub fn name_of_party(&self, party: &str) -> Option<&str> {
         self.parties.name_of(party)
     }

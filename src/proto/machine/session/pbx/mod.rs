@@ -239,7 +239,6 @@ impl Pbx {
 
 impl Session {
     /// While this is set, commands wait for a link until their deadline.
-    #[doc(hidden)]
     pub fn set_move_expected(&mut self, is_expected: bool) {
         self.pbx.is_move_expected = is_expected;
     }

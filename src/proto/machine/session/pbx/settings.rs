@@ -36,7 +36,6 @@ pub fn outdate_message_lamp(session: &mut Session) {
 
 impl Session {
     /// Whether the setting that this service reads is on in the record. `None`: the record has no such value.
-    #[doc(hidden)]
     pub fn recorded_setting(&self, service: &Service) -> Option<bool> {
         match service {
             _ if self.has_unread_settings => None,
