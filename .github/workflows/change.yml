@@ -19,7 +19,7 @@ jobs:
   check:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v5
@@ -29,7 +29,7 @@ jobs:
   run:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The tests create networks and mount disks.
       options: --init --privileged
     steps:

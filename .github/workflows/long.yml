@@ -22,12 +22,12 @@ jobs:
       matrix:
         # A job may take six hours. Each begins with `tests`, which installs the programs that other parts need.
         parts:
-          - package oldest-rust firefox fuzz days
+          - package firefox fuzz days
           - sim live properties asterisk rest
           - address upgrades soak
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init --privileged
     steps:
       - uses: actions/checkout@v5

@@ -19,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       # A build on Debian 12 runs with the oldest glibc that the manual promises.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init --privileged
     steps:
       - uses: actions/checkout@v5

@@ -2,7 +2,7 @@
 # `--build-arg ORIGIN=release` in that of a release's archive.
 ARG ORIGIN
 
-FROM docker.io/library/rust:1.90-bookworm AS sources
+FROM docker.io/library/rust:1.100-bookworm AS sources
 WORKDIR /src
 COPY . .
 # For `--version`, if the sources have no .git.
