@@ -34,6 +34,9 @@ jobs:
       options: --init --privileged
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v7
+        with:
+          node-version-file: .node-version
       - uses: actions/cache@v4
         with:
           path: |

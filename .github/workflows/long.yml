@@ -34,6 +34,9 @@ jobs:
         with:
           # The upgrades build the released versions.
           fetch-depth: 0
+      - uses: actions/setup-node@v7
+        with:
+          node-version-file: .node-version
       - uses: mamba-org/setup-micromamba@v2
       - run: rustup component add clippy rustfmt
       - run: .ci/long tests ${{ matrix.parts }}
