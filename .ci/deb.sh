@@ -47,7 +47,7 @@ grep -q '^lyncpin:' "$work/tree/etc/passwd" || { echo "the user is not made"; ex
 sed -i "s#/usr/bin/lyncpin#$work/tree/usr/bin/lyncpin#" "$work"/tree/usr/lib/systemd/system/*.service
 systemd-analyze verify --man=no "$work"/tree/usr/lib/systemd/system/*.service
 cp "$work/lyncpin.deb" target/lyncpin.deb
-dpkg-deb --field "$work/lyncpin.deb" Depends | grep -q libssl || { echo "the package does not depend on OpenSSL"; exit 1; }
+[[ $(dpkg-deb --field "$work/lyncpin.deb" Depends) == *libssl* ]] || { echo "the package does not depend on OpenSSL"; exit 1; }
 tests/setup/old_tls.py "$work/tree/usr/bin/lyncpin"
 # Only --fast keeps the symbols.
 lintian --allow-root --fail-on error --suppress-tags unstripped-binary-or-object "$work/lyncpin.deb"

@@ -136,7 +136,7 @@ for id in 1 2; do
     guided lb$id 'apt-get install haproxy'
     on lb$id systemctl start keepalived
 done
-holds() { ip -n "$lab-$1" address show eth0 | grep -q 'inet 192.0.2.20/'; }
+holds() { [[ $(ip -n "$lab-$1" address show eth0) == *'inet 192.0.2.20/'* ]]; }
 until_held() {
     local end=$((SECONDS + 15))
     until holds "$1"; do

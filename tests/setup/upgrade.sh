@@ -278,7 +278,7 @@ restarts_nothing() {
     before=$(all_processes)
     for machine in $booted; do
         on "$machine" sh -c "$1" >"$work/apt.log" 2>&1 || fail "failed on $machine: $1"
-        grep -A 9 'being deferred' "$work/apt.log" | grep -q "$(unit_of "$machine").service" || fail "needrestart has not deferred ours"
+        [[ $(grep -A 9 'being deferred' "$work/apt.log") == *"$(unit_of "$machine").service"* ]] || fail "needrestart has not deferred ours"
     done
     [ "$(all_processes)" = "$before" ] || fail "a service has restarted after: $1"
 }
