@@ -22,7 +22,7 @@ jobs:
       image: rust:1.100-bookworm
       options: --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
       - run: .ci/check
 
@@ -33,11 +33,11 @@ jobs:
       # The tests create networks and mount disks.
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
           node-version-file: .node-version
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: |
             /var/tmp/lyncpin-*

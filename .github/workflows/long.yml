@@ -30,13 +30,13 @@ jobs:
       image: rust:1.100-bookworm
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The upgrades build the released versions.
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           node-version-file: .node-version
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: rustup component add clippy rustfmt
       - run: .ci/long tests ${{ matrix.parts }}

@@ -22,13 +22,13 @@ jobs:
       image: rust:1.100-bookworm
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: apt-get update && apt-get install --yes --no-install-recommends default-jdk-headless libssl-dev pkg-config lintian
       - run: deploy/package.py --build --tag "$GITHUB_REF_NAME"
       - run: lintian --allow-root --fail-on error target/packages/*.deb
       - run: tests/setup/old_tls.py target/release/lyncpin
       - run: .ci/drill
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: lyncpin-${{ github.ref_name }}
           path: target/packages
