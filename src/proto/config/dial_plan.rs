@@ -37,14 +37,6 @@ settings! {
         extension_digits: usize = 4, 1 to 10;
         /// Address-book rules of the Lync pool, unchanged: Company_Phone_Number_Normalization_Rules.txt.
         address_book_rules: Option<PathBuf> = None;
-        rule: Vec<DialRule> = Vec::new();
-    }
-    later dial_plan: LaterDialPlan;
-}
-
-settings! {
-    /// Further keys of `[dial_plan]`.
-    pub struct LaterDialPlan {
         /// How the phone system reports a number that was dialled at a phone. While that is unknown, digits with
         /// two meanings are shown unchanged, and a click offers both. Asterisk needs no answer.
         called_numbers: CalledNumbers = CalledNumbers::Unknown;
@@ -57,6 +49,7 @@ settings! {
         program_numbers: ProgramNumbers = ProgramNumbers::Unknown;
         /// Whether phones reach national and international numbers also without the outside line.
         outside_line_is_optional: bool = false;
+        rule: Vec<DialRule> = Vec::new();
     }
 }
 
@@ -114,11 +107,11 @@ settings! {
 impl Config {
     /// `None`: the link's driver follows whole calls, so it sees all digits as they are dialled.
     pub(crate) fn called_numbers(&self, link: &Cti) -> Option<CalledNumbers> {
-        let callers_have_outside_line = match self.later().dial_plan.caller_numbers {
+        let callers_have_outside_line = match self.dial_plan.caller_numbers {
             CallerNumbers::Unknown => self.dial_plan.callers_have_outside_line,
             stated => stated == CallerNumbers::WithOutsideLine,
         };
-        let form = match self.later().dial_plan.called_numbers {
+        let form = match self.dial_plan.called_numbers {
             // Such a phone system reports numbers so that they can be dialled.
             CalledNumbers::Unknown if callers_have_outside_line => CalledNumbers::AsDialled,
             stated => stated,

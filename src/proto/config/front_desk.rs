@@ -37,7 +37,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         found.push(problem.remedy("enter one such as \"alice@contoso.com\""));
     }
     let is_number = |number: &String| number == EVERYONE || is_dialable(number.trim_prefix('+'));
-    if !config.later().phone_page.front_desk_numbers.iter().all(is_number) {
+    if !config.phone_page.front_desk_numbers.iter().all(is_number) {
         let problem = Problem::fault("form", "phone_page.front_desk_numbers");
         let problem = problem.allowed("E.164 numbers or extensions without spaces, or \"all\"");
         found.push(problem.remedy("enter one such as \"+14255550100\""));

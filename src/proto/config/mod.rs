@@ -23,7 +23,6 @@ pub mod front_desk;
 mod history;
 mod http_url;
 mod last_good;
-mod later;
 mod ldap_address;
 mod links;
 mod load;

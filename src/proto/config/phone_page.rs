@@ -41,13 +41,6 @@ settings! {
         callers_shown_to: Vec<String> = Vec::new();
         /// People see who calls the colleagues of their own department.
         callers_shown_in_department: bool = false;
-    }
-    later phone_page: LaterPhonePage;
-}
-
-settings! {
-    /// Further keys of `[phone_page]`.
-    pub struct LaterPhonePage {
         /// The called numbers whose lost callers the people in callers_shown_to call back, such as the main number with
         /// its menu. ["all"]: every number.
         front_desk_numbers: Vec<String> = Vec::new();

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use super::Config;
 use super::address::Host;
 use super::http_url::HttpUrl;
-use super::later::LaterKeys;
 use super::problem::Problem;
 use super::reader::settings;
 use super::secret::SecretSource;
@@ -22,7 +21,6 @@ settings! {
         /// Hosts and domains that are reached directly, as this machine itself always is: ["contoso.com"].
         no_proxy: Vec<Host> = Vec::new();
     }
-    carries later: LaterKeys;
 }
 
 impl WebServices {

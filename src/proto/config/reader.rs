@@ -10,7 +10,6 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::field::Field;
-use super::later::LaterKeys;
 use super::problem::Problem;
 
 type Value<'t> = Spanned<DeValue<'t>>;
@@ -103,26 +102,17 @@ pub(super) struct Input<'i> {
     key_paths: Vec<String>,
     /// Characters beyond ASCII may be wrong: see [`Text::is_guess`](super::Text::is_guess).
     is_guess: bool,
-    pub later: RefCell<LaterKeys>,
 }
 
 impl<'i> Input<'i> {
     pub fn new(text: &'i str, key_paths: Vec<String>, is_guess: bool) -> Self {
         let starts = text.match_indices('\n').map(|(at, _)| at + 1);
         let line_starts = std::iter::once(0).chain(starts).collect();
-        Self {
-            text,
-            line_starts,
-            problems: RefCell::default(),
-            lines: RefCell::default(),
-            key_paths,
-            is_guess,
-            later: RefCell::default(),
-        }
+        Self { text, line_starts, problems: RefCell::default(), lines: RefCell::default(), key_paths, is_guess }
     }
 
-    pub fn finish(self) -> (Vec<Problem>, Lines, LaterKeys) {
-        (self.problems.into_inner(), self.lines.into_inner(), self.later.into_inner())
+    pub fn finish(self) -> (Vec<Problem>, Lines) {
+        (self.problems.into_inner(), self.lines.into_inner())
     }
 
     pub fn report(&self, problem: Problem) {
@@ -308,36 +298,23 @@ impl<'r, 'i, 't> Reader<'r, 'i, 't> {
 
 /// Defines a section: its struct, its defaults, its reader and its documentation.
 ///
-/// `name: Type = default, min to max;` a key with bounds; without `=` the key must be given. After the struct,
-/// `later name: Type;` reads further keys of the section into [`LaterKeys`], and `carries name: Type;` adds a field that is no key.
+/// `name: Type = default, min to max;` a key with bounds; without `=` the key must be given.
 macro_rules! settings {
     (
         $(#[doc = $about:literal])*
         pub struct $name:ident {
             $( $(#[doc = $doc:literal])* $field:ident : $type:ty $(= $default:expr)? $(, $min:literal to $max:literal)? ; )*
         }
-        $( later $later:ident : $later_type:ty; )?
-        $( carries $carried:ident : $carried_type:ty; )?
     ) => {
         $(#[doc = $about])*
         #[derive(Clone, Debug, PartialEq)]
         pub struct $name {
             $( $(#[doc = $doc])* pub $field: $type, )*
-            $( pub(super) $carried: $carried_type, )?
         }
 
         impl Default for $name {
             fn default() -> Self {
-                Self { $( $field: settings!(@default $type $(, $default)?), )* $( $carried: Default::default(), )? }
-            }
-        }
-
-        impl $name {
-            fn read_keys(reader: &mut $crate::config::reader::Reader<'_, '_, '_>) -> Self {
-                Self {
-                    $( $field: settings!(@read reader, $field, $type $(, = $default)? $(, $min to $max)?), )*
-                    $( $carried: Default::default(), )?
-                }
+                Self { $( $field: settings!(@default $type $(, $default)?), )* }
             }
         }
 
@@ -357,8 +334,9 @@ macro_rules! settings {
                     return None;
                 };
                 let mut reader = $crate::config::reader::Reader::new(input, table, key);
-                let found = Self::read_keys(&mut reader);
-                $( input.later.borrow_mut().$later = <$later_type>::read_keys(&mut reader); )?
+                let found = Self {
+                    $( $field: settings!(@read reader, $field, $type $(, = $default)? $(, $min to $max)?), )*
+                };
                 reader.finish();
                 Some(found)
             }
@@ -370,7 +348,6 @@ macro_rules! settings {
             fn field() -> $crate::config::field::Field {
                 use $crate::config::field::{Field, Kind};
                 let fields = vec![$( <$type as $crate::config::reader::Setting>::field().named(stringify!($field)) ),*];
-                $( let fields = [fields, <$later_type as $crate::config::reader::Setting>::field().fields].concat(); )?
                 Field { fields, ..Field::of(Kind::Table) }
             }
 
@@ -399,11 +376,6 @@ macro_rules! settings {
                     });
                     keys.extend(below);
                 })*
-                $(
-                    // In a file, keys stand before tables.
-                    let first_table = keys.iter().position(|key| key.is_table).unwrap_or(keys.len());
-                    keys.splice(first_table..first_table, <$later_type as Setting>::keys(prefix));
-                )?
                 keys
             }
         }

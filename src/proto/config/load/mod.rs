@@ -5,7 +5,6 @@ use std::path::Path;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::later::LaterKeys;
 use super::problem::{Problem, sort};
 use super::reader::{Input, Key, Lines, PROBLEMS_MAX, Setting};
 use super::section::UsersFile;
@@ -51,8 +50,7 @@ fn examine_text(file: &Text) -> Checked {
         let problem = problem.remedy("put the users into a file of their own and name it in [users] file");
         return Checked { config: Config::default(), problems: vec![problem], lines: Lines::default() };
     }
-    let (mut config, mut problems, lines, later) = read::<Config>(file);
-    config.web_services.later = later;
+    let (mut config, mut problems, lines) = read::<Config>(file);
     config.cluster.resolve_aliases();
     if problems.iter().all(|problem| problem.rule != "syntax") {
         problems.extend(cross::check(&config, &lines, &problems));
@@ -64,11 +62,11 @@ fn examine_text(file: &Text) -> Checked {
 
 /// The `[[user]]` tables of a users file, with their problems and lines.
 pub fn examine_users(text: &Text) -> (Vec<UserEntry>, Vec<Problem>, Lines) {
-    let (file, problems, lines, _) = read::<UsersFile>(text);
+    let (file, problems, lines) = read::<UsersFile>(text);
     (file.user, problems, lines)
 }
 
-fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines, LaterKeys) {
+fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
     // Text that is copied from a web page has no-break spaces, which TOML does not accept as spaces.
     let text = &file.text.replace('\u{a0}', " ");
     let key_paths = T::keys("").into_iter().filter(|key| !key.is_table).map(|key| key.path).collect();
@@ -95,9 +93,9 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines, LaterKeys
     let span = document.span();
     let document = Spanned::new(span, DeValue::Table(document.into_inner()));
     let found = T::read(&input, &document, "", "a table").unwrap_or_default();
-    let (mut problems, lines, later) = input.finish();
+    let (mut problems, lines) = input.finish();
     drop_follow_on_problems(&mut problems);
-    (found, problems, lines, later)
+    (found, problems, lines)
 }
 
 /// After a syntax error, other problems may be wrong. Keys that the parser skipped are not missing, a misread line has a

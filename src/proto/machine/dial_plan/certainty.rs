@@ -125,7 +125,7 @@ impl DialPlan {
     }
 
     fn called_numbers(&self, link: &str) -> CalledNumbers {
-        match self.forms.called.get(link) {
+        match self.called_numbers.get(link) {
             Some(form) if !self.outside_line().is_empty() => *form,
             _ => CalledNumbers::AsDialled,
         }

@@ -1,33 +1,10 @@
 //! The forms of numbers that a site has stated, and whether real callers fit them.
 
-use std::collections::BTreeMap;
-
 use super::network::SHORT_DIGITS_MAX;
 use super::reading::CALLER_FORMS;
 use super::{DialPlan, NATIONAL, Origin, Rule, SUBSCRIBER};
-use crate::config::{CalledNumbers, CallerNumbers, Config, ProgramNumbers};
+use crate::config::{CallerNumbers, Config, ProgramNumbers};
 use crate::machine::tel::Tel;
-
-/// The keys of `[dial_plan]` that state a form. By default, none is stated.
-#[derive(Clone, Debug)]
-pub(super) struct Forms {
-    pub callers: CallerNumbers,
-    pub programs: ProgramNumbers,
-    pub outside_line_is_optional: bool,
-    /// For each link whose driver does not see the dialled digits itself.
-    pub called: BTreeMap<String, CalledNumbers>,
-}
-
-impl Default for Forms {
-    fn default() -> Self {
-        Self {
-            callers: CallerNumbers::Unknown,
-            programs: ProgramNumbers::Unknown,
-            outside_line_is_optional: false,
-            called: BTreeMap::new(),
-        }
-    }
-}
 
 /// What one caller shows about `caller_numbers`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,23 +18,16 @@ pub enum CallerFit {
 }
 
 impl DialPlan {
-    /// The site's dial plan. Unlike [`Self::new`], it includes the stated forms, some of which depend on the link.
+    /// The site's dial plan. Unlike [`Self::new`], it has the form in which each link reports called numbers.
     pub fn from_config(config: &Config, rules: Vec<Rule>, address_book: Vec<Rule>) -> Self {
-        let stated = &config.later().dial_plan;
         let called = config.cti.iter().filter_map(|link| Some((link.name.clone(), config.called_numbers(link)?)));
-        let forms = Forms {
-            callers: stated.caller_numbers,
-            programs: stated.program_numbers,
-            outside_line_is_optional: stated.outside_line_is_optional,
-            called: called.collect(),
-        };
-        Self { forms, ..Self::new(config.dial_plan.clone(), rules, address_book) }
+        Self { called_numbers: called.collect(), ..Self::new(config.dial_plan.clone(), rules, address_book) }
     }
 
     /// The form in which callers are read.
     pub fn caller_numbers(&self) -> CallerNumbers {
         let has_line = !self.outside_line().is_empty();
-        match self.forms.callers {
+        match self.settings.caller_numbers {
             CallerNumbers::Unknown if has_line && self.settings.callers_have_outside_line => {
                 CallerNumbers::WithOutsideLine
             }
@@ -67,7 +37,7 @@ impl DialPlan {
     }
 
     pub fn program_numbers(&self) -> ProgramNumbers {
-        self.forms.programs
+        self.settings.program_numbers
     }
 
     /// The forms in which a reported caller is `true_number`, which is in E.164 or in the national form. If there are

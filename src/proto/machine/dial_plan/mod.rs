@@ -16,6 +16,7 @@ pub(crate) mod tests;
 mod translation;
 mod typed;
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use fancy_regex::{Regex, RegexBuilder};
@@ -24,7 +25,6 @@ use self::country::{Country, Fit, without_stray_prefix};
 pub use self::country::{countries, has_prefix_for_each_carrier};
 pub(super) use self::country::{needs_leading_zero, region_of};
 pub use self::forms::CallerFit;
-use self::forms::Forms;
 pub(super) use self::italy::{is_only_italian_mobile, mobile_reading as italian_mobile_reading};
 use self::network::Site;
 use self::translation::Translation;
@@ -81,7 +81,8 @@ pub struct DialPlan {
     national_prefix: String,
     rules: Vec<Rule>,
     address_book: Vec<Rule>,
-    forms: Forms,
+    /// For each link whose driver does not see the dialled digits itself.
+    called_numbers: BTreeMap<String, config::CalledNumbers>,
 }
 
 /// A regular expression for the whole number, and what the number becomes.
@@ -185,7 +186,7 @@ impl DialPlan {
             country,
             rules,
             address_book,
-            forms: Forms::default(),
+            called_numbers: BTreeMap::new(),
         }
     }
 

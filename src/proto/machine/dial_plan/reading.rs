@@ -53,7 +53,7 @@ impl Site<'_> {
         }
         let digits = tel.number.as_str();
         match origin {
-            Origin::Dialled => self.dialled(digits, self.plan.forms.outside_line_is_optional),
+            Origin::Dialled => self.dialled(digits, self.plan.settings.outside_line_is_optional),
             Origin::Called => self.dialled(digits, true),
             Origin::Caller | Origin::Unknown => only(self.caller_readings(digits)),
             Origin::Written | Origin::Renamed => only(self.written_readings(digits)),

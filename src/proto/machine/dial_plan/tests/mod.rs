@@ -42,13 +42,13 @@ impl Office {
     /// The same site, whose phone system reports called numbers in this form.
     fn reporting(&self, form: CalledNumbers) -> Self {
         let mut plan = self.plan.clone();
-        plan.forms.called.insert(String::new(), form);
+        plan.called_numbers.insert(String::new(), form);
         Self::new(plan)
     }
 
     fn with_callers(&self, form: CallerNumbers) -> Self {
         let mut plan = self.plan.clone();
-        plan.forms.callers = form;
+        plan.settings.caller_numbers = form;
         Self::new(plan)
     }
 
@@ -298,7 +298,7 @@ fn digits_that_begin_with_the_own_country_code_have_a_second_reading() {
         (site("352", "", "0"), "352 27 86 12 34", "035227861234 027861234?"),
     ] {
         let mut office = Office::new(plan);
-        office.plan.forms.programs = ProgramNumbers::WithoutOutsideLine;
+        office.plan.settings.program_numbers = ProgramNumbers::WithoutOutsideLine;
         for (source, offered) in [(Source::Person, offered), (Source::Link, offered), (Source::Program, "")] {
             assert_eq!(office.offered(text, source), offered, "{source:?}: {text}");
         }
@@ -346,7 +346,7 @@ fn a_program_is_read_in_its_stated_form_and_a_link_has_no_outside_line() {
         for (form, digits) in
             [(ProgramNumbers::AsDialled, as_dialled), (ProgramNumbers::WithoutOutsideLine, without_line)]
         {
-            office.plan.forms.programs = form;
+            office.plan.settings.program_numbers = form;
             assert_eq!(office.offered(text, Source::Program), digits, "{form:?}: {text}");
             assert_eq!(office.offered(text, Source::Link), in_link, "{text}");
         }

@@ -110,7 +110,7 @@ impl Pbx {
 
     fn office(&self, callers: CallerNumbers) -> Office {
         let mut plan = site(self.network.code, self.network.area, self.outside_line);
-        plan.forms.callers = callers;
+        plan.settings.caller_numbers = callers;
         Office::new(plan)
     }
 
@@ -252,7 +252,7 @@ fn a_typed_number_reaches_its_party_or_asks_and_a_stated_form_never_asks() {
         for (programs, form) in
             [(ProgramNumbers::WithoutOutsideLine, National), (ProgramNumbers::AsDialled, WithOutsideLine)]
         {
-            office.plan.forms.programs = programs;
+            office.plan.settings.program_numbers = programs;
             let digits = pbx.report(party, form);
             for text in [digits.clone(), format!("{} {}", &digits[..4], &digits[4..])] {
                 assert_eq!(pbx.click(&office, &text, Source::Program), reached, "{pbx:?}: {text}");
@@ -274,7 +274,7 @@ fn dialled_digits_are_shown_as_their_party_or_unchanged() {
         if pbx.outside_line == "9" {
             // This PBX also has a route without the 9.
             assert_eq!(office.shown(&public, Origin::Dialled), public, "{pbx:?}");
-            office.plan.forms.outside_line_is_optional = true;
+            office.plan.settings.outside_line_is_optional = true;
             for digits in [&public, &at_phone] {
                 assert_eq!(office.shown(digits, Origin::Dialled), party, "{pbx:?}");
             }
@@ -289,7 +289,7 @@ fn an_emergency_number_never_asks_and_never_changes() {
     for network in Network::all() {
         for outside_line in ["", "0", "9"] {
             let mut office = Pbx { network, outside_line }.office(WithoutPlus);
-            office.plan.forms.programs = ProgramNumbers::WithoutOutsideLine;
+            office.plan.settings.program_numbers = ProgramNumbers::WithoutOutsideLine;
             office.plan.settings.extension_digits = 2;
             for digits in [network.emergency.to_owned(), format!("{outside_line}{}", network.emergency)] {
                 for source in [Source::Person, Source::Link, Source::Program] {
