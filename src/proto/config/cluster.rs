@@ -61,10 +61,6 @@ settings! {
         address: String;
         /// data: serves users; witness: only votes.
         role: VoterRole = VoterRole::Data;
-        /// An alias of the key in [cluster], for files that began as the reference of 0.2.0. It applies to all voters.
-        pace: Option<Pace> = None;
-        /// An alias of the key in [cluster], as `pace` is.
-        accept_manual_failover: Option<bool> = None;
     }
 }
 
@@ -82,14 +78,6 @@ settings! {
 }
 
 impl Cluster {
-    /// Moves the aliases below `[[cluster.voter]]` to their keys. The last one in the file counts.
-    pub(super) fn resolve_aliases(&mut self) {
-        for voter in &mut self.voter {
-            self.pace = voter.pace.take().unwrap_or(self.pace);
-            self.accept_manual_failover = voter.accept_manual_failover.take().unwrap_or(self.accept_manual_failover);
-        }
-    }
-
     /// The voter's name in the records.
     pub fn voter_name(id: u32) -> String {
         format!("node{id}")

@@ -114,7 +114,7 @@ impl Config {
                 continue;
             }
             let role = if is_witness { VoterRole::Witness } else { VoterRole::Data };
-            unlisted.push(Voter { id: number, address, role, ..Voter::default() });
+            unlisted.push(Voter { id: number, address, role });
         }
         Ok(unlisted)
     }

@@ -51,7 +51,6 @@ fn examine_text(file: &Text) -> Checked {
         return Checked { config: Config::default(), problems: vec![problem], lines: Lines::default() };
     }
     let (mut config, mut problems, lines) = read::<Config>(file);
-    config.cluster.resolve_aliases();
     if problems.iter().all(|problem| problem.rule != "syntax") {
         problems.extend(cross::check(&config, &lines, &problems));
     }
@@ -71,7 +70,7 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
     let text = &file.text.replace('\u{a0}', " ");
     let key_paths = T::keys("").into_iter().filter(|key| !key.is_table).map(|key| key.path).collect();
     let input = Input::new(text, key_paths, file.is_guess);
-    let (document, errors) = DeTable::parse_recoverable(text);
+    let (mut document, errors) = DeTable::parse_recoverable(text);
     for error in errors.iter().take(PROBLEMS_MAX) {
         let span = error.span().unwrap_or_default();
         let problem = Problem::fault("syntax", "").at(Some(input.line(&span)));
@@ -90,12 +89,32 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
         });
     }
 
+    migration(document.get_mut());
     let span = document.span();
     let document = Spanned::new(span, DeValue::Table(document.into_inner()));
     let found = T::read(&input, &document, "", "a table").unwrap_or_default();
     let (mut problems, lines) = input.finish();
     drop_follow_on_problems(&mut problems);
     (found, problems, lines)
+}
+
+/// Converts the old forms of a file to the present ones. A key that moves keeps its line.
+///
+/// The reference of 0.2.0 listed two keys of `[cluster]` below `[[cluster.voter]]`. The last one in the file counts.
+fn migration(file: &mut DeTable<'_>) {
+    let Some(DeValue::Table(cluster)) = file.get_mut("cluster").map(Spanned::get_mut) else { return };
+    let Some(DeValue::Array(voters)) = cluster.get_mut("voter").map(Spanned::get_mut) else { return };
+    let mut moved = Vec::new();
+    for voter in voters.iter_mut() {
+        if let DeValue::Table(voter) = voter.get_mut() {
+            moved.extend(["pace", "accept_manual_failover"].into_iter().filter_map(|key| voter.remove_entry(key)));
+        }
+    }
+    for (key, value) in moved {
+        // `insert` alone would keep the line of the key that it replaces.
+        cluster.remove(&key);
+        cluster.insert(key, value);
+    }
 }
 
 /// After a syntax error, other problems may be wrong. Keys that the parser skipped are not missing, a misread line has a

@@ -336,3 +336,16 @@ fn pace_means_the_same_above_and_below_the_voters() {
     let [above, below] = [format!("[cluster]\n{keys}{voter}"), format!("{voter}{keys}")].map(|text| examine(&text));
     assert_eq!((below.config.cluster.pace.keyword(), &below.config), ("wan", &above.config));
 }
+
+#[test]
+fn the_last_pace_below_a_voter_counts_and_keeps_its_line() {
+    let voter =
+        |id, pace| format!("[[cluster.voter]]\nid = {id}\naddress = \"127.0.0.1:740{id}\"\npace = \"{pace}\"\n");
+    let with_last = |pace| examine(&format!("[cluster]\npace = \"default\"\n{}{}", voter(1, "lan"), voter(2, pace)));
+    assert_eq!(with_last("wan").config.cluster.pace.keyword(), "wan");
+
+    let problems = with_last("slow").problems;
+    let of_pace = problems.iter().filter(|problem| problem.key.contains("pace"));
+    assert_eq!(Vec::from_iter(of_pace.map(|problem| (&*problem.key, problem.line))), [("cluster.pace", Some(10))]);
+    assert_eq!(with_last("wan").lines.of("cluster.pace"), Some(10));
+}
