@@ -122,10 +122,8 @@ pub trait Driver: Send {
         Vec::new()
     }
 
-    /// Asks the driver to mark parties with their origin from now on, at least the ambiguous ones. False: it cannot.
-    fn mark_parties(&mut self, _is_ambiguous: IsAmbiguous) -> bool {
-        false
-    }
+    /// From now on the driver marks parties with their origin, at least the ambiguous ones. See [`crate::PartyOrigins`].
+    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous);
 
     /// When to call `tick` next; `None`: this driver has no timers of its own.
     fn deadline(&self) -> Option<Moment> {

@@ -10,11 +10,9 @@
 pub mod centre;
 pub mod connector;
 pub mod driver;
-pub mod external_driver;
 mod party_origins;
-#[macro_use]
-mod registry;
 pub mod recording;
+mod systems;
 
 // The phone systems.
 pub mod asterisk;
@@ -26,4 +24,5 @@ pub use connector::{BoxedStream, ByteStream, Connecting, Connector};
 pub use driver::{Driver, EncodeError, LinkBroken, Output, UNREADABLE_IN_A_ROW_MAX};
 pub use lyncpin_proto::config::{CtiAddress, PhoneSystem};
 pub use lyncpin_proto::machine::service_request::{LinkFailed, ServiceId};
-pub use registry::{Registration, connector, driver, driver_has_password};
+pub use party_origins::{IsAmbiguous, PartyOrigins};
+pub use systems::{connector, driver, driver_has_password};

@@ -38,7 +38,7 @@ pub type IsAmbiguous = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
 /// The origins of the outside parties in the running calls of one driver. They are kept across connections, as calls are.
 #[derive(Default)]
-pub(crate) struct PartyOrigins {
+pub struct PartyOrigins {
     /// `None`: the driver's user has not asked for marks. The function only reads, so drivers stay unwind-safe.
     is_ambiguous: Option<AssertUnwindSafe<IsAmbiguous>>,
     /// The newest first.
@@ -281,7 +281,6 @@ mod tests {
     use crate::Driver;
     use crate::csta::{CstaDriver, frame};
     use crate::dmcc::DmccDriver;
-    use crate::external_driver::ExternalDriver;
 
     const DIGITS: &str = "030555012";
 
@@ -342,14 +341,11 @@ mod tests {
     #[test]
     fn a_driver_marks_a_party_in_its_first_event_but_only_on_request() {
         let link = Cti::default();
-        let drivers: [Box<dyn Driver>; 3] = [
-            Box::new(CstaDriver::new(&link)),
-            Box::new(DmccDriver::new(&link, &Secret::new("secret"))),
-            Box::new(ExternalDriver::new(Box::new(CstaDriver::new(&link)))),
-        ];
+        let drivers: [Box<dyn Driver>; 2] =
+            [Box::new(CstaDriver::new(&link)), Box::new(DmccDriver::new(&link, &Secret::new("secret")))];
         for mut driver in drivers {
             assert_eq!(reported_party(&mut *driver, dialled("1")), DIGITS);
-            assert!(driver.mark_parties(Arc::new(|digits: &str| digits == DIGITS)));
+            driver.mark_parties(Arc::new(|digits: &str| digits == DIGITS));
             assert_eq!(reported_party(&mut *driver, dialled("2")), "030555012;phone-context=called.invalid");
             assert_eq!(reported_party(&mut *driver, ringing("3")), "030555012;phone-context=caller.invalid");
             for (cause, call, origin) in [

@@ -1,7 +1,7 @@
 //! The simulated phone system that `[lab] embedded_pbx` asks for, on the addresses of the configured links.
 
 use lyncpin_cti as cti;
-use lyncpin_proto::config::{Config, Cti};
+use lyncpin_proto::config::{Config, Cti, PhoneSystem};
 
 use super::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, StartError};
 
@@ -16,7 +16,7 @@ pub async fn start(config: &mut Config) -> Result<Option<PbxLab>, StartError> {
     let (mut links, mut icws) = (Vec::new(), Vec::new());
     for link in &config.cti {
         if let Ok(address) = format!("{}:{}", link.address.host, link.address.port).parse() {
-            let all = if link.address.system == cti::icws::SYSTEM { &mut icws } else { &mut links };
+            let all = if link.address.system == PhoneSystem::Icws { &mut icws } else { &mut links };
             all.push(LinkOptions { name: link.name.clone(), address });
         }
     }
@@ -24,7 +24,7 @@ pub async fn start(config: &mut Config) -> Result<Option<PbxLab>, StartError> {
     let pbx = PbxLab::start(PbxOptions { links, icws, devices, ..PbxOptions::default() }).await?;
     let (mut links, mut icws) = (pbx.addresses().iter(), pbx.icws_addresses().iter());
     for link in &mut config.cti {
-        let addresses = if link.address.system == cti::icws::SYSTEM { &mut icws } else { &mut links };
+        let addresses = if link.address.system == PhoneSystem::Icws { &mut icws } else { &mut links };
         if let Some(address) = addresses.next() {
             // The PBX accepts plain TCP only, on this machine.
             (link.address.port, link.address.secure) = (address.port(), false);

@@ -9,7 +9,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use actix::Actor;
-use lyncpin_cti::{BoxedStream, Connecting, CtiAddress, Driver, EncodeError, LinkBroken, Output};
+use lyncpin_cti::{
+    BoxedStream, Connecting, CtiAddress, Driver, EncodeError, IsAmbiguous, LinkBroken, Output, PartyOrigins,
+};
 use lyncpin_node::actor::link::LinkActor;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
@@ -64,7 +66,8 @@ pub fn start(node: &Arc<Node>, port: Port, origin: Origin, config: Cti) {
         }
     };
     let entry = node.links.by_name(&config.name).expect("the node has this link").clone();
-    let link = LinkActor::new(config, Box::new(wire), Arc::new(connector)).on_sent(Box::new(name_caller));
+    let driver = WireDriver { wire, origins: PartyOrigins::default() };
+    let link = LinkActor::new(config, Box::new(driver), Arc::new(connector)).on_sent(Box::new(name_caller));
     link.start_in(node, entry, Actor::start);
 }
 
@@ -90,26 +93,37 @@ impl Wire {
     }
 }
 
-impl Driver for Wire {
+struct WireDriver {
+    wire: Wire,
+    origins: PartyOrigins,
+}
+
+impl Driver for WireDriver {
     /// The PBX sends nothing before the log-in.
     fn connected(&mut self) {
-        *self.lock() = Queues::default();
+        *self.wire.lock() = Queues::default();
     }
 
     fn received(&mut self, bytes: &[u8], _: Moment) -> Result<Vec<Output>, LinkBroken> {
-        Ok(self.lock().incoming.drain(..bytes.len()).map(Output::Received).collect())
+        let mut outputs: Vec<Output> = self.wire.lock().incoming.drain(..bytes.len()).map(Output::Received).collect();
+        self.origins.mark(&mut outputs);
+        Ok(outputs)
     }
 
     fn send_own(&mut self, request: LinkRequest, _: Moment) -> Result<Vec<Output>, EncodeError> {
-        self.write(ToPbx::Own(request))
+        self.wire.write(ToPbx::Own(request))
     }
 
     fn send(&mut self, ticket: Ticket, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
-        self.write(ToPbx::Service { ticket, service: service.clone(), caller: None })
+        self.wire.write(ToPbx::Service { ticket, service: service.clone(), caller: None })
     }
 
     /// The link ignores the answer to a ticket that it has settled.
     fn abandon(&mut self, _: Ticket, _: Moment) {}
+
+    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) {
+        self.origins = PartyOrigins::new(is_ambiguous);
+    }
 }
 
 /// Presents a simulated connection as a byte stream. Each written byte sends one queued message.

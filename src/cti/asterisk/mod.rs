@@ -41,7 +41,6 @@ mod route;
 mod snapshot;
 mod stand_in;
 mod survey;
-mod system;
 mod view;
 mod watch;
 mod whole_calls;
@@ -81,7 +80,6 @@ use self::route::USER_BUSY;
 use self::snapshot::{Doubt, SNAPSHOT};
 use self::stand_in::StandIns;
 use self::survey::{SURVEY, Survey};
-pub use self::system::SYSTEM;
 use self::watch::{Checks, UNANSWERED, ask};
 use self::whole_calls::{FRONT_DESK, WholeCalls};
 use super::centre::CentreFault;
@@ -513,9 +511,8 @@ impl Driver for AsteriskDriver {
         self.monitors.set_standby(xref, is_standby);
     }
 
-    fn mark_parties(&mut self, _: IsAmbiguous) -> bool {
+    fn mark_parties(&mut self, _: IsAmbiguous) {
         self.marks_parties = true;
-        true
     }
 
     fn take_call_news(&mut self) -> Vec<CallNews> {

@@ -1,9 +1,7 @@
 //! Why the driver refuses a service: the failure for the client, and what the administrator can do about it.
 
-use lyncpin_proto::config::{Cti, SideEffect};
+use lyncpin_proto::config::{Cti, PhoneSystem, SideEffect};
 use lyncpin_proto::csta::Failure;
-
-use super::SYSTEM;
 
 pub const WHO_MAY_FORWARD: &str = "decide who may forward calls to outside numbers. Asterisk does not check a phone's \
     rights when it forwards, so a barred phone could reach any number that way. Until you decide, clients can forward \
@@ -20,7 +18,7 @@ pub enum Forbidden {
 impl Forbidden {
     /// The setting that has caused this failure at this link. The driver uses each of these failures for nothing else.
     pub fn from_failure(link: &Cti, failure: &Failure) -> Option<Self> {
-        if link.address.system != SYSTEM {
+        if link.address.system != PhoneSystem::Asterisk {
             None
         } else if *failure == Failure::privilege_violation_specified_device() {
             Some(Self::SideEffects)

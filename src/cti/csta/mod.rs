@@ -7,7 +7,6 @@ pub mod invoke;
 pub mod lab_front_desk;
 pub(super) mod parameters;
 mod status;
-mod system;
 
 use lyncpin_proto::config::{ApplicationSession, Cti, Secret};
 use lyncpin_proto::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
@@ -19,7 +18,6 @@ use self::app_session::{AppSession, LoginInfo};
 use self::connection::{Connection, Content, Decoded, RequestKind};
 use self::parameters::Parameters;
 use self::status::StatusReader;
-pub use self::system::SYSTEM;
 use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
 
@@ -154,9 +152,8 @@ impl Driver for CstaDriver {
         Ok(vec![Output::WriteFor { ticket, bytes }])
     }
 
-    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) -> bool {
+    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) {
         self.origins = PartyOrigins::new(is_ambiguous);
-        true
     }
 
     fn take_call_news(&mut self) -> Vec<CallNews> {

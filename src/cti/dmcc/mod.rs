@@ -6,7 +6,6 @@ mod in_use;
 mod login;
 mod messages;
 mod private;
-mod system;
 
 #[cfg(test)]
 mod tests;
@@ -21,7 +20,6 @@ use self::devices::Devices;
 use self::ending::Endings;
 use self::in_use::InUse;
 use self::private::Private;
-pub use self::system::SYSTEM;
 use super::csta::app_session::AppSession;
 use super::csta::connection::{Connection, Content, Decoded, RequestKind};
 use super::csta::frame::Frame;
@@ -397,9 +395,8 @@ impl Driver for DmccDriver {
         }
     }
 
-    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) -> bool {
+    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) {
         self.origins = PartyOrigins::new(is_ambiguous);
-        true
     }
 
     fn take_warnings(&mut self) -> Vec<String> {

@@ -29,7 +29,6 @@ mod station;
 mod status;
 mod status_list;
 mod switchover;
-mod system;
 mod unreadable;
 mod user_watch;
 mod watch;
@@ -60,7 +59,6 @@ use self::servers::Servers;
 use self::status::Statuses;
 use self::status_list::StatusList;
 use self::switchover::Switchover;
-pub use self::system::SYSTEM;
 use self::unreadable::Renewal;
 use self::user_watch::UserWatch;
 use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, What};
@@ -451,9 +449,8 @@ impl Driver for IcwsDriver {
         self.on_centre_request(ask, now)
     }
 
-    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) -> bool {
+    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) {
         self.origins = PartyOrigins::new(is_ambiguous);
-        true
     }
 
     fn take_warnings(&mut self) -> Vec<String> {

@@ -8,7 +8,7 @@ mod substitutes;
 #[cfg(test)]
 mod tests;
 
-use lyncpin_proto::config::Cti;
+use lyncpin_proto::config::{Cti, PhoneSystem};
 use serde::{Deserialize, Serialize};
 
 pub use self::replay::{Replayed, replay};
@@ -109,11 +109,11 @@ impl Recorder {
                 return vec![entry(String::new())];
             }
         };
-        if *scheme == asterisk::SYSTEM.facts().scheme {
+        if *scheme == PhoneSystem::Asterisk.facts().scheme {
             let blocks = unfinished.ending_with("\r\n\r\n", bytes);
             return blocks.iter().map(|block| entry(substitutes.in_headers(block))).collect();
         }
-        if *scheme == icws::SYSTEM.facts().scheme {
+        if *scheme == PhoneSystem::Icws.facts().scheme {
             return unfinished.ending_with("\n", bytes).iter().map(|line| entry(substitutes.in_json(line))).collect();
         }
         let Ok(frames) = unfinished.frames.received(bytes) else {

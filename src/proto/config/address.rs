@@ -98,7 +98,7 @@ impl CtiAddress {
     /// Every form an address may have, for messages and the reference.
     pub(super) fn forms() -> String {
         let each = |rest: &str| {
-            let forms = PhoneSystem::all().into_iter().map(|system| format!("\"{}{rest}\"", system.facts().scheme));
+            let forms = PhoneSystem::ALL.into_iter().map(|system| format!("\"{}{rest}\"", system.facts().scheme));
             forms.collect::<Vec<_>>().join(" or ")
         };
         format!("{}; {} for TLS; \"{UNIX}/path\" for a Unix socket", each("://host:port"), each("s://"))
@@ -373,7 +373,7 @@ mod tests {
         for text in ["csta://127.0.0.1:8800", "dmcc://aes.contoso.com:4721", "dmcc://gateway@[2001:db8::1]:4721"] {
             assert_eq!(text.parse::<CtiAddress>().map(|address| address.to_string()), Ok(text.to_owned()));
         }
-        for system in PhoneSystem::all() {
+        for system in PhoneSystem::ALL {
             let Facts { scheme, port, tls_port, .. } = system.facts();
             for (start, port) in
                 [(format!("{scheme}://[::1]"), port), (format!("{scheme}s://pbx.contoso.com"), tls_port)]

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use super::address::{CtiAddress, Host};
 use super::astdb::AstDb;
-use super::phone_system::Capability;
 use super::reader::settings;
 use super::secret::SecretSource;
 use super::value::choice;
@@ -175,12 +174,12 @@ impl Cti {
 
     /// Whether its driver answers GetCSTAFeatures for a single phone.
     pub fn has_features_by_phone(&self) -> bool {
-        self.address.system.can(Capability::FeaturesByPhone)
+        self.address.system.facts().has_features_by_phone
     }
 
     /// Whether its driver follows all calls without monitors. It then also has the parked calls and the queues.
     pub fn has_whole_calls(&self) -> bool {
-        self.address.system.can(Capability::WholeCalls)
+        self.address.system.facts().has_whole_calls
     }
 
     /// Whether a node also monitors the phones of the other node's users. A driver that follows all calls needs no

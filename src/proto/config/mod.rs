@@ -9,7 +9,6 @@ mod address;
 mod admin;
 mod astdb;
 mod backup;
-pub mod built_in;
 mod calls;
 mod cluster;
 pub mod crm_url;

@@ -1,15 +1,17 @@
-//! The kinds of phone systems, as far as the configuration depends on them. A program may register further ones.
+//! The kinds of phone systems, as far as the configuration depends on them. Their drivers are in `src/cti`.
 
-use std::fmt;
-use std::hash::{Hash, Hasher};
-
-use super::built_in;
-
-/// A kind of phone system. Two with the same scheme are equal.
-#[derive(Clone, Copy)]
-pub struct PhoneSystem(pub &'static Facts);
-
-inventory::collect!(PhoneSystem);
+/// A kind of phone system.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum PhoneSystem {
+    Asterisk,
+    /// Standard CSTA, which the Cisco connector also uses.
+    #[default]
+    Csta,
+    /// Avaya's AES.
+    Dmcc,
+    /// Genesys PureConnect.
+    Icws,
+}
 
 /// Properties of a phone system that code outside its folder depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,38 +28,29 @@ pub struct Facts {
     pub uses: &'static [&'static str],
     /// It reports people's statuses, and a monitor logs its user on to a station.
     pub is_contact_centre: bool,
-}
-
-/// An ability that only some drivers have.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Capability {
-    /// It follows all calls without monitors.
-    WholeCalls,
-    /// It answers GetCSTAFeatures for a single phone, because its phones differ in their remote control.
-    FeaturesByPhone,
+    /// Its driver follows all calls without monitors.
+    pub has_whole_calls: bool,
+    /// Its driver answers GetCSTAFeatures for a single phone, because its phones differ in their remote control.
+    pub has_features_by_phone: bool,
 }
 
 impl PhoneSystem {
     /// In the order of their schemes.
-    pub fn all() -> Vec<Self> {
-        let mut all: Vec<Self> = built_in::ALL.iter().map(Self).chain(inventory::iter::<Self>().copied()).collect();
-        all.sort_by_key(|system| system.0.scheme);
-        all.dedup();
-        all
-    }
+    pub const ALL: [Self; 4] = [Self::Asterisk, Self::Csta, Self::Dmcc, Self::Icws];
 
     pub const fn facts(self) -> Facts {
-        *self.0
-    }
-
-    pub(super) fn can(self, capability: Capability) -> bool {
-        built_in::CAPABILITIES.contains(&(self.0.scheme, capability))
+        match self {
+            Self::Asterisk => ASTERISK,
+            Self::Csta => CSTA,
+            Self::Dmcc => DMCC,
+            Self::Icws => ICWS,
+        }
     }
 
     /// Keys of `[[cti]]` that only other systems use, in alphabetical order.
     pub(super) fn ignores(self) -> Vec<&'static str> {
-        let of_all = Self::all().into_iter().flat_map(|system| system.0.uses.iter().copied());
-        let mut keys: Vec<&str> = of_all.filter(|key| !self.0.uses.contains(key)).collect();
+        let of_all = Self::ALL.into_iter().flat_map(|system| system.facts().uses.iter().copied());
+        let mut keys: Vec<&str> = of_all.filter(|key| !self.facts().uses.contains(key)).collect();
         keys.sort_unstable();
         keys.dedup();
         keys
@@ -73,33 +66,84 @@ impl PhoneSystem {
     }
 
     fn with_scheme(scheme: &str) -> Option<Self> {
-        Self::all().into_iter().find(|system| system.0.scheme == scheme)
+        Self::ALL.into_iter().find(|system| system.facts().scheme == scheme)
     }
 }
 
-/// Standard CSTA.
-impl Default for PhoneSystem {
-    fn default() -> Self {
-        Self(&built_in::CSTA)
-    }
-}
+const ASTERISK: Facts = Facts {
+    scheme: "ami",
+    port: 5038,
+    tls_port: 5039,
+    needs: &[
+        ("user", "needs a user name"),
+        ("password_file", "asks for the secret in manager.conf; password_env will do as well"),
+    ],
+    uses: &[
+        "user",
+        "password_file",
+        "password_env",
+        "dial_context",
+        "dial_channel",
+        "talk_events",
+        "astdb",
+        "forward_outside",
+        "desk_phones",
+        "side_effects",
+        "read_names",
+        "queues",
+        "queue_log_in_code",
+        "queue_pause_code",
+    ],
+    is_contact_centre: false,
+    has_whole_calls: true,
+    has_features_by_phone: true,
+};
 
-impl PartialEq for PhoneSystem {
-    fn eq(&self, other: &Self) -> bool {
-        self.0.scheme == other.0.scheme
-    }
-}
+const CSTA: Facts = Facts {
+    scheme: "csta",
+    port: 8800,
+    tls_port: 8800,
+    needs: &[],
+    uses: &["user", "password_file", "password_env", "application_session", "session_duration_s", "standby_monitors"],
+    is_contact_centre: false,
+    has_whole_calls: false,
+    has_features_by_phone: false,
+};
 
-impl Eq for PhoneSystem {}
+const DMCC: Facts = Facts {
+    scheme: "dmcc",
+    port: 4721,
+    tls_port: 4722,
+    needs: &[
+        ("user", "needs a user name"),
+        ("switch_name", "asks which switch is meant"),
+        ("password_file", "asks for a password; password_env will do as well"),
+    ],
+    uses: &[
+        "user",
+        "password_file",
+        "password_env",
+        "switch_name",
+        "session_duration_s",
+        "cleanup_delay_s",
+        "standby_monitors",
+    ],
+    is_contact_centre: false,
+    has_whole_calls: false,
+    has_features_by_phone: false,
+};
 
-impl Hash for PhoneSystem {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.scheme.hash(state);
-    }
-}
-
-impl fmt::Debug for PhoneSystem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0.scheme)
-    }
-}
+const ICWS: Facts = Facts {
+    scheme: "icws",
+    port: 8018,
+    tls_port: 8019,
+    needs: &[
+        ("user", "needs a user name"),
+        ("password_file", "asks for a password; password_env will do as well"),
+        ("accounts_file", "lets each user control their own calls only, so it asks for their accounts"),
+    ],
+    uses: &["user", "password_file", "password_env", "accounts_file"],
+    is_contact_centre: true,
+    has_whole_calls: false,
+    has_features_by_phone: false,
+};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use lyncpin_admin::{FunctionView, Works};
 use lyncpin_cti::asterisk::{self, AsteriskDriver, Finding};
 use lyncpin_node::actor::node::links::LinkMail;
-use lyncpin_proto::config::{Cti, SideEffect};
+use lyncpin_proto::config::{Cti, PhoneSystem, SideEffect};
 use tokio::sync::mpsc;
 
 use super::conversation::{Conversation, Trouble};
@@ -26,7 +26,7 @@ pub struct Findings {
 impl Findings {
     /// Asterisk is examined over a connection of its own.
     pub async fn begin(link: &Cti, running: Option<Arc<LinkMail>>) -> Result<(Conversation, Self), Trouble> {
-        if link.address.system != asterisk::SYSTEM {
+        if link.address.system != PhoneSystem::Asterisk {
             return Ok((Conversation::over(link, running).await?, Self { found: None, advice: Vec::new() }));
         }
         let (findings, found) = mpsc::channel(FINDINGS_MAX);

@@ -14,7 +14,7 @@ use lyncpin_node::actor::link::connector::link_connector;
 use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, PHONE_TEST, Recovered, Unbind};
 use lyncpin_node::actor::node::link_status::{AskStatus, DrainLink};
 use lyncpin_node::actor::node::links::LinkMail;
-use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{Event, Failure, Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::phone_book::NamedPhone;
@@ -248,7 +248,7 @@ pub(super) fn refusal_at(link: &Cti, failure: &Failure, phone: &str) -> Trouble 
         return Trouble::new(cause, "change it if you accept the effects that docs/reference/asterisk.md describes");
     }
     let mut trouble = NotDone::Refused(failure.clone()).trouble(phone);
-    if link.address.system == dmcc::SYSTEM
+    if link.address.system == PhoneSystem::Dmcc
         && let Some(remedy) = dmcc::station_remedy(failure)
     {
         trouble.remedy = format!("{}; {remedy}", trouble.remedy);

@@ -24,7 +24,7 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::config::{Config, Cti};
+use lyncpin_proto::config::{Config, Cti, PhoneSystem};
 use lyncpin_proto::machine::number::NumberError;
 use lyncpin_users::UserList;
 use tokio::sync::{Semaphore, oneshot};
@@ -67,7 +67,7 @@ impl PhoneCheck {
 
 /// Avaya's Communication Manager cannot clear a ringing connection.
 pub(crate) fn can_decline(link: &Cti) -> bool {
-    link.address.system != dmcc::SYSTEM
+    link.address.system != PhoneSystem::Dmcc
 }
 
 /// Logs in, and lists what users can do with each phone. `ring_from`: also calls the phones from this one.

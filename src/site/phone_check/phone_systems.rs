@@ -9,7 +9,7 @@ use lyncpin_cti::asterisk::{self, AsteriskDriver, ListOf};
 use lyncpin_cti::icws;
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::config::Cti;
+use lyncpin_proto::config::{Cti, PhoneSystem};
 use lyncpin_proto::csta::{Failure, Service};
 use lyncpin_proto::machine::number::{Numbers, Source};
 use lyncpin_proto::machine::phone_book::NamedPhone;
@@ -109,7 +109,7 @@ pub(super) fn refused(trouble: Trouble) -> NotDone {
 async fn list_phones_and_mails(link: Cti) -> Result<(Vec<NamedPhone>, Mails), Trouble> {
     let phones = list_phones(link.clone()).await?;
     let mut mailboxes = Vec::new();
-    if link.address.system == asterisk::SYSTEM && phones.len() <= PHONES_WITH_MAIL_MAX {
+    if link.address.system == PhoneSystem::Asterisk && phones.len() <= PHONES_WITH_MAIL_MAX {
         mailboxes = list_rows(&link, ListOf::Mailboxes).await.ok().flatten().unwrap_or_default();
     }
     Ok((phones, personal_mails(&mailboxes)))
@@ -142,9 +142,9 @@ fn personal_mails(mailboxes: &[(String, String)]) -> Mails {
 }
 
 async fn list_phones(link: Cti) -> Result<Vec<NamedPhone>, Trouble> {
-    let mut conversation = if link.address.system == asterisk::SYSTEM {
+    let mut conversation = if link.address.system == PhoneSystem::Asterisk {
         Conversation::begin_with(&link, |password| Box::new(AsteriskDriver::new(&link, password).listing())).await?
-    } else if link.address.system == icws::SYSTEM {
+    } else if link.address.system == PhoneSystem::Icws {
         Conversation::begin(&link).await?
     } else {
         let cause = format!("{} cannot list its extensions: only Asterisk and Genesys PureConnect can", link.name);
@@ -164,7 +164,7 @@ async fn list_phones(link: Cti) -> Result<Vec<NamedPhone>, Trouble> {
 }
 
 async fn list_queues(link: Cti) -> Result<Vec<String>, Trouble> {
-    if link.address.system != asterisk::SYSTEM {
+    if link.address.system != PhoneSystem::Asterisk {
         let cause = format!("{} cannot list its queues", link.name);
         return Err(Trouble::new(cause, "only Asterisk's queues are shown on the phone page"));
     }

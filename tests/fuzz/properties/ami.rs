@@ -1,7 +1,7 @@
 //! The link to an Asterisk: its lines, and their effect on a driver with monitors and open services.
 
 use lyncpin_cti::Output;
-use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::{LinkRequest, Ticket};
@@ -13,7 +13,7 @@ const NOW: Moment = Moment(1_000_000);
 /// The result does not depend on how the bytes are split, and everything pending ends after its time limit.
 pub fn conversation(data: &[u8]) {
     let mut link = Cti::lab();
-    link.address.system = lyncpin_cti::asterisk::SYSTEM;
+    link.address.system = PhoneSystem::Asterisk;
     link.astdb = "freepbx".parse().expect("a preset");
     let came = deliveries(data).map(|pieces| {
         let mut driver = lyncpin_cti::driver(&link, &Secret::new("a password"));

@@ -2,7 +2,7 @@
 
 use lyncpin_cti::Output;
 use lyncpin_cti::icws::sse::EventReader;
-use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::{LinkRequest, Ticket};
@@ -23,7 +23,7 @@ pub fn events(data: &[u8]) {
 /// The result does not depend on how the bytes are split, and each timer is later than the one before.
 pub fn conversation(data: &[u8]) {
     let mut link = Cti::lab();
-    link.address.system = lyncpin_cti::icws::SYSTEM;
+    link.address.system = PhoneSystem::Icws;
     let came = deliveries(data).map(|pieces| {
         let mut driver = lyncpin_cti::driver(&link, &Secret::new("a password"));
         driver.connected();

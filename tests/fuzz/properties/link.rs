@@ -32,11 +32,11 @@ pub fn frames(data: &[u8]) {
 }
 
 pub fn csta(data: &[u8]) {
-    conversation(lyncpin_cti::csta::SYSTEM, data);
+    conversation(PhoneSystem::Csta, data);
 }
 
 pub fn dmcc(data: &[u8]) {
-    conversation(lyncpin_cti::dmcc::SYSTEM, data);
+    conversation(PhoneSystem::Dmcc, data);
 }
 
 /// Each line is a document, after four digits of its invoke id. It arrives while a log-in and services are open.

@@ -8,7 +8,6 @@ mod icws;
 mod links;
 mod listeners;
 mod lost_connections;
-mod new_system;
 mod passwords;
 mod phone_systems;
 mod rig;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 #[test]
 fn the_facts_for_the_page_are_those_of_the_program() {
     let file: Value = serde_json::from_str(include_str!("../../admin_page/facts.json")).unwrap();
-    for facts in PhoneSystem::all().into_iter().map(PhoneSystem::facts) {
+    for facts in PhoneSystem::ALL.into_iter().map(PhoneSystem::facts) {
         assert_eq!(file["drivers"][facts.scheme], json!({ "ports": [facts.port, facts.tls_port], "uses": facts.uses }));
     }
     let remedies = json!({

@@ -305,7 +305,7 @@ fn a_party_has_its_origin_in_its_first_event_and_in_a_snapshot() {
         ("A", "I", "0030555012", "unknown"),
     ] {
         let (mut talk, stream) = Talk::monitored(json!([]));
-        assert!(talk.driver.mark_parties(Arc::new(|digits: &str| digits == "030555012")));
+        talk.driver.mark_parties(Arc::new(|digits: &str| digits == "030555012"));
         let attributes = json!({
             "Eic_State": state, "Eic_CallDirection": direction, "Eic_RemoteTn": "030555012", "Lyncpin_Dialled": dialled,
         });

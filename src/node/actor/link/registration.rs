@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use actix::{Actor, Addr};
 use lyncpin_cti::centre::CentreAsk;
-use lyncpin_cti::external_driver::with_origins;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::machine::link::LinkState;
 use lyncpin_proto::machine::party::Party;
@@ -35,7 +34,7 @@ impl LinkActor {
             let (node, entry) = (node.clone(), entry.clone());
             Arc::new(move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device))
         };
-        self.driver = with_origins(self.driver, is_ambiguous);
+        self.driver.mark_parties(is_ambiguous);
         entry.set_features_by_phone(self.config.has_features_by_phone());
 
         let config = self.config.clone();

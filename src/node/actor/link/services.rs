@@ -2,6 +2,7 @@
 
 use actix::prelude::*;
 use lyncpin_cti::{LinkFailed, ServiceId, dmcc};
+use lyncpin_proto::config::PhoneSystem;
 use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, Ticket};
@@ -174,7 +175,7 @@ impl LinkActor {
         match (subject, result) {
             (Subject::Monitor, _) => self.judge_monitor_start(result, now),
             (Subject::Snapshot, Ok(outcome)) => self.judge_snapshot(session, outcome, now),
-            (Subject::Call, Ok(Outcome::Failed(failure))) if self.config.address.system == dmcc::SYSTEM => {
+            (Subject::Call, Ok(Outcome::Failed(failure))) if self.config.address.system == PhoneSystem::Dmcc => {
                 if let Some(remedy) = dmcc::station_remedy(failure) {
                     tracing::warn!(link = %self.config.name, %session, %failure, "a phone cannot dial; {remedy}");
                 }

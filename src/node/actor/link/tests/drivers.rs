@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lyncpin_cti::{Driver, EncodeError, LinkBroken, Output};
+use lyncpin_cti::{Driver, EncodeError, IsAmbiguous, LinkBroken, Output};
 use lyncpin_proto::machine::link::{Received, SystemStatus};
 
 use super::*;
@@ -55,6 +55,8 @@ impl Driver for Lines {
     fn abandon(&mut self, _: Ticket, _: Moment) {
         self.open = None;
     }
+
+    fn mark_parties(&mut self, _: IsAmbiguous) {}
 
     fn deadline(&self) -> Option<Moment> {
         self.done_at
