@@ -137,18 +137,8 @@ pub enum Request {
         first: String,
         count: usize,
     },
-}
-
-/// The requests that stop the server of a link until [`Request::Heal`]. Its calls continue.
-pub fn stop_server(link: &str) -> Vec<Request> {
-    vec![Request::Refuse { link: link.to_owned(), on: true }, Request::Drop { link: link.to_owned() }]
-}
-
-/// The requests that choose what kind of phone system is simulated. They are not in [`Request`], which is frozen.
-#[derive(Deserialize)]
-#[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]
-pub(super) enum Setting {
-    Habits(Habits),
+    /// Replaces all habits.
+    Habits(Box<Habits>),
     /// 0 removes the limit.
     Limit {
         requests_per_s: u32,
@@ -158,6 +148,11 @@ pub(super) enum Setting {
         seed: u64,
         as_avaya: bool,
     },
+}
+
+/// The requests that stop the server of a link until [`Request::Heal`]. Its calls continue.
+pub fn stop_server(link: &str) -> Vec<Request> {
+    vec![Request::Refuse { link: link.to_owned(), on: true }, Request::Drop { link: link.to_owned() }]
 }
 
 fn page_usual() -> usize {

@@ -3,12 +3,12 @@
 
 use lyncpin_proto::csta::{DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use lyncpin_proto::machine::transaction::fingerprint;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::model::{Applied, Model, state};
 
 /// The deviations from the model that a test has switched on.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Habits {
     /// See [`Model::name_trunks`] and [`Model::name_trunks_in_event`].

@@ -7,6 +7,7 @@ use super::control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, Re
 use super::fault::Faults;
 use super::history::{Did, Occurrence};
 use super::model::Applied;
+use super::reporting::Reporting;
 use super::switch::{FlowState, Switch};
 use super::{call::PartyKind, documents};
 
@@ -62,6 +63,18 @@ impl Switch {
             }
             Request::OpenFrontDesk => {
                 self.open_front_desk();
+                return Ok(Reply::Done);
+            }
+            Request::Habits(habits) => {
+                self.habits.clone_from(habits);
+                return Ok(Reply::Done);
+            }
+            Request::Limit { requests_per_s } => {
+                self.limit.set(*requests_per_s);
+                return Ok(Reply::Done);
+            }
+            Request::Vary { seed, as_avaya } => {
+                self.reporting = Some(Reporting::new(*seed, *as_avaya));
                 return Ok(Reply::Done);
             }
             Request::History { after, max } => {

@@ -14,12 +14,11 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{sleep, sleep_until};
 
 use super::actions::Action;
-use super::control::{self, Reply, Request, RequestError, Setting};
+use super::control::{self, Reply, Request, RequestError};
 use super::fault::Faults;
 use super::flow::{self, Shared, lock};
 use super::model::{AddDevicesError, Model};
 use super::options::PbxOptions;
-use super::reporting::Reporting;
 use super::shared::SharedPbx;
 use super::switch::{Link, Switch};
 use crate::icws::Centre;
@@ -329,16 +328,6 @@ async fn serve_control(control_port: ControlPort, listener: TcpListener, mut is_
 
 async fn answer(control_port: ControlPort, line: Option<Vec<u8>>) -> Vec<u8> {
     let Some(line) = line else { return control::write(&Reply::Error { error: RequestError::TooLong }) };
-    if let Ok(setting) = serde_json::from_slice::<Setting>(&line) {
-        match setting {
-            Setting::Habits(habits) => lock(&control_port.switch).habits = habits,
-            Setting::Limit { requests_per_s } => lock(&control_port.switch).limit.set(requests_per_s),
-            Setting::Vary { seed, as_avaya } => {
-                lock(&control_port.switch).reporting = Some(Reporting::new(seed, as_avaya));
-            }
-        }
-        return control::write(&Reply::Done);
-    }
     if let Ok(action) = serde_json::from_slice::<Action>(&line) {
         return control::write(&control_port.carry_out(&action));
     }

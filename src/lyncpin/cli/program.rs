@@ -55,7 +55,7 @@ pub(crate) enum Command {
     /// Set up and start the second node or the witness, or a machine that replaces a lost one.
     Join(setup::Join),
     /// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
-    Ctl(ctl::CtlCommand),
+    Ctl(ctl::Ctl),
     /// List, add, remove and import the users of a running node or pair.
     Users(users::UsersCommand),
     /// List, add, edit, remove, export and import the outside contacts of a running node or pair.

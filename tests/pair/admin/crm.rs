@@ -36,7 +36,7 @@ async fn until_valid(site: &Site, token: &str, is_valid: bool) {
 async fn issue(site: &Site, sign_in: Option<&str>, scope: &str) -> String {
     let created = match sign_in {
         Some(own) => ask(site.page, own, "POST", OWN_TOKENS, json!({ "name": scope, "scope": scope })).await.1,
-        None => ctl(&site.pair, &["crm-token", "add", scope, "--scope", scope]).await,
+        None => ctl(&site.pair, &["token", "add", scope, "--scope", scope]).await,
     };
     let token = created["token"].as_str().unwrap_or_else(|| panic!("{created}"));
     until_valid(site, token, true).await;
@@ -111,7 +111,7 @@ fn tokens_end_with_revocation_or_their_account_and_come_back_with_a_restore() {
 
         let all = Stream::open(site.pages[&1], &of_site, "call-events").await;
         let hers = Stream::open(site.pages[&1], &own, "call-events").await;
-        ctl(&site.pair, &["crm-token", "revoke", "events"]).await;
+        ctl(&site.pair, &["token", "revoke", "events"]).await;
         assert_eq!(as_zoe("DELETE", &format!("{OWN_TOKENS}/{}", ids[1]), Value::Null).await.0, 200);
         until("the revoked stream has ended", || all.has_ended()).await;
         ctl(&site.pair, &["restore", "saved", "--also-removed"]).await;

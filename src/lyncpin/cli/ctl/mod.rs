@@ -45,10 +45,10 @@ pub(super) use self::table::{printable, table};
 use self::trace::Trace;
 use super::duration;
 
-/// The arguments of `lyncpin ctl`. [`Ctl`] is the frozen part of them.
+/// The arguments of `lyncpin ctl`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
-pub(crate) struct CtlCommand {
+pub(crate) struct Ctl {
     #[command(flatten)]
     pub node: NodeOptions,
     /// Report as JSON, for programs.
@@ -56,37 +56,6 @@ pub(crate) struct CtlCommand {
     pub json: bool,
     #[command(subcommand)]
     pub action: Action,
-}
-
-/// A subcommand of `lyncpin ctl`. Add a new one here, because [`What`] is frozen.
-#[derive(Debug, Subcommand)]
-pub(crate) enum Action {
-    #[command(flatten)]
-    Offered(What),
-    PrepareStop(PrepareStop),
-}
-
-impl CtlCommand {
-    pub fn run(self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let Self { node, json, action } = self;
-        match action {
-            Action::Offered(what) => Ctl { node, json, what }.run(out, err),
-            Action::PrepareStop(command) => exit_status(command.execute(&node, json, out), "ctl", json, out, err),
-        }
-    }
-}
-
-/// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
-#[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
-pub struct Ctl {
-    #[command(flatten)]
-    pub node: NodeOptions,
-    /// Report as JSON, for programs.
-    #[arg(long, global = true)]
-    pub json: bool,
-    #[command(subcommand)]
-    pub what: What,
 }
 
 const EXAMPLES: &str = "\
@@ -107,9 +76,9 @@ Examples:
 Without --admin and --config it asks the node that is installed here (with sudo: the token is in \
 /etc/lyncpin), else http://127.0.0.1:8480.";
 
-/// A subcommand of `lyncpin ctl` that the library offers.
+/// A subcommand of `lyncpin ctl`.
 #[derive(Debug, Subcommand)]
-pub enum What {
+pub(crate) enum Action {
     /// Show whether all is well, the nodes with roles, leases, versions, lag, and whether a switchover or an upgrade may begin.
     Status,
     Check(Check),
@@ -185,30 +154,32 @@ pub enum What {
     #[command(subcommand)]
     Account(Account),
     /// List, add or revoke the tokens for monitoring and for a CRM.
-    #[command(subcommand, name = "token", alias = "crm-token")]
+    #[command(subcommand, name = "token")]
     CrmToken(CrmToken),
     /// Print the Argon2 hash of a token from standard input, for [admin] secret_file.
     Hash,
     /// Continue alone on a stopped node after all other machines are lost permanently.
     Recover(Recover),
+    PrepareStop(PrepareStop),
 }
 
 impl Ctl {
     /// Returns exit status 1 if the command failed, and prints the reason.
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let outcome = match &self.what {
-            What::Recover(recover) => recover.run(self.json, out),
-            What::Check(check) => return check.run(&self.node, self.json, out),
-            What::Hash => hash(out),
-            what => self.execute(what, out),
+        let outcome = match &self.action {
+            Action::Recover(recover) => recover.run(self.json, out),
+            Action::Check(check) => return check.run(&self.node, self.json, out),
+            Action::Hash => hash(out),
+            Action::PrepareStop(command) => command.execute(&self.node, self.json, out),
+            _ => self.execute(out),
         };
         exit_status(outcome, "ctl", self.json, out, err)
     }
 
-    fn execute(&self, what: &What, out: &mut impl Write) -> Result<(), Failed> {
+    fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
         let call = Call::new(&self.node)?;
-        match what {
-            What::Status => {
+        match &self.action {
+            Action::Status => {
                 let node = call.get("/api/v1/node")?;
                 let cluster = call.get_if_any("/api/v1/cluster")?;
                 let own: NodeView = read(node.clone())?;
@@ -219,7 +190,7 @@ impl Ctl {
                 }
                 table::status(out, &own, pair.as_ref())?;
             }
-            What::Sessions { like, max } => {
+            Action::Sessions { like, max } => {
                 let like = escaped(like.as_deref().unwrap_or_default());
                 let found = call.get(&format!("/api/v1/sessions?like={like}&max={max}"))?;
                 if self.json {
@@ -228,29 +199,29 @@ impl Ctl {
                 let Found { total, sessions } = read(found)?;
                 table::sessions(out, &sessions, total)?;
             }
-            What::Links => {
+            Action::Links => {
                 let links = call.get("/api/v1/links")?;
                 if self.json {
                     return print_json(out, &links);
                 }
                 table::links(out, &read::<Vec<LinkView>>(links)?)?;
             }
-            What::Refusals => {
+            Action::Refusals => {
                 let refusals = call.get("/api/v1/refusals")?;
                 if self.json {
                     return print_json(out, &refusals);
                 }
                 table::refusals(out, &read::<Vec<RefusalView>>(refusals)?)?;
             }
-            What::Trace(trace) => trace.run(&call, self.json, out)?,
-            What::History(history) => history.run(&call, self.json, out)?,
-            What::Drain => self.done(&read(call.move_users("/api/v1/drain")?)?, out)?,
-            What::Undrain => self.act(&call, Method::Delete, "/api/v1/drain", out)?,
-            What::Switchover => self.done(&read(call.move_users("/api/v1/switchover")?)?, out)?,
-            What::Rehearse => rehearse::run(&call, self.json, out)?,
-            What::TestMail => self.act(&call, Method::Post, "/api/v1/mail/test", out)?,
-            What::Reload => self.act(&call, Method::Post, "/api/v1/reload", out)?,
-            What::LogLevel { filter, length, reset } => {
+            Action::Trace(trace) => trace.run(&call, self.json, out)?,
+            Action::History(history) => history.run(&call, self.json, out)?,
+            Action::Drain => self.done(&read(call.move_users("/api/v1/drain")?)?, out)?,
+            Action::Undrain => self.act(&call, Method::Delete, "/api/v1/drain", out)?,
+            Action::Switchover => self.done(&read(call.move_users("/api/v1/switchover")?)?, out)?,
+            Action::Rehearse => rehearse::run(&call, self.json, out)?,
+            Action::TestMail => self.act(&call, Method::Post, "/api/v1/mail/test", out)?,
+            Action::Reload => self.act(&call, Method::Post, "/api/v1/reload", out)?,
+            Action::LogLevel { filter, length, reset } => {
                 let path = "/api/v1/log-level";
                 let level = if *reset || filter.is_some() {
                     let request =
@@ -270,22 +241,22 @@ impl Ctl {
                     writeln!(out, "  until it is changed or the node restarts; configured: {configured}")?;
                 }
             }
-            What::JoinToken(token) => token.run(&call, self.json, out)?,
-            What::Balancer => setup::print_balancer(&call, self.json, out)?,
-            What::Certificate(certificate) => certificate.run(self, &call, out)?,
-            What::Remove { id } => self.act(&call, Method::Delete, &format!("/api/v1/voters/{id}"), out)?,
-            What::RaiseFeatureLevel => self.act(&call, Method::Post, "/api/v1/feature-level", out)?,
-            What::Backup { file } => {
+            Action::JoinToken(token) => token.run(&call, self.json, out)?,
+            Action::Balancer => setup::print_balancer(&call, self.json, out)?,
+            Action::Certificate(certificate) => certificate.run(self, &call, out)?,
+            Action::Remove { id } => self.act(&call, Method::Delete, &format!("/api/v1/voters/{id}"), out)?,
+            Action::RaiseFeatureLevel => self.act(&call, Method::Post, "/api/v1/feature-level", out)?,
+            Action::Backup { file } => {
                 let bytes = call.bytes("/api/v1/backup")?;
                 write_private(file, &bytes).map_err(|error| Failed::Reason(format!("{}: {error}", file.display())))?;
                 let done = Done::new(format!("{} bytes in {}", bytes.len(), file.display()));
                 self.done(&done, out)?;
             }
-            What::Restore { file, also_removed } => restore::run(&call, file, *also_removed, self.json, out)?,
-            What::Config(command) => command.run(self, &call, out)?,
-            What::CrmToken(token) => token.run(self, &call, out)?,
-            What::Account(account) => account.run(self, &call, out)?,
-            What::Check(_) | What::Hash | What::Recover(_) => {}
+            Action::Restore { file, also_removed } => restore::run(&call, file, *also_removed, self.json, out)?,
+            Action::Config(command) => command.run(self, &call, out)?,
+            Action::CrmToken(token) => token.run(self, &call, out)?,
+            Action::Account(account) => account.run(self, &call, out)?,
+            Action::Check(_) | Action::Hash | Action::Recover(_) | Action::PrepareStop(_) => {}
         }
         Ok(())
     }

@@ -8,7 +8,6 @@ use lyncpin_lab::load_generator::{LoadMix, LoadResults};
 use lyncpin_lab::pbx::{Entry, Occurrence, stop_server};
 use lyncpin_proto::csta::Service;
 
-use super::DrillFault::{self, Node, StopServer};
 use super::commands::{Commands, accounts};
 use super::report::{Pause, Report};
 use super::screen::Screen;
@@ -22,7 +21,7 @@ const KILLED_AFTER: Duration = Duration::from_secs(1);
 /// the others wait for the takeover and not for the PBX.
 const LOAD: LoadMix = LoadMix { asking: 100, working: 10, pause_ms: 50, round: 0 };
 
-pub(super) async fn run(site: &mut Site, fault: DrillFault, out: &mut Screen<'_>) -> io::Result<Report> {
+pub(super) async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Result<Report> {
     let (node, users_hit) = gather_users(site).await?;
     let calls_before = calls(site).await?;
     let traffic_before = site.users.status().await?.wire;
@@ -34,12 +33,12 @@ pub(super) async fn run(site: &mut Site, fault: DrillFault, out: &mut Screen<'_>
         "\nDrill: {} node {node} (pid {}),\nwhich serves {users_hit} users, while {} users ask all the time and {} place, answer,\n\
          hold and end calls ...",
         match fault {
-            Node(Fault::Kill) => "kill -9 of",
-            Node(Fault::Freeze) => "SIGSTOP of",
-            Node(Fault::RestartBoth) => "kill -9 of the other and of",
-            Node(Fault::Switchover) => "a planned switchover away from",
-            Node(Fault::Links) => "the phone system forgets all links and monitors of",
-            StopServer => "one of the phone system's two servers stops, and closes the link of",
+            Fault::Kill => "kill -9 of",
+            Fault::Freeze => "SIGSTOP of",
+            Fault::RestartBoth => "kill -9 of the other and of",
+            Fault::Switchover => "a planned switchover away from",
+            Fault::Links => "the phone system forgets all links and monitors of",
+            Fault::StopServer => "one of the phone system's two servers stops, and closes the link of",
         },
         site.pid(node),
         mix.asking,
@@ -52,17 +51,17 @@ pub(super) async fn run(site: &mut Site, fault: DrillFault, out: &mut Screen<'_>
     let mut output = Vec::new();
     let hit = Instant::now();
     match fault {
-        Node(Fault::Kill) => site.pair.crash(node)?,
-        Node(Fault::Freeze) => site.pair.signal(node, "STOP")?,
-        Node(Fault::RestartBoth) => {
+        Fault::Kill => site.pair.crash(node)?,
+        Fault::Freeze => site.pair.signal(node, "STOP")?,
+        Fault::RestartBoth => {
             site.pair.crash(3 - node)?;
             site.pair.crash(node)?;
             site.pair.restart_the_ended()?;
         }
-        Node(Fault::Switchover) => site.pair.ctl(node, "switchover").await?,
-        Node(Fault::Links) => site.pbx_control.restart().await?,
+        Fault::Switchover => site.pair.ctl(node, "switchover").await?,
+        Fault::Links => site.pbx_control.restart().await?,
         // It stays down, so every check below needs the other server.
-        StopServer => {
+        Fault::StopServer => {
             for request in stop_server(site.servers[0]) {
                 if !site.pbx_control.ask(&request).await?.is_ok() {
                     return Err(io::Error::other("the phone system does not stop its server"));
@@ -70,9 +69,9 @@ pub(super) async fn run(site: &mut Site, fault: DrillFault, out: &mut Screen<'_>
             }
         }
     }
-    let exited_ms = (fault == Node(Fault::Kill)).then(|| hit.elapsed().as_millis());
+    let exited_ms = (fault == Fault::Kill).then(|| hit.elapsed().as_millis());
     let mut records_moved = None;
-    let is_taken_over = matches!(fault, Node(Fault::Kill | Fault::Freeze));
+    let is_taken_over = matches!(fault, Fault::Kill | Fault::Freeze);
     while is_taken_over && records_moved.is_none() && hit.elapsed() < WATCHED - KILLED_AFTER {
         log.read_to_end(&mut output)?;
         if String::from_utf8_lossy(&output).contains("a node was fenced") {
@@ -81,11 +80,11 @@ pub(super) async fn run(site: &mut Site, fault: DrillFault, out: &mut Screen<'_>
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     let mut back = None;
-    if fault == Node(Fault::RestartBoth) && site.until_both_serve().await.is_ok() {
+    if fault == Fault::RestartBoth && site.until_both_serve().await.is_ok() {
         back = Some(hit.elapsed());
     }
     tokio::time::sleep(WATCHED.saturating_sub(started_at.elapsed())).await;
-    if fault == Node(Fault::Freeze) {
+    if fault == Fault::Freeze {
         // While the users still work: whatever the node sends now counts against it.
         let continued = Instant::now();
         site.pair.signal(node, "CONT")?;
@@ -124,7 +123,7 @@ pub(super) async fn run(site: &mut Site, fault: DrillFault, out: &mut Screen<'_>
         blind_time: (!blind_times.is_empty()).then(|| Pause::of(blind_times)),
         exited_ms,
         records_moved_ms: records_moved.map(|took| took.as_millis()),
-        monitors_back_ms: (fault == Node(Fault::Links)).then(|| monitors_back_ms(&history)).flatten(),
+        monitors_back_ms: (fault == Fault::Links).then(|| monitors_back_ms(&history)).flatten(),
         all_answered_ms: roll_call.answered_ms,
         node_back_ms: back.map(|took| took.as_millis()),
         breaches,

@@ -114,15 +114,9 @@ pub enum Fault {
     Switchover,
     /// Calls continue, but the phone system loses its links and monitors.
     Links,
-}
-
-/// Every fault of a drill. [`Fault`] is frozen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-enum DrillFault {
+    /// Chosen by `--stop-server`.
+    #[value(skip)]
     StopServer,
-    #[serde(untagged)]
-    Node(Fault),
 }
 
 impl Up {
@@ -181,7 +175,7 @@ impl Up {
         }
         let mut site = Site::start(self, screen).await?;
         let (holds, found) = if self.drill {
-            let fault = if self.stop_server { DrillFault::StopServer } else { DrillFault::Node(self.fault) };
+            let fault = if self.stop_server { Fault::StopServer } else { self.fault };
             let report = drill::run(&mut site, fault, screen).await?;
             writeln!(screen, "{report}")?;
             (report.holds(), serde_json::to_string_pretty(&report)?)

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::DrillFault;
+use super::Fault;
 use super::commands::Commands;
 
 /// Limit of violations that are printed.
@@ -20,7 +20,7 @@ const LEGEND: &str = "  re-INVITE    a client had to repair its session
 
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    pub(super) fault: DrillFault,
+    pub(super) fault: Fault,
     pub users: usize,
     /// Users of the node that had the fault.
     pub users_hit: u64,
@@ -143,11 +143,10 @@ impl fmt::Display for Report {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::up::Fault;
 
     fn good() -> Report {
         Report {
-            fault: DrillFault::Node(Fault::Kill),
+            fault: Fault::Kill,
             users: 200,
             users_hit: 200,
             users_kept: 200,
