@@ -28,16 +28,6 @@ impl FromRef<Arc<AdminState>> for PageFiles {
     }
 }
 
-/// Released names of files, each with its present name.
-pub const ALIASES: [(&str, &str); 6] = [
-    ("recent_dialogs_mobile.css", "parts.css"),
-    ("told.js", "recent.js"),
-    ("words.js", "labels.js"),
-    ("happened.js", "history_row.js"),
-    ("order.js", "sort.js"),
-    ("USER_GUIDE.md", "PHONE_GUIDE.md"),
-];
-
 /// No external and no inline content, no conversion of text to markup (Trusted Types), and no embedding in
 /// frames.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -143,27 +133,14 @@ pub(super) async fn return_to_phone_page(form: Body) -> Response {
     ),
 )]
 pub async fn part(State(files): State<PageFiles>, Path(name): Path<String>) -> Response {
-    let name = ALIASES.iter().find(|(previous, _)| *previous == name).map_or(name.as_str(), |(_, present)| present);
     if name.ends_with(".html") {
         return no_such_part();
     }
-    served(files, &moved_guide(files, name).unwrap_or_else(|| name.to_owned()))
+    served(files, &name)
 }
 
 fn no_such_part() -> Response {
     (StatusCode::NOT_FOUND, "the page has no such part\n").into_response()
-}
-
-/// The present name of a released guide such as `PHONES.md`.
-fn moved_guide(PageFiles(file): PageFiles, name: &str) -> Option<String> {
-    let guide = name.strip_suffix(".md")?;
-    let (_, moved) = file("help_moved.txt")?;
-    let (_, page) = str::from_utf8(&moved)
-        .ok()?
-        .lines()
-        .filter_map(|line| line.split_once(' '))
-        .find(|(released, _)| *released == guide)?;
-    Some(page.trim_start_matches("docs/").replace('/', "."))
 }
 
 fn served(PageFiles(file): PageFiles, name: &str) -> Response {

@@ -11,11 +11,6 @@ FAULTS_OF_HELP = r"""
       ["help", "dom", "setting_labels", "link_address"].map((name) => import(`/page/${name}.js`)));
     const [faults, places] = [[], []];
     const links = [...Object.values(SECTIONS), ...Object.values(KINDS)].map(({ guide }) => help_address(guide));
-    for (const line of (await (await fetch("/page/help_moved.txt")).text()).trim().split("\n")) {
-      const [released, place] = line.split(" ");
-      links.push(help_address(place));
-      if (!released.includes("/") && !(await fetch(`/page/${released}.md`)).ok) faults.push(released);
-    }
     for (const { hash } of document.querySelectorAll("#help-guides a")) {
       const page = document.createElement("div");
       page.append(...(await draw(hash.replace("#help/", hash.endsWith("CHANGELOG") ? "" : "docs/") + ".md")));
@@ -147,12 +142,10 @@ def phone_book_is_searched_as_one_types(site: Company, page: Page) -> None:
 def help_shows_every_guide_and_route(site: Company, page: Page) -> None:
     site.open("api")
     page.shows("#api-routes", "/api/v1/drain")
-    # These addresses are released: headings that have moved, one that has not, and a whole guide.
     for address, title, is_scrolled in [
-        ("PHONES/1-create-the-manager-user", "Asterisk", True),
-        ("RUNBOOK/lyncpinnoquorum", "Runbook", True),
-        ("features/crm#in-a-file", "Install by files", True),
-        ("INSTALL/", "Install a pair", False),
+        ("operate/runbook#lyncpinnoquorum", "Runbook", True),
+        ("install/by-files", "Install by files", False),
+        ("no/such-page", "Contents", False),
     ]:
         page.go(f"help/{address}")
         page.shows("#help-guides [aria-current]", title)

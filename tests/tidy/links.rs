@@ -110,7 +110,7 @@ fn the_table_of_contents_lists_every_page() {
     fail_if_any("pages that docs/README.md does not list", &missing);
 }
 
-/// Messages, comments, units, alert rules and `help_moved.txt` name a place as `docs/operate/backup.md#restore`.
+/// Messages, comments, units and alert rules name a place as `docs/operate/backup.md#restore`.
 #[test]
 fn every_page_that_the_sources_name_exists() {
     let files = files();
@@ -128,9 +128,7 @@ fn every_page_that_the_sources_name_exists() {
                 // The guides were named in capitals before the manual had its folder.
                 None => {
                     let name = format!("{}.md", before.rsplit('/').next().unwrap());
-                    name.starts_with(char::is_uppercase)
-                        && file != "src/admin/page.rs"
-                        && !files.iter().any(|other| Path::new(other).ends_with(&name))
+                    name.starts_with(char::is_uppercase) && !files.iter().any(|other| Path::new(other).ends_with(&name))
                 }
             };
             if is_wrong {

@@ -23,30 +23,6 @@ const LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug", "trace"];
 /// Longest filter accepted.
 const FILTER_BYTES_MAX: usize = 1_024;
 
-/// Modules of released versions that have moved, each with its present place. Their names are log targets.
-const MOVED: [(&str, &str); 20] = [
-    ("admin::auth::phone_holders", "accounts::phone_holders"),
-    ("admin::routes::phone", "phone_page::routes"),
-    ("admin::routes::sign_in", "accounts::routes::sign_in"),
-    ("admin::server::join", "setup::join_listener"),
-    ("admin::server::phone", "phone_page::server"),
-    ("directory::active_directory", "users::active_directory"),
-    ("directory", "users::files"),
-    ("gateway::active_directory", "users::active_directory::poll"),
-    ("gateway::backend::backup", "backup"),
-    ("gateway::backend::renewal", "setup::renewal"),
-    ("gateway::backend::settings", "settings"),
-    ("gateway::children", "users::feature"),
-    ("gateway::contacts", "users::contacts_poll"),
-    ("gateway::domain_", "accounts::domain_"),
-    ("gateway::mail", "mail"),
-    ("gateway::phones", "phone_page"),
-    ("gateway::presence", "presence::feature"),
-    ("gateway::teams", "teams"),
-    ("gateway::webhooks", "webhooks"),
-    ("pair_address::keeper", "pair_address::address_agent"),
-];
-
 /// The crate of each module that logs. A filter names the module as `lyncpin::actor`, but its log target is
 /// `lyncpin_node::actor`. A module with the name of its crate is that crate's root.
 const CRATES: [(&str, &str); 9] = [
@@ -224,20 +200,28 @@ fn parsed(filter: &str) -> Result<EnvFilter, BadFilter> {
         _ => "off",
     };
     let raft = if filter.contains("openraft") { String::new() } else { format!(",openraft={openraft}") };
-    // First, so that a piece with the present name overrides them.
-    let moved: String = pieces.iter().flat_map(|piece| at_present_places(piece)).map(|piece| piece + ",").collect();
-    EnvFilter::builder().parse(format!("{moved}{}{raft},{AUDIT}=info", pieces.join(","))).map_err(|_| BadFilter)
+    // First, so that a piece with the name of a crate overrides them.
+    let targets: String = pieces.iter().flat_map(|piece| in_crates(piece)).map(|piece| piece + ",").collect();
+    EnvFilter::builder().parse(format!("{targets}{}{raft},{AUDIT}=info", pieces.join(","))).map_err(|_| BadFilter)
 }
 
-/// Further pieces for the lines that a piece such as `lyncpin::gateway=debug` selected in a released version.
-fn at_present_places(piece: &str) -> Vec<String> {
+/// The pieces with the log targets that a piece such as `lyncpin::actor=debug` means. A filter selects each target that
+/// begins with its path.
+fn in_crates(piece: &str) -> Vec<String> {
     let Some((path, level)) = piece.strip_prefix("lyncpin::").and_then(|rest| rest.split_once('=')) else {
         return Vec::new();
     };
-    let mut paths = renamed(path, MOVED.map(|(released, present)| (released, present.to_owned())));
-    paths.push(path.to_owned());
-    let targets = paths.iter().flat_map(|path| renamed(path, targets_of_modules()));
-    targets.map(|target| format!("{target}={level}")).collect()
+    let mut selected = Vec::new();
+    for (module, target) in targets_of_modules() {
+        if let Some(inside) = path.strip_prefix(module) {
+            selected.push(format!("{target}{inside}={level}"));
+            break;
+        }
+        if module.starts_with(path) {
+            selected.push(format!("{target}={level}"));
+        }
+    }
+    selected
 }
 
 fn targets_of_modules() -> impl Iterator<Item = (&'static str, String)> {
@@ -246,21 +230,6 @@ fn targets_of_modules() -> impl Iterator<Item = (&'static str, String)> {
             move |module| if module == name { format!("lyncpin_{name}") } else { format!("lyncpin_{name}::{module}") };
         modules.split(' ').map(move |module| (module, target(module)))
     })
-}
-
-/// The new names of all that `path` selects. A filter selects each target that begins with its path.
-fn renamed(path: &str, names: impl IntoIterator<Item = (&'static str, String)>) -> Vec<String> {
-    let mut selected = Vec::new();
-    for (old, new) in names {
-        if let Some(inside) = path.strip_prefix(old) {
-            selected.push(format!("{new}{inside}"));
-            break;
-        }
-        if old.starts_with(path) {
-            selected.push(new);
-        }
-    }
-    selected
 }
 
 #[cfg(test)]
@@ -285,19 +254,13 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_of_a_released_version_selects_the_modules_that_have_moved() {
-        assert_eq!(at_present_places("lyncpin::gateway::phones::home=debug"), ["lyncpin_site::phone_page::home=debug"]);
-        assert_eq!(
-            at_present_places("lyncpin::directory=off"),
-            ["lyncpin_users::active_directory=off", "lyncpin_users::files=off"]
-        );
-        assert!(at_present_places("lyncpin::gateway=trace").contains(&"lyncpin_integrations::teams=trace".to_owned()));
-        assert_eq!(at_present_places("lyncpin::actor[flow]=debug"), ["lyncpin_node::actor[flow]=debug"]);
-        assert_eq!(at_present_places("lyncpin::cti::icws=debug"), ["lyncpin_cti::icws=debug"]);
+    fn a_filter_names_a_module_without_its_crate() {
+        assert_eq!(in_crates("lyncpin::actor[flow]=debug"), ["lyncpin_node::actor[flow]=debug"]);
+        assert_eq!(in_crates("lyncpin::cti::icws=debug"), ["lyncpin_cti::icws=debug"]);
     }
 
     #[test]
-    fn a_released_filter_selects_the_lines_of_another_crate() {
+    fn a_filter_selects_the_lines_of_another_crate() {
         for (filter, is_written) in [("off,lyncpin::logging=info", true), ("lyncpin=info,lyncpin::logging=off", false)]
         {
             let written = Written::default();

@@ -38,20 +38,10 @@ function resolve(page, target) {
 }
 
 /**
- * The place that an address names, as `docs/operate/backup.md#restore`. Released addresses look like `PHONES/numbers`.
- * @param {string} rest
+ * The file of the page that an address names.
+ * @param {string} name as `operate/backup`
  */
-async function place_of(rest) {
-  const [name, anchor = ""] = rest.split("#");
-  if (name === "CHANGELOG") return `CHANGELOG.md#${anchor}`;
-  const lines = (await fetch_text("/page/help_moved.txt")).split("\n").map((line) => line.split(" "));
-  const moved = new Map(lines.map(([released, present]) => [released, present]));
-  if (!/^[A-Z]/.test(name) || name === "README") {
-    return moved.get(`${name}/${anchor}`) ?? `docs/${name}.md#${anchor}`;
-  }
-  const [guide, heading = ""] = name.split("/");
-  return moved.get(`${guide}/${heading}`) ?? `${moved.get(guide) ?? CONTENTS}#${heading}`;
-}
+const page_of = (name) => (name === "CHANGELOG" ? "CHANGELOG.md" : `docs/${name}.md`);
 
 /**
  * The blocks of a page.
@@ -75,8 +65,7 @@ async function read_pages() {
   const [_contents, ...links] = (await menu()).filter((entry) => entry instanceof HTMLAnchorElement);
   return Promise.all(
     links.map(async ({ hash, textContent }) => {
-      const name = hash.replace("#help/", "");
-      const blocks = await draw(name === "CHANGELOG" ? "CHANGELOG.md" : `docs/${name}.md`);
+      const blocks = await draw(page_of(hash.replace("#help/", "")));
       return { address: hash, title: textContent, blocks };
     }),
   );
@@ -90,7 +79,8 @@ async function open_page(rest) {
   const guides = by("help-guides");
   try {
     if (!guides.children.length) fill(guides, await menu());
-    const [wanted, anchor = ""] = (await place_of(rest)).split("#");
+    const [name, anchor = ""] = rest.split("#");
+    const wanted = page_of(name);
     const page = [...guides.querySelectorAll("a")].some((link) => link.hash === help_address(wanted))
       ? wanted
       : CONTENTS;

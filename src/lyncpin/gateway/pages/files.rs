@@ -50,7 +50,6 @@ fn add_file(path: PathBuf, name: String, files: &mut Vec<File>) {
         Some("md") => "text/markdown; charset=utf-8",
         Some("png") => "image/png",
         Some("svg") => "image/svg+xml",
-        Some("txt") => "text/plain; charset=utf-8",
         Some("webmanifest") => "application/manifest+json",
         _ => return,
     };

@@ -25,7 +25,7 @@ pub(super) fn file(name: &str) -> Option<PageFile> {
 #[cfg(test)]
 mod tests {
     use axum::extract::{Path, State};
-    use lyncpin_admin::page::{ALIASES, PageFiles, part};
+    use lyncpin_admin::page::{PageFiles, part};
 
     use super::*;
 
@@ -67,10 +67,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn released_names_of_files_are_still_served() {
-        for (name, _) in ALIASES {
-            assert_eq!(part(State(PageFiles(file)), Path(name.to_owned())).await.status(), 200, "{name}");
-        }
+    async fn only_the_parts_of_the_pages_are_served() {
+        assert_eq!(part(State(PageFiles(file)), Path("help.js".to_owned())).await.status(), 200);
         for name in ["other.js", "../../Cargo.toml", "jsconfig.json", "index.html"] {
             assert_eq!(part(State(PageFiles(file)), Path(name.to_owned())).await.status(), 404, "{name}");
         }
