@@ -47,9 +47,8 @@ pub use self::backend::phone::{PeopleChanges, PhoneBackend, PhoneChange, TokensC
 pub use self::backend::phone_error::PhoneError;
 pub use self::backend::phone_order::{DialKey, NodeTime, OrderError, PhoneAction, PhoneOrder};
 pub use self::backend::refusal::{Failure, Refusal};
-pub use self::backend::restore::BackupParts;
 pub use self::backend::{
-    AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource,
+    AdminCommand, Author, Backend, BackupParts, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource,
 };
 pub use self::events::event::{Event, NodeEvent};
 pub use self::http::OPERATOR_HEADER;

@@ -20,7 +20,7 @@ use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::time::{Instant, sleep};
 
 use super::machine::pool::Delayed;
-use crate::pool::{Control, PoolEvent, PoolRequest, connect_among};
+use crate::pool::{Control, PoolEvent, PoolRequest, connect};
 use crate::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run_until};
 
 /// Pause before a pool's certificate is loaded again.
@@ -270,7 +270,7 @@ async fn serve(
     let options = ConnectOptions { keepalive_s: PROBE_AFTER_S, ..ConnectOptions::default() };
     let connector = Connector::new(options, engine).behind(gate);
     tokio::select! {
-        () = connect_among(&config.presence.pools, &pool, connector, &control, requests, events) => {}
+        () = connect(&config.presence.pools, &pool, connector, &control, requests, events) => {}
         () = renewing => {}
     }
 }

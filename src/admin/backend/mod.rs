@@ -9,12 +9,14 @@ pub mod phone;
 pub mod phone_error;
 pub mod phone_order;
 pub mod refusal;
-pub(super) mod restore;
 
 use std::any::{Any, TypeId};
+use std::io;
 use std::sync::Arc;
 
+use axum::body::Bytes;
 use futures_util::future::BoxFuture;
+use futures_util::stream::BoxStream;
 use lyncpin_node::history::{Entry, Query, Span};
 use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::store::Watch;
@@ -30,7 +32,6 @@ use self::domain_check::DomainCheck;
 use self::not_ready::NotReady;
 use self::phone::PhoneBackend;
 use self::refusal::Refusal;
-use self::restore::{BackupParts, restore_whole};
 use super::view::backup::RestoredView;
 use super::view::figures::Figures;
 use super::view::history::{HistoryFiguresView, HistoryView};
@@ -56,8 +57,6 @@ pub enum AdminCommand {
     RemoveVoter { id: u64 },
     /// Enable the newest features that all nodes support.
     RaiseFeatureLevel,
-    /// Restores a backup like [`Backend::restore`], from a file in one piece.
-    Restore { bytes: Vec<u8> },
     /// Enter a user, or change one. `expected` is the version that the administrator saw; 0: the user is new.
     SaveUser { user: Box<ListedUser>, expected: u64 },
     /// Remove a user that was entered.
@@ -77,7 +76,6 @@ impl AdminCommand {
             Self::AddVoter { .. } => "add_voter",
             Self::RemoveVoter { .. } => "remove_voter",
             Self::RaiseFeatureLevel => "raise_feature_level",
-            Self::Restore { .. } => "restore",
             Self::SaveUser { .. } => "save_user",
             Self::RemoveUser { .. } => "remove_user",
             Self::ImportUsers { .. } => "import_users",
@@ -149,6 +147,9 @@ pub enum NotDone {
     Failed(String),
 }
 
+/// A backup file as it arrives.
+pub type BackupParts = BoxStream<'static, io::Result<Bytes>>;
+
 /// Problems with the files of the admin API.
 pub type TroubleSource = Arc<dyn Fn() -> Vec<TroubleView> + Send + Sync>;
 
@@ -159,17 +160,8 @@ pub trait Backend: Send + Sync + 'static {
     /// The admin API uses this backend from now on. Its own problems are reported with the node's.
     fn set_admin_troubles(&self, _troubles: TroubleSource) {}
 
-    /// Whether the node can serve users. Checks every part that a user's request needs. Err: every reason why
-    /// not.
-    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>>;
-
-    /// The reasons of [`Backend::readiness`] as values, for a caller that acts on them.
-    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
-        Box::pin(async {
-            let texts = self.readiness().await.err().unwrap_or_default();
-            texts.into_iter().map(|text| NotReady::Other { text }).collect()
-        })
-    }
+    /// Every reason why the node cannot serve users. Checks every part that a user's request needs.
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>>;
 
     /// `None`: the node runs alone, or has no contact with the others yet.
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>>;
@@ -332,8 +324,8 @@ pub trait Backend: Send + Sync + 'static {
 
     /// Adds what a backup has and this site lacks. `also_removed`: including accounts and users that were removed
     /// after the backup.
-    fn restore(&self, file: BackupParts, _also_removed: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
-        Box::pin(restore_whole(self, file))
+    fn restore(&self, _file: BackupParts, _also_removed: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
+        Box::pin(async { Err(Refusal::TakesNoBackup.into()) })
     }
 
     /// Traces the messages of one user until the result is dropped. Reads every record, like `sessions`.

@@ -30,19 +30,12 @@ pub enum NotReady {
     NoCertificate,
     #[error("a session thread does not answer")]
     SilentThread,
-    /// From a backend that implements only [`Backend::readiness`](super::Backend::readiness).
-    #[error("{text}")]
-    Other { text: String },
 }
 
 impl NotReady {
-    /// The released form, in which the reasons reach a client or another node.
+    /// The form in which the reasons reach a client or another node.
     pub fn texts(reasons: &[Self]) -> Vec<String> {
         reasons.iter().map(Self::to_string).collect()
-    }
-
-    pub fn readiness(reasons: &[Self]) -> Result<(), Vec<String>> {
-        if reasons.is_empty() { Ok(()) } else { Err(Self::texts(reasons)) }
     }
 }
 

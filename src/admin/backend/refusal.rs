@@ -44,8 +44,6 @@ pub enum Refusal {
     UnknownUser { who: String },
     #[error("{} does not answer, and may be of an older version", names.join(", "))]
     SilentVoters { names: Vec<String> },
-    #[error("a witness owns no records; send the backup to a node")]
-    WitnessOwnsNoRecords,
     #[error("a witness serves no users")]
     WitnessServesNoUsers,
     #[error("a witness has no list of users; send the request to a node")]
@@ -69,7 +67,7 @@ pub enum Failure {
     VoterCertificates(io::Error),
 }
 
-/// The text of a [`NotDone`] is only shown. It is the released form, in which a reason reaches a client or another node.
+/// The text of a [`NotDone`] is only shown. It is the form in which a reason reaches a client or another node.
 impl NotDone {
     pub fn refused(reason: impl Error) -> Self {
         Self::Refused(reason.to_string())

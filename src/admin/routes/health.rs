@@ -83,7 +83,7 @@ async fn metrics(State(state): Shared) -> Response {
         counters: state.backend().counters(),
         backend: Some(state.backend()),
         figures,
-        is_ready: state.backend().readiness().await.is_ok(),
+        is_ready: state.backend().not_ready().await.is_empty(),
     };
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], scrape.text(state.api.metrics())).into_response()
 }

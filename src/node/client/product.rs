@@ -62,12 +62,6 @@ impl Product {
         }
     }
 
-    /// Whether the product repairs a broken route set inside the dialog (MS-SIPRE 3.7.5).
-    #[deprecated(note = "the client does not repair routes")]
-    pub fn repairs_route(self) -> bool {
-        matches!(self, Self::Lync2010 | Self::Lync2013 | Self::Sfb2015)
-    }
-
     /// The Contact value: a GRUU since OCS 2007, an address behind `maddr` before.
     pub fn contact(self, user: &str, epid: &str, client_host: &str) -> String {
         match self {

@@ -18,7 +18,7 @@ pub(crate) struct Progress {
 
 /// Clones share one state.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Control {
+pub struct Control {
     /// By the pool's name.
     progress: Arc<Mutex<BTreeMap<String, Progress>>>,
     retries: watch::Sender<()>,

@@ -23,7 +23,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use tracing::{error, info, warn};
 
 use self::connection::{Connection, Ended};
-pub(crate) use self::control::Control;
+pub use self::control::Control;
 use self::control::Progress;
 use self::discovery::Discovery;
 use self::trust::Trust;
@@ -39,18 +39,8 @@ const WARN_EVERY: Duration = Duration::from_secs(300);
 type Connecting = Pin<Box<dyn Future<Output = io::Result<Stream>> + Send>>;
 
 /// Serves a pool until the requests end or the events have no receiver. Then only the connections are closed:
-/// registrations and published values stay for the node that takes over.
+/// registrations and published values stay for the node that takes over. `all`: the configured pools.
 pub async fn connect(
-    pool: &PresencePool,
-    connector: Connector,
-    requests: mpsc::Receiver<PoolRequest>,
-    events: mpsc::Sender<PoolEvent>,
-) {
-    connect_among(&[], pool, connector, &Control::default(), requests, events).await;
-}
-
-/// [`connect`], for one of `all` configured pools.
-pub(crate) async fn connect_among(
     all: &[PresencePool],
     pool: &PresencePool,
     connector: Connector,

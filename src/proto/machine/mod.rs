@@ -37,7 +37,6 @@ pub mod personal_phone;
 pub mod phone_book;
 pub mod profile;
 pub mod reconcile;
-pub mod recovery;
 pub mod refusal;
 pub mod restore;
 pub mod routing;

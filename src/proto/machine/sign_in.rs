@@ -25,21 +25,9 @@ pub enum SignIn {
     Refused { response: Message, refusal: Option<Refusal>, user: String },
 }
 
-/// Decides on a sign-in like [`sign_in_as_chosen`], for users who have chosen no phone.
-pub fn sign_in(
-    cx: Context<'_>,
-    id: SessionId,
-    flow: FlowId,
-    invite: &Message,
-    open: &OpenRequest,
-    link_of: impl FnOnce(Option<&str>) -> Option<String>,
-) -> SignIn {
-    sign_in_as_chosen(cx, id, flow, invite, open, |_| None, link_of)
-}
-
 /// Decides on an INVITE without a To tag. `id` is new and random. `choice_of` returns the phone that a user has chosen,
 /// and `link_of` a link to the user's phone system.
-pub fn sign_in_as_chosen(
+pub fn sign_in(
     cx: Context<'_>,
     id: SessionId,
     flow: FlowId,

@@ -7,7 +7,6 @@ use std::time::{Duration, Instant, SystemTime};
 
 use arc_swap::ArcSwap;
 use lyncpin_node::memory_limit::Room;
-use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::{Config, LastGood, Lines, Problem};
 use lyncpin_proto::machine::directory::Directory;
 use parking_lot::Mutex;
@@ -289,25 +288,6 @@ impl DirectoryWatch {
             }
         }
     }
-
-    /// Checks the file every `[users] reload_s` until dropped. Returns at once if there is no file or
-    /// `reload_s` is 0.
-    pub async fn run(self: Arc<Self>) {
-        let reload_s = self.config.users.reload_s;
-        if reload_s == 0 || self.config.users.file.is_none() {
-            return;
-        }
-        let mut ticks = tokio::time::interval(Duration::from_secs(reload_s.into()));
-        ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-        loop {
-            ticks.tick().await;
-            let watch = self.clone();
-            // A panic while reading must not stop these checks. The old user list stays in use.
-            if let Ok(reload) = spawn_blocking(move || watch.look()).await {
-                record(&reload);
-            }
-        }
-    }
 }
 
 fn read_copy(copies: &LastGood) -> Option<FileUsers> {
@@ -316,27 +296,6 @@ fn read_copy(copies: &LastGood) -> Option<FileUsers> {
 
 fn skipped_rows(warnings: &[Problem]) -> Option<Problem> {
     warnings.iter().find(|warning| warning.rule == ROWS_SKIPPED).cloned()
-}
-
-/// Log lines name places and rules, never the telephone numbers found there.
-fn record(reload: &Reload) {
-    match reload {
-        Reload::Unchanged | Reload::Settling => {}
-        Reload::Loaded { users, warnings } => {
-            tracing::info!(users, warnings = warnings.len(), "users file reloaded");
-        }
-        Reload::Kept { problems } => {
-            let first = problems.first();
-            tracing::error!(
-                problems = problems.len(),
-                file = first.and_then(|problem| problem.file.as_deref()),
-                line = first.and_then(|problem| problem.line),
-                key = first.map(|problem| problem.key.as_str()),
-                rule = first.map(|problem| problem.rule),
-                "the users file is broken and the user list stays as it was: run check-config and fix the file"
-            );
-        }
-    }
 }
 
 #[cfg(test)]
@@ -433,26 +392,10 @@ mod tests {
         assert_eq!(rig.watch.look(), Reload::Unchanged);
     }
 
-    #[tokio::test]
-    async fn the_watch_polls_the_file() {
-        let mut rig = Rig::new();
-        rig.watch.config.users.reload_s = 1;
-        rig.write(TWO);
-        let watch = Arc::new(rig.watch);
-        tokio::time::pause();
-        let running = tokio::spawn(watch.clone().run());
-        while watch.current().len() != 2 {
-            tokio::time::advance(Duration::from_secs(1)).await;
-            tokio::task::yield_now().await;
-        }
-        running.abort();
-    }
-
-    #[tokio::test]
-    async fn without_a_file_there_is_nothing_to_watch() {
+    #[test]
+    fn without_a_file_there_is_nothing_to_watch() {
         let (watch, _) = DirectoryWatch::open(&Config::embedded(), &Lines::default()).expect("good");
-        assert_eq!(watch.current().len(), 20);
-        Arc::new(watch).run().await;
+        assert_eq!((watch.current().len(), watch.look()), (20, Reload::Unchanged));
     }
 
     /// A file with a fault must not stop a node from starting if it has served before.

@@ -43,7 +43,7 @@ fn signed_in() -> Session {
     let cx = Context { rules: &RULES, now: BEGAN };
     let invite = sample(INVITE);
     let open = OpenRequest::of(FLOW, &invite).expect("a good INVITE");
-    match sign_in(cx, SessionId::new("gw1-5f7a2c19"), FLOW, &invite, &open, |_| Some("cm1".to_owned())) {
+    match sign_in(cx, SessionId::new("gw1-5f7a2c19"), FLOW, &invite, &open, |_| None, |_| Some("cm1".to_owned())) {
         SignIn::Welcome { session, .. } => *session,
         SignIn::Refused { response, .. } => panic!("{response:?}"),
     }

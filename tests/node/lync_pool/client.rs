@@ -6,7 +6,7 @@ use std::time::Duration;
 use lyncpin_lab::pool::{PoolLab, PoolOptions};
 use lyncpin_node::transport::{ConnectOptions, Connector};
 use lyncpin_presence::machine::LyncPresence;
-use lyncpin_presence::pool::{PoolEvent, PoolMemory, PoolRequest, connect};
+use lyncpin_presence::pool::{Control, PoolEvent, PoolMemory, PoolRequest, connect};
 use lyncpin_proto::config::PresencePool;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -58,7 +58,10 @@ impl Client {
     pub fn with(settings: PresencePool, connector: Connector) -> Self {
         let (requests, receiver) = mpsc::channel(16);
         let (sender, events) = mpsc::channel(16);
-        let task = tokio::spawn(async move { connect(&settings, connector, receiver, sender).await });
+        let task =
+            tokio::spawn(
+                async move { connect(&[], &settings, connector, &Control::default(), receiver, sender).await },
+            );
         Self { requests, events, memory: PoolMemory::default(), task }
     }
 

@@ -9,8 +9,8 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::{
-    AdminCommand, AdminServer, Backend, CallView, ClusterView, Done, LinkView, NodeView, NotDone, RefusalView,
-    ServiceView, SessionColumn, SessionView, TakeoverView,
+    AdminCommand, AdminServer, Backend, CallView, ClusterView, Done, LinkView, NodeView, NotDone, NotReady,
+    RefusalView, ServiceView, SessionColumn, SessionView, TakeoverView,
 };
 use lyncpin_node::store::{Change, Claims, Command, FencedStore, Incarnation, MemoryStore, Reply, Watch};
 use lyncpin_proto::config::Admin;
@@ -51,8 +51,8 @@ impl Backend for Set {
     fn node(&self) -> NodeView {
         self.state().node
     }
-    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
-        Box::pin(async { Ok(()) })
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
+        Box::pin(async { Vec::new() })
     }
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
         Box::pin(async { None })

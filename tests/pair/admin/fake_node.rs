@@ -12,8 +12,8 @@ use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
     Account, AccountStore, AdminCommand, AdminServer, Author, Availability, Backend, ClusterView, DirectoryColumn,
     DirectoryEntryView, Done, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
-    NodePointsView, NodeView, NotDone, PhoneBackend, PhoneState, RefusalView, Role, SessionColumn, SessionView,
-    ShownPresenceView, UserColumn, UserSourceView,
+    NodePointsView, NodeView, NotDone, NotReady, PhoneBackend, PhoneState, RefusalView, Role, SessionColumn,
+    SessionView, ShownPresenceView, UserColumn, UserSourceView,
 };
 use lyncpin_node::history::{Point, Query, Span};
 use lyncpin_node::store::{FencedStore, MemoryStore, Records};
@@ -99,8 +99,8 @@ impl Backend for FakeBackend {
     fn node(&self) -> NodeView {
         self.part::<ClusterView>("cluster").nodes.remove(0).says.expect("its own words")
     }
-    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
-        Box::pin(async { Ok(()) })
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
+        Box::pin(async { Vec::new() })
     }
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
         Box::pin(async { Some(self.part("cluster")) })

@@ -30,8 +30,8 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::{
-    AdminCommand, AdminServer, Backend, ClusterView, Done, LinkView, NodeView, NotDone, RefusalView, SessionColumn,
-    SessionView, hash_of,
+    AdminCommand, AdminServer, Backend, ClusterView, Done, LinkView, NodeView, NotDone, NotReady, RefusalView,
+    SessionColumn, SessionView, hash_of,
 };
 use lyncpin_proto::config::Admin;
 use lyncpin_proto::machine::sort_order::Order;
@@ -73,9 +73,9 @@ impl Backend for Counting {
     fn node(&self) -> NodeView {
         NodeView { name: "node1".into(), version: "9.9.9".into(), ..NodeView::default() }
     }
-    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
         let is_ready = self.executed.load(Ordering::SeqCst) == 0;
-        Box::pin(async move { if is_ready { Ok(()) } else { Err(vec!["it is draining".into()]) } })
+        Box::pin(async move { if is_ready { Vec::new() } else { vec![NotReady::Draining] } })
     }
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
         Box::pin(async { None })

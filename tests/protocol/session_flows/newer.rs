@@ -51,7 +51,7 @@ fn settled(effects: &[Effect], outcome: Outcome) -> Input {
 fn busy(cx: Context<'_>) -> Session {
     let invite = sample("A01-c2g-INVITE-RequestSystemStatus.sip");
     let open = OpenRequest::of(FlowId(1), &invite).unwrap();
-    let signed_in = sign_in(cx, SessionId::new(ID), FlowId(1), &invite, &open, |_| Some("cm1".to_owned()));
+    let signed_in = sign_in(cx, SessionId::new(ID), FlowId(1), &invite, &open, |_| None, |_| Some("cm1".to_owned()));
     let SignIn::Welcome { mut session, .. } = signed_in else { panic!("{signed_in:?}") };
     session.step(cx, request("A04-c2g-ACK.sip"));
     session.step(cx, Input::LinkUp { features: None });

@@ -87,10 +87,11 @@ impl World {
         invite.body = expand("RequestSystemStatus").into();
         let open = OpenRequest::of(FlowId(1), &invite).expect("good");
         let cx = Context { rules: &rules, now };
-        let session = match sign_in(cx, SessionId::new(ID), FlowId(1), &invite, &open, |_| Some("cm1".to_owned())) {
-            SignIn::Welcome { session, .. } => *session,
-            SignIn::Refused { .. } => panic!("alice may sign in"),
-        };
+        let session =
+            match sign_in(cx, SessionId::new(ID), FlowId(1), &invite, &open, |_| None, |_| Some("cm1".to_owned())) {
+                SignIn::Welcome { session, .. } => *session,
+                SignIn::Refused { .. } => panic!("alice may sign in"),
+            };
         Self {
             rules,
             now,

@@ -353,7 +353,7 @@ impl Rig {
         let invite = Message::parse(&invite.to_bytes()).expect("the rig writes good SIP");
         let open = OpenRequest::of(flow, &invite).expect("a good INVITE");
         let cx = Context { rules: &self.rules, now: self.now };
-        match sign_in(cx, SessionId::new(ID), flow, &invite, &open, |_| Some("cm1".to_owned())) {
+        match sign_in(cx, SessionId::new(ID), flow, &invite, &open, |_| None, |_| Some("cm1".to_owned())) {
             SignIn::Welcome { session, effects } => {
                 self.record = serde_json::to_vec(&session).expect("a record is JSON");
                 self.session = Some(*session);

@@ -200,10 +200,6 @@ impl Backend for NodeBackend {
         self.alerts.set_admin_troubles(source);
     }
 
-    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
-        Box::pin(async move { NotReady::readiness(&self.not_ready().await) })
-    }
-
     fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
         Box::pin(async move {
             let mut reasons = self.reasons();
@@ -427,9 +423,6 @@ impl Backend for NodeBackend {
                 }
                 AdminCommand::ImportUsers { users, replaces } => {
                     self.features.people.around(self.features.users.import_users(users, replaces)).await
-                }
-                AdminCommand::Restore { bytes } => {
-                    Ok(self.restore(Box::pin(stream::iter([Ok(bytes.into())])), false).await?.done)
                 }
                 command => cluster_status::execute(self.pair()?, self.node(), command).await,
             }

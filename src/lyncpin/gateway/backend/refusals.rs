@@ -139,10 +139,10 @@ fn is_relevant(entry: &NearestView, refusal: &RefusalView) -> bool {
 
 impl NodeBackend {
     pub(super) fn local_refusals(&self) -> Vec<RefusalView> {
-        self.node.refusals.latest_with_causes().into_iter().map(|refused| self.refusal_view(refused)).collect()
+        self.node.refusals.latest().into_iter().map(|refused| self.refusal_view(refused)).collect()
     }
 
-    fn refusal_view(&self, (refused, cause): (RefusedSignIn, String)) -> RefusalView {
+    fn refusal_view(&self, refused: RefusedSignIn) -> RefusalView {
         let of_page = PageRefusal::named(refused.reason);
         RefusalView {
             at_ms: refused.at.0,
@@ -150,7 +150,7 @@ impl NodeBackend {
             user: refused.user,
             line: refused.line,
             reason: refused.reason.to_owned(),
-            cause: of_page.map_or(cause, |reason| reason.cause().to_owned()),
+            cause: of_page.map_or(refused.cause, |reason| reason.cause().to_owned()),
             remedy: of_page.map_or(hint_of(refused.reason), PageRefusal::remedy).to_owned(),
             client: refused.agent,
             ..RefusalView::default()

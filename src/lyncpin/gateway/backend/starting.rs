@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
-    AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend, RefusalView,
-    ServiceView, SessionColumn, SessionView,
+    AccountStore, AdminCommand, Backend, BackupParts, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend,
+    RefusalView, RestoredView, ServiceView, SessionColumn, SessionView,
 };
 use lyncpin_admin::{Failure, MissingVoters, NotReady};
 use lyncpin_node::store::cluster_node::ClusterNode;
@@ -104,8 +104,8 @@ impl Backend for StartingBackend {
         NodeView { troubles, ..node_view(&self.name, self.started_at, self.pair.get(), Some(service)) }
     }
 
-    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
-        Box::pin(async { Err(vec![self.waits.borrow().to_string()]) })
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
+        Box::pin(async { vec![self.waits.borrow().clone()] })
     }
 
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
@@ -149,6 +149,10 @@ impl Backend for StartingBackend {
     }
 
     fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
+        Box::pin(async { self.not_yet() })
+    }
+
+    fn restore(&self, _: BackupParts, _: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
         Box::pin(async { self.not_yet() })
     }
 

@@ -128,9 +128,9 @@ impl Backend for WitnessBackend {
         self.alerts.set_admin_troubles(source);
     }
 
-    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
         let is_ready = self.pair.may_act() || self.started_at.elapsed() < STARTING;
-        Box::pin(async move { if is_ready { Ok(()) } else { NotReady::readiness(&[NotReady::NoLeader]) } })
+        Box::pin(async move { if is_ready { Vec::new() } else { vec![NotReady::NoLeader] } })
     }
 
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {

@@ -1,7 +1,6 @@
 //! State that all actors of one node share: connections, links, sessions and counts. It changes nothing by itself.
 
 pub mod call_service;
-pub mod dialog_services;
 pub mod far_flows;
 pub mod flows;
 pub mod front_ends;
@@ -33,7 +32,6 @@ use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::rules::Rules;
 
 use self::call_service::{CallService, Family};
-use self::dialog_services::DialogServices;
 use self::far_flows::FarFlows;
 use self::flows::{FlowOptions, Flows};
 use self::hops::Hops;
@@ -95,7 +93,6 @@ pub struct Node {
     /// It belongs to a pair without a quorum, and serves from its own copy of the records. It has no `peers`.
     pub serves_alone: bool,
     pub far_flows: FarFlows,
-    pub dialog_services: DialogServices,
     pub refusals: Refusals,
     pub refused_phones: RefusedPhones,
     pub calls: LiveCalls,
@@ -134,7 +131,6 @@ impl Node {
             pair: None,
             serves_alone: false,
             far_flows: FarFlows::default(),
-            dialog_services: DialogServices::default(),
             refusals: Refusals::default(),
             refused_phones: RefusedPhones::default(),
             calls: LiveCalls::default(),

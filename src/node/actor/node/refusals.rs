@@ -29,6 +29,8 @@ pub struct RefusedSignIn {
     pub line: String,
     /// A stable name, e.g. `line_unknown`.
     pub reason: &'static str,
+    /// The cause in words. It may be empty.
+    pub cause: String,
     /// The client's `User-Agent`.
     pub agent: String,
 }
@@ -36,8 +38,7 @@ pub struct RefusedSignIn {
 /// A node's latest refused sign-ins, and its recent attempts.
 #[derive(Default)]
 pub struct Refusals {
-    /// Each with its cause in words, which may be empty.
-    retained: Mutex<VecDeque<(RefusedSignIn, String)>>,
+    retained: Mutex<VecDeque<RefusedSignIn>>,
     /// Called before Lync is refused a phone that a phone page has. Not set: the phone page is off.
     pub free_phone: OnceLock<AssertUnwindSafe<FreePhone>>,
     pub attempts: RecentAttempts,
@@ -45,35 +46,33 @@ pub struct Refusals {
 
 impl Refusals {
     /// `invite`: the refused request.
-    pub fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message) {
-        self.add_with_cause(at, user, reason, invite, String::new());
-    }
-
-    pub(crate) fn add_with_cause(&self, at: Moment, user: &str, reason: &'static str, invite: &Message, cause: String) {
+    pub fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message, cause: String) {
         let agent = cut(invite.headers.get("User-Agent").unwrap_or_default());
-        self.push(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, agent }, cause);
+        self.push(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, cause, agent });
     }
 
     /// A refusal at the phone page. It replaces an equal one, so that guessed passwords displace no other user.
     pub fn add_of_page(&self, at: Moment, user: &str, reason: &'static str, agent: &str) {
         let user = cut(user);
-        self.retained.lock().retain(|(refused, _)| refused.user != user || refused.reason != reason);
-        self.push(RefusedSignIn { at, user, line: String::new(), reason, agent: agent.to_owned() }, String::new());
+        self.retained.lock().retain(|refused| refused.user != user || refused.reason != reason);
+        self.push(RefusedSignIn {
+            at,
+            user,
+            line: String::new(),
+            reason,
+            cause: String::new(),
+            agent: agent.to_owned(),
+        });
     }
 
-    fn push(&self, refused: RefusedSignIn, cause: String) {
+    fn push(&self, refused: RefusedSignIn) {
         let mut retained = self.retained.lock();
         retained.truncate(RETAINED_MAX - 1);
-        retained.push_front((refused, cause));
+        retained.push_front(refused);
     }
 
     /// Newest first.
     pub fn latest(&self) -> Vec<RefusedSignIn> {
-        self.retained.lock().iter().map(|(refused, _)| refused.clone()).collect()
-    }
-
-    /// Newest first, each with its cause in words.
-    pub fn latest_with_causes(&self) -> Vec<(RefusedSignIn, String)> {
         self.retained.lock().iter().cloned().collect()
     }
 }
@@ -103,7 +102,7 @@ mod tests {
         let invite = format!("INVITE sip:rccgw@localhost SIP/2.0\r\nContent-Length: {}\r\n\r\n{body}", body.len());
         let invite = Message::parse(&invite.into()).unwrap();
         for n in 0..1_000_u64 {
-            refusals.add(Moment(n), &"x".repeat(10_000), "line_unknown", &invite);
+            refusals.add(Moment(n), &"x".repeat(10_000), "line_unknown", &invite, String::new());
         }
         let latest = refusals.latest();
         assert_eq!((latest.len(), latest[0].at), (RETAINED_MAX, Moment(999)));

@@ -7,15 +7,6 @@ use lyncpin_proto::machine::session::Session;
 
 use crate::actor::node::Node;
 pub use crate::store::settle::Expected;
-use crate::store::{Incarnation, Loaded};
-
-impl Expected {
-    /// The version of a session's record, if it is in this state and belongs to `this_node`.
-    #[deprecated(note = "use `is_committed`")]
-    pub fn met_by(&self, found: Option<&Loaded<Session>>, this_node: Incarnation) -> Option<u64> {
-        self.version_of(found, this_node)
-    }
-}
 
 /// Waits until the state of the record is known and this node may act. Returns the record's version if it is as
 /// expected: the effects may then be executed.

@@ -15,7 +15,7 @@ use std::time::Duration;
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::alone::is_ordinary_health_check;
 use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::out_of_dialog::{NodeState, Outside, outside};
+use lyncpin_proto::machine::out_of_dialog::{Outside, outside};
 use lyncpin_proto::machine::outage;
 use lyncpin_proto::machine::refusal::TryLater;
 use lyncpin_proto::machine::routing::{Effect, Input, NotRouted, Owner, Sequence, View};
@@ -279,15 +279,12 @@ fn out_of_dialog(node: &Arc<Node>, flow: FlowId, request: Box<Message>) {
     let Some(flow) = node.flows.handle(flow) else { return };
 
     let is_red = node.is_red.load(Ordering::Relaxed) || node.links.are_awaited(node.clock.now());
-    let state = NodeState { is_red, serves: &|_| false };
-    match outside(&node.rules.load(), flow.id, &request, state) {
+    match outside(&node.rules.load(), flow.id, &request, is_red) {
         Outside::Ignore => {}
         Outside::Answer(response) => {
             flow.outgoing.push(response.to_bytes());
         }
         Outside::Cancel(open) => sign_in::cancel(node, &flow, request, &open),
         Outside::SignIn(open) => sign_in::arrive(node, &flow, request, open),
-        // Only for a kind of dialog that the node serves.
-        Outside::Serve(..) => {}
     }
 }

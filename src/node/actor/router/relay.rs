@@ -209,12 +209,6 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
 }
 
 /// Sends a message of a switchover to the node that takes the sessions.
-#[deprecated(note = "`failover::switchover::hand_over` moves sessions")]
-pub async fn ask_successor(node: &Arc<Node>, successor: &str, peer_message: PeerMessage) -> Result<Taking, String> {
-    send_to_successor(node, successor, peer_message).await.map_err(|error| error.to_string())
-}
-
-/// Sends a message of a switchover to the node that takes the sessions.
 pub(crate) async fn send_to_successor(
     node: &Arc<Node>,
     successor: &str,

@@ -15,12 +15,12 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::attempts::Repeats;
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::out_of_dialog::{Outside, SESSIONS_ONLY, outside};
+use lyncpin_proto::machine::out_of_dialog::{Outside, outside};
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::refusal::{Refusal, TryLater};
 use lyncpin_proto::machine::routing::Accepted;
 use lyncpin_proto::machine::session::{Context, Session};
-use lyncpin_proto::machine::sign_in::{SignIn, refuse, sign_in_as_chosen};
+use lyncpin_proto::machine::sign_in::{SignIn, refuse, sign_in};
 use lyncpin_proto::machine::transaction::{OpenRequest, invite_key};
 use lyncpin_proto::sip::{Message, reason_of};
 use tracing::{info, warn};
@@ -62,7 +62,7 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
 
     let link_of = |system: Option<&str>| node.links.pick(system).map(|entry| entry.name.clone());
     let choice_of = |user: &str| choice(&node.records, user);
-    match sign_in_as_chosen(cx, id, flow.id, &invite, &open, choice_of, link_of) {
+    match sign_in(cx, id, flow.id, &invite, &open, choice_of, link_of) {
         SignIn::Refused { response, refusal, user } => {
             refused(node, refusal, &user, &invite);
             flow.outgoing.push(response.to_bytes());
@@ -235,7 +235,7 @@ pub(in crate::actor) fn end_cancelled(node: &Arc<Node>, flow: FlowId, session: &
 /// Handles a sign-in like [`arrive`], for an INVITE that another node has relayed. `flow` represents that node's flow.
 pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: &Bytes) -> relay::PeerReply {
     let Ok(invite) = Message::parse(text) else { return relay::PeerReply::NotMine };
-    let Outside::SignIn(open) = outside(&node.rules.load(), flow.id, &invite, SESSIONS_ONLY) else {
+    let Outside::SignIn(open) = outside(&node.rules.load(), flow.id, &invite, false) else {
         return relay::PeerReply::NotMine;
     };
     let invite = Box::new(invite);
@@ -316,7 +316,7 @@ fn refuse_phone_in_use(
     let cx = Context { rules: &rules, now: node.clock.now() };
     let user = session.appearance.sip.clone();
     node.counters.count("sign_in_refused", reason);
-    node.refusals.add_with_cause(cx.now, &user, reason, invite, cause.to_owned());
+    node.refusals.add(cx.now, &user, reason, invite, cause.to_owned());
     node.record_refusal_as(&format!("the sign-in was refused: {cause}"), &user, reason, invite);
     let device = masked(&session.appearance.device);
     warn!(user = %user, device, reason, cause, "sign-in refused");
@@ -329,8 +329,8 @@ fn refused(node: &Node, refusal: Option<Refusal>, user: &str, invite: &Message) 
     let name = refusal.map_or("bad_request", Refusal::name);
     node.counters.count("sign_in_refused", name);
     let agent = invite.headers.get("User-Agent").unwrap_or_default();
-    node.refusals.add(node.clock.now(), user, name, invite);
-    node.record_refusal(user, name, invite);
+    node.refusals.add(node.clock.now(), user, name, invite, String::new());
+    node.record_refusal(user, name, invite, String::new());
     // Clients retry by themselves, so repeated refusals suggest a fault only while this node has no session.
     let repeats = if node.routes.sessions_count() == 0 { Repeats::Count } else { Repeats::Ignore };
     if !is_own_client(agent) {

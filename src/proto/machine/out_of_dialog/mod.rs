@@ -3,7 +3,6 @@
 use lyncpin_cluster::mutant::{Mutant, mutant};
 
 use super::dialog::{ALLOW, CSTA_TYPE, SUPPORTED};
-use super::dialog_kind::DialogKind;
 use super::input::FlowId;
 use super::refusal::TryLater;
 use super::rules::Rules;
@@ -21,31 +20,18 @@ pub enum Outside {
     SignIn(OpenRequest),
     /// A CANCEL: 200 if its INVITE is on this node (RFC 3261 §9.2), which only the router can check.
     Cancel(OpenRequest),
-    /// For the service that handles this kind of dialog.
-    Serve(DialogKind, OpenRequest),
 }
 
-/// The state of a node that matters to requests outside a dialog.
-#[derive(Clone, Copy)]
-pub struct NodeState<'a> {
-    /// OPTIONS is answered 503, and load balancers choose another node.
-    pub is_red: bool,
-    /// Whether a service handles this kind of dialog.
-    pub serves: &'a dyn Fn(DialogKind) -> bool,
-}
-
-/// A node that accepts sessions only.
-pub const SESSIONS_ONLY: NodeState<'static> = NodeState { is_red: false, serves: &|_| false };
-
-pub fn outside(rules: &Rules, flow: FlowId, request: &Message, node: NodeState<'_>) -> Outside {
+/// `is_red`: OPTIONS is answered 503, so that load balancers choose another node.
+pub fn outside(rules: &Rules, flow: FlowId, request: &Message, is_red: bool) -> Outside {
     let is_answered = !matches!(request.method(), Some("ACK" | "BENOTIFY"));
-    match decide(rules, flow, request, node) {
+    match decide(rules, flow, request, is_red) {
         Outside::Answer(_) if !is_answered => Outside::Ignore,
         decision => decision,
     }
 }
 
-fn decide(rules: &Rules, flow: FlowId, request: &Message, node: NodeState<'_>) -> Outside {
+fn decide(rules: &Rules, flow: FlowId, request: &Message, is_red: bool) -> Outside {
     let method = request.method().unwrap_or_default();
     let open = match OpenRequest::of(flow, request) {
         Ok(open) => open,
@@ -68,10 +54,6 @@ fn decide(rules: &Rules, flow: FlowId, request: &Message, node: NodeState<'_>) -
     if request.headers.values("Via").any(|via| sent_by(via) == Some(&rules.sent_by)) {
         return Outside::Answer(answer(482));
     }
-    let kind = DialogKind::of(request);
-    if kind != DialogKind::Session && (node.serves)(kind) {
-        return Outside::Serve(kind, open);
-    }
     let is_known_method = matches!(method, "INVITE" | "INFO" | "UPDATE" | "BYE" | "OPTIONS" | "CANCEL");
     if !is_known_method {
         // Includes NEGOTIATE: the flow then stays uncompressed (MS-SIPCOMP).
@@ -93,7 +75,7 @@ fn decide(rules: &Rules, flow: FlowId, request: &Message, node: NodeState<'_>) -
             response.headers.push("Unsupported", unknown.join(", "));
             return Outside::Answer(response);
         }
-        if node.is_red {
+        if is_red {
             return Outside::Answer(TryLater::NoConnections.response(rules, &open));
         }
         let mut response = answer(200);

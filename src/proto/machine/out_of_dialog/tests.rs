@@ -76,15 +76,10 @@ const TAGGED: &str = "To: <sip:rccgw@rccgw.contoso.com>;tag=unknown";
 
 /// `200 Header: value` for a response, else the decision.
 fn decided(request: &Message, is_draining: bool) -> String {
-    decided_by(request, NodeState { is_red: is_draining, ..SESSIONS_ONLY })
-}
-
-fn decided_by(request: &Message, node: NodeState<'_>) -> String {
-    match outside(&rules(), FlowId(1), request, node) {
+    match outside(&rules(), FlowId(1), request, is_draining) {
         Outside::Ignore => "ignored".into(),
         Outside::SignIn(_) => "sign-in".into(),
         Outside::Cancel(_) => "cancel".into(),
-        Outside::Serve(kind, _) => format!("{kind:?}"),
         Outside::Answer(response) => {
             let mut text = format!("{}", response.status().unwrap_or_default());
             for name in ["Allow", "Accept", "Supported", "Retry-After", "Compression"] {
@@ -157,22 +152,21 @@ fn each_request_outside_a_dialog_has_its_answer() {
 fn a_dialog_of_another_kind_goes_to_its_service_if_there_is_one() {
     let offer = ["Content-Type: application/sdp"];
     let own_via = "Via: SIP/2.0/TLS rccgw.contoso.com:5065;branch=z9hG4bKus";
-    let table: [(&str, &[&str], &str, &str); 9] = [
-        ("NOTIFY", &[TAGGED], "Subscription", "405 "),
-        ("BENOTIFY", &[TAGGED], "Subscription", "ignored"),
-        ("INVITE", &offer, "Voice", "sign-in"),
-        ("ACK", &["To: <sip:rccgw@contoso.com>;tag=voice-1"], "Voice", "ignored"),
-        ("INVITE", &[], "sign-in", "sign-in"),
-        ("INFO", &[TAGGED], "481", "481"),
-        ("NOTIFY", &[own_via], "482", "482"),
+    let table: [(&str, &[&str], &str); 9] = [
+        ("NOTIFY", &[TAGGED], "405 "),
+        ("BENOTIFY", &[TAGGED], "ignored"),
+        ("INVITE", &offer, "sign-in"),
+        ("ACK", &["To: <sip:rccgw@contoso.com>;tag=voice-1"], "ignored"),
+        ("INVITE", &[], "sign-in"),
+        ("INFO", &[TAGGED], "481"),
+        ("NOTIFY", &[own_via], "482"),
         // Not even a faulty one is answered.
-        ("BENOTIFY", &[own_via], "ignored", "ignored"),
-        ("BENOTIFY", &["From: nonsense <"], "ignored", "ignored"),
+        ("BENOTIFY", &[own_via], "ignored"),
+        ("BENOTIFY", &["From: nonsense <"], "ignored"),
     ];
-    for (method, changes, served, not_served) in table {
+    for (method, changes, expected) in table {
         let request = request(method, US, changes);
-        assert_eq!(decided_by(&request, NodeState { is_red: false, serves: &|_| true }), served, "{method}");
-        assert!(decided_by(&request, SESSIONS_ONLY).starts_with(not_served), "{method}");
+        assert!(decided(&request, false).starts_with(expected), "{method}");
     }
 }
 
@@ -190,7 +184,7 @@ fn a_draining_node_sends_balancers_away_and_answers_the_rest_as_ever() {
 #[test]
 fn an_answer_keeps_the_tag_of_its_request_or_has_one_of_its_own() {
     // RFC 3261 §8.2.6.2.
-    let answer = |request: &Message| match outside(&rules(), FlowId(1), request, SESSIONS_ONLY) {
+    let answer = |request: &Message| match outside(&rules(), FlowId(1), request, false) {
         Outside::Answer(response) => response.headers.get("To").unwrap_or_default().to_owned(),
         other => panic!("{other:?}"),
     };
@@ -228,7 +222,10 @@ fn each_refused_sign_in_has_its_stable_name_and_status() {
         let mut invite = request("INVITE", US, &[&from, &contact, "Content-Type: application/csta+xml"]);
         invite.body = line(line_uri).into();
         let open = OpenRequest::of(FlowId(1), &invite).expect("a good INVITE");
-        match (sign_in(cx, SessionId::new("51e5"), FlowId(1), &invite, &open, |_| Some("cm1".to_owned())), wanted) {
+        match (
+            sign_in(cx, SessionId::new("51e5"), FlowId(1), &invite, &open, |_| None, |_| Some("cm1".to_owned())),
+            wanted,
+        ) {
             (SignIn::Welcome { session, .. }, None) => assert_eq!(session.line, line_uri),
             (SignIn::Refused { response, refusal, user: who }, Some((wanted, status))) => {
                 assert_eq!((refusal, response.status()), (Some(wanted), Some(status)), "{user} {line_uri}");

@@ -288,7 +288,6 @@ pub(super) async fn execute(pair: &ClusterNode, local_view: NodeView, command: A
             Ok(Done::new(format!("voter {id} is removed permanently")))
         }
         AdminCommand::RaiseFeatureLevel => raise_feature_level(pair, local_view).await,
-        AdminCommand::Restore { .. } => Err(Refusal::WitnessOwnsNoRecords.into()),
         AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover | AdminCommand::Reload => {
             Err(Refusal::WitnessServesNoUsers.into())
         }
