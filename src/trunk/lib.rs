@@ -19,7 +19,6 @@ mod begin;
 mod connections;
 mod desk_calls;
 mod earlier_calls;
-mod embedded;
 pub mod feature;
 mod in_flight;
 mod load;
@@ -61,7 +60,6 @@ use tokio::time::Instant;
 pub use self::addresses::connect;
 use self::begin::Beginning;
 use self::connections::Connections;
-pub use self::embedded::{Ask, Connect, REQUESTS_MAX, Reading, Request, Setup, run};
 use self::load::Load;
 use self::machine::{AnsweredInLync, Settings};
 pub(crate) use self::mode_change::Inheritance;
@@ -69,7 +67,7 @@ use self::mode_change::ModeChange;
 use self::other_node::Redirected;
 pub use self::peer_message::{Answer, BEGIN, PeerMessage};
 use self::probes::Probes;
-pub use self::state::{PeerState, State, TrunkState};
+pub use self::state::{PeerState, State};
 pub use self::switchover::{Moved, is_in_set_up};
 
 /// Prefix of the keys of calls' records.

@@ -1,9 +1,6 @@
 //! The trunk's state at one node, for administrators.
 
-use std::sync::Arc;
 use std::time::Duration;
-
-use parking_lot::Mutex;
 
 use super::Trunk;
 
@@ -28,20 +25,6 @@ pub struct PeerState {
     pub why: Option<String>,
     /// Calls of this node with the peer.
     pub calls: usize,
-}
-
-/// Clones share one state.
-#[derive(Clone, Debug, Default)]
-pub struct TrunkState(Arc<Mutex<State>>);
-
-impl TrunkState {
-    pub fn get(&self) -> State {
-        self.0.lock().clone()
-    }
-
-    pub(super) fn set(&self, state: State) {
-        *self.0.lock() = state;
-    }
 }
 
 impl Trunk {

@@ -176,6 +176,10 @@ impl Peers for SimulatedPeers {
         self.local.may_act()
     }
 
+    fn lease_remaining(&self) -> Duration {
+        Duration::ZERO
+    }
+
     fn other_data_nodes(&self) -> Vec<String> {
         DATA.into_iter().map(|machine| voter(machine).name).filter(|name| name != self.local.name()).collect()
     }

@@ -14,15 +14,11 @@ pub trait Peers: Send + Sync + 'static {
     /// The leader's commit index, confirmed by a quorum after this call.
     fn read_index(&self, leader: u64) -> BoxFuture<'static, Result<Option<u64>, CommitError>>;
 
-    /// Whether the probe has reached this voter. A network without probes loses no large message.
-    fn probe(&self, _voter: u64, _probe: Probe) -> BoxFuture<'static, bool> {
-        Box::pin(async { true })
-    }
+    /// Whether the probe has reached this voter.
+    fn probe(&self, voter: u64, probe: Probe) -> BoxFuture<'static, bool>;
 
     /// Sends this voter's standing, and returns the other's. `None`: no answer. An older version has an empty one.
-    fn compare(&self, _voter: u64, _standing: Standing) -> BoxFuture<'static, Option<Standing>> {
-        Box::pin(async { Some(Standing::default()) })
-    }
+    fn compare(&self, voter: u64, standing: Standing) -> BoxFuture<'static, Option<Standing>>;
 }
 
 /// The outcome of a command at the node that received it.

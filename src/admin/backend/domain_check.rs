@@ -42,9 +42,7 @@ pub struct FoundAccount {
 
 pub trait DomainCheck: Send + Sync {
     /// `None`: there is no such account, or that is not known. Wrong passwords are then counted by the name.
-    fn find(&self, _name: String) -> BoxFuture<'_, Option<FoundAccount>> {
-        Box::pin(async { None })
-    }
+    fn find(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>>;
 
     fn check(&self, name: String, password: Secret) -> BoxFuture<'_, Result<DomainSignIn, DomainRefusal>>;
 

@@ -3,21 +3,20 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use futures_util::stream::{self, BoxStream};
+use futures_util::stream::BoxStream;
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::machine::api_token::Tokens;
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
-use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use tokio::sync::watch;
 
 use super::NotDone;
 use super::domain_check::{DomainRefusal, FoundAccount};
 use super::page_refusal::PageRefusal;
 use super::phone_error::PhoneError;
-use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+use super::phone_order::{NodeTime, OrderError, PhoneOrder};
 use crate::view::Done;
-use crate::view::phone::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
-use crate::view::phone_problem::PhoneProblem;
+use crate::view::phone::{AppearanceView, PeopleView, PhoneView};
 
 /// A change of a person's record. It is called again if another node has changed the record meanwhile.
 pub type PhoneChange = Box<dyn Fn(&mut PersonalPhone) + Send + Sync>;
@@ -29,9 +28,6 @@ pub type TokensChange = Box<dyn Fn(&mut Tokens) -> Result<(), PhoneError> + Send
 pub type PeopleChanges = Box<dyn FnMut() -> Option<PeopleView> + Send>;
 
 /// `user` is the SIP address of the person who has signed in, or for whom a token is used.
-///
-/// The defaults suit a backend without single sign-on and without questions about people. A wrapper must forward every
-/// method, because some defaults grant access.
 pub trait PhoneBackend: Send + Sync {
     /// Checks a domain account. Returns its objectGUID and its user. `None`: there is no Active Directory.
     fn check_domain_account(
@@ -41,48 +37,34 @@ pub trait PhoneBackend: Send + Sync {
     ) -> BoxFuture<'_, Option<Result<(String, String), DomainRefusal>>>;
 
     /// False: there is no Active Directory, so an unknown name must take as long as an account of the gateway.
-    fn has_domain(&self) -> bool {
-        true
-    }
+    fn has_domain(&self) -> bool;
 
     /// `None`: there is no such account, or that is not known. Wrong passwords are then counted by the name.
-    fn find_domain_account(&self, _name: String) -> BoxFuture<'_, Option<FoundAccount>> {
-        Box::pin(async { None })
-    }
+    fn find_domain_account(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>>;
 
     /// False: the user list has this domain account at another address, or another one at this address.
-    fn is_address_of(&self, _user: &str, _account: &str) -> bool {
-        true
-    }
+    fn is_address_of(&self, user: &str, account: &str) -> bool;
 
     /// Whether this sign-in at the provider of single sign-on still gives access. `None`: an older version has made it.
-    fn is_confirmed(&self, _provided: Option<&Provided>) -> bool {
-        false
-    }
+    fn is_confirmed(&self, provided: Option<&Provided>) -> bool;
 
     /// Whether a password that was checked at this time still gives access.
-    fn trusts_password(&self, _checked_ms: u64) -> bool {
-        true
-    }
+    fn trusts_password(&self, checked_ms: u64) -> bool;
 
     /// Whether it is not known yet who the person at this address is.
-    fn is_in_doubt(&self, _user: &str) -> bool {
-        false
-    }
+    fn is_in_doubt(&self, user: &str) -> bool;
 
     /// The objectGUID of the domain account that the user list has at this address.
-    fn listed_account(&self, _user: String) -> BoxFuture<'_, Option<String>> {
-        Box::pin(async { None })
-    }
+    fn listed_account(&self, user: String) -> BoxFuture<'_, Option<String>>;
 
     /// Whether the user list has a phone for this person.
     fn has_phone(&self, user: &str) -> bool;
 
     /// Adds to the node's refused sign-ins. [`Self::check_domain_account`] adds its own. `user`: empty if unknown.
-    fn note_refusal(&self, _user: &str, _reason: PageRefusal) {}
+    fn note_refusal(&self, user: &str, reason: PageRefusal);
 
     /// This person has signed in.
-    fn note_sign_in(&self, _user: &str) {}
+    fn note_sign_in(&self, user: &str);
 
     fn load(&self, user: &str) -> Result<PersonalPhone, NotDone>;
 
@@ -94,49 +76,23 @@ pub trait PhoneBackend: Send + Sync {
 
     fn appearances(&self, user: String) -> BoxFuture<'_, Vec<AppearanceView>>;
 
-    /// Every session of the person moves to this phone.
-    fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>>;
-
-    fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>>;
-
-    fn people(&self, _user: &str) -> PeopleChanges {
-        Box::new(|| None)
-    }
+    fn people(&self, user: &str) -> PeopleChanges;
 
     /// The id and the payload of each call event from now on. `user`: `None` for all people. The stream ends if its
     /// reader is too slow.
-    fn call_events(&self, _user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
-        Box::pin(stream::empty())
-    }
+    fn call_events(&self, user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)>;
 
-    fn site_tokens(&self) -> Result<Tokens, NotDone> {
-        Ok(Tokens::default())
-    }
+    fn site_tokens(&self) -> Result<Tokens, NotDone>;
 
     /// Changes the tokens of a person, or without one those of the site. No restore brings a removed token back.
-    fn change_tokens(&self, _user: Option<String>, _change: TokensChange) -> BoxFuture<'_, Result<(), PhoneError>> {
-        Box::pin(async { Err(PhoneProblem::NotSupported.refused()) })
-    }
+    fn change_tokens(&self, user: Option<String>, change: TokensChange) -> BoxFuture<'_, Result<(), PhoneError>>;
 
     /// A recent time of the node that carries commands out. `None`: pages should use another node.
-    fn time(&self) -> Option<NodeTime> {
-        Some(NodeTime::default())
-    }
+    fn time(&self) -> Option<NodeTime>;
 
     /// Whether this node has no quorum, and serves only as the last resort.
-    fn serves_alone(&self) -> bool {
-        false
-    }
+    fn serves_alone(&self) -> bool;
 
-    /// Carries out an order like [`Self::choose`] or [`Self::execute`], at most once for each id and never after the
-    /// deadline. The default ignores both.
-    fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
-        let doing = match order.action {
-            PhoneAction::Command(command) => self.execute(user, command),
-            PhoneAction::Choose(choice) => self.choose(user, choice),
-            PhoneAction::Dial { number, .. } => self.execute(user, PhoneCommand::Call { number }),
-            PhoneAction::Poll => self.execute(user, PhoneCommand::Refresh),
-        };
-        Box::pin(async { Ok(doing.await?) })
-    }
+    /// Carries out an order, at most once for each id and never after the deadline.
+    fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>>;
 }

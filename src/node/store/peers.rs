@@ -13,9 +13,7 @@ pub trait Peers: Send + Sync + 'static {
     /// Whether this node may still execute effects: no other node can have fenced it yet.
     fn may_act(&self) -> bool;
     /// The time for which the lease certainly does not expire. Zero if that is not known.
-    fn lease_remaining(&self) -> Duration {
-        Duration::ZERO
-    }
+    fn lease_remaining(&self) -> Duration;
     /// Names of the other nodes whose role is to serve users.
     fn other_data_nodes(&self) -> Vec<String>;
     /// Sends a message to the node of this name and returns its reply. `Err`: delivery is unknown.

@@ -23,14 +23,14 @@ fn a_crashed_call_continues_from_its_record_and_disturbs_no_other() {
         let site = Site::start("").await;
         let calls = [site.talk().await, site.talk().await];
         site.lync.transfer(calls[0].0, PLANTED).await;
-        until("it is restarted", || site.at(0).counts.borrow().contains_key("taken_over")).await;
+        until("it is restarted", || site.at(0).count("taken_over") > 0).await;
         for (ours, theirs) in calls {
             site.lync.offer(ours, "sendonly").await;
             until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;
             site.phones.hang_up(theirs).await;
             until("it ends", || site.lync.seen(ours).unwrap().phase == Phase::Ended(200)).await;
         }
-        assert_eq!(["crashed", "taken_over"].map(|name| site.at(0).counts.borrow()[name]), [1, 1]);
+        assert_eq!(["crashed", "taken_over"].map(|name| site.at(0).count(name)), [1, 1]);
     });
 }
 
@@ -53,8 +53,8 @@ fn calls_in_both_directions_with_hold_and_hang_up() {
         site.sees(&site.phones, Phase::Talking).await;
         assert_eq!(site.lync.calls().last().map(|call| call.called.clone()), Some("+14255550101".to_owned()));
         let (peer, called, caller) = ("pbx1".to_owned(), "+14255550101".to_owned(), "+14255550199".to_owned());
-        until("it is reported", || !site.at(0).answered_in_lync.borrow().is_empty()).await;
-        assert_eq!(*site.at(0).answered_in_lync.borrow(), [AnsweredInLync { peer, called, caller }]);
+        until("it is reported", || !site.at(0).answered_in_lync.lock().is_empty()).await;
+        assert_eq!(*site.at(0).answered_in_lync.lock(), [AnsweredInLync { peer, called, caller }]);
         site.phones.hang_up(ours).await;
         site.sees(&site.lync, Phase::Ended(200)).await;
         site.is_clean().await;
@@ -105,8 +105,8 @@ fn a_request_at_the_other_node_reaches_its_call() {
         until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;
         site.phones.hang_up(theirs).await;
         site.sees(&site.lync, Phase::Ended(200)).await;
-        until("both were relayed", || site.at(1).counts.borrow().get("relayed") >= Some(&2)).await;
-        assert_eq!(site.at(1).counts.borrow().get("taken_over"), None, "a healthy node keeps its calls");
+        until("both were relayed", || site.at(1).count("relayed") >= 2).await;
+        assert_eq!(site.at(1).count("taken_over"), 0, "a healthy node keeps its calls");
         site.is_clean().await;
     });
 }
@@ -175,7 +175,7 @@ fn a_caller_that_calls_again_through_the_other_node_rings_the_phone_once() {
         let lost = site.nodes[0].take().expect("it runs").records.incarnation();
         site.lync.avoid(0, true);
         site.lync.call_again(ours).await;
-        until("the INVITE waits", || site.at(1).counts.borrow().contains_key("relayed")).await;
+        until("the INVITE waits", || site.at(1).count("relayed") > 0).await;
         site.at(1).records.fence(lost).await.unwrap();
         site.phones.answer(theirs, 200);
         site.sees(&site.lync, Phase::Talking).await;
@@ -205,8 +205,8 @@ fn a_switchover_loses_no_call_in_set_up() {
         let ringing = site.sees(&site.phones, Phase::Ringing).await.id;
         site.phones.answer(ringing, 200);
         until("new calls are served, too", || site.lync.seen(new).unwrap().phase == Phase::Talking).await;
-        until("all three are counted", || site.at(1).counts.borrow().get("taken_over") == Some(&3)).await;
-        until("the drained node has none", || site.at(0).state.get().calls == 0).await;
+        until("all three are counted", || site.at(1).count("taken_over") == 3).await;
+        until("the drained node has none", || site.at(0).trunk.state().calls == 0).await;
         site.phones.hang_up(theirs).await;
         until("it ends", || site.lync.seen(ours).unwrap().phase == Phase::Ended(200)).await;
         for call in [setting_up, new] {
@@ -239,7 +239,7 @@ fn a_node_is_busy_while_peers_send_messages_for_calls_that_have_moved() {
     test(async {
         let site = Site::start("").await;
         let (ours, theirs) = site.talk().await;
-        let is_busy = || site.at(0).state.get().is_busy;
+        let is_busy = || site.at(0).trunk.state().is_busy;
         assert_eq!(site.at(0).hand_over("node2").await.moved, 1);
         until("the exchange is over", || !is_busy()).await;
         site.lync.avoid(1, true);
@@ -257,7 +257,7 @@ fn a_node_is_busy_while_peers_send_messages_for_calls_that_have_moved() {
 fn a_node_without_a_quorum_refuses_new_calls() {
     test(async {
         let site = Site::start("").await;
-        site.at(0).may_act.set(false);
+        site.at(0).lose_lease();
         site.lync.call("+14255550101", "+14255550199").await;
         site.sees(&site.lync, Phase::Ended(503)).await;
         site.is_clean().await;
@@ -269,7 +269,7 @@ fn a_peer_that_does_not_answer_options_gets_no_calls() {
     test(async {
         let site = Site::start("options_s = 1").await;
         let is_up =
-            || site.at(0).state.get().peers.iter().find(|peer| peer.name == "pbx1").is_some_and(|peer| peer.is_up);
+            || site.at(0).trunk.state().peers.iter().find(|peer| peer.name == "pbx1").is_some_and(|peer| peer.is_up);
         until("it is asked", || site.phones.probes() >= 2).await;
         assert!(is_up());
         site.phones.set_mute(true);

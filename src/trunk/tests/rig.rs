@@ -1,26 +1,31 @@
 //! Two nodes with one record store, a Mediation Server and a phone system, all in this process.
 
-use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::future::pending;
 use std::net::SocketAddr;
-use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
+use lyncpin_admin::feature::rules::rules;
 use lyncpin_lab::trunk::{Answering, PeerOptions, Phase, SeenCall, TrunkPeer};
+use lyncpin_node::actor::failover::takeover;
+use lyncpin_node::actor::node::Node as Core;
+use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::clock::Clock;
-use lyncpin_node::store::{FencedStore, MemoryStore, Records};
-use lyncpin_node::trace::Tap;
+use lyncpin_node::store::peers::Peers;
+use lyncpin_node::store::{FencedStore, Incarnation, MemoryStore, Records};
+use lyncpin_node::supervision::child::StopSignal;
 use lyncpin_node::transport::{Connector, ListenOptions, Listener};
 use lyncpin_proto::config::{Config, check};
-use lyncpin_proto::machine::directory::Directory;
-use lyncpin_proto::sip::stream::Limits;
 use lyncpin_users::files::dial_plan;
-use tokio::sync::{mpsc, oneshot};
-use tokio::task::{AbortHandle, LocalSet};
+use parking_lot::Mutex;
+use tokio::task::{AbortHandle, LocalSet, spawn_local};
+use tokio::time::Instant;
 
-use super::super::{PREFIX, PeerMessage, REQUESTS_MAX, Reading, Request, Setup, TrunkState, connect, run};
 use crate::machine::{AnsweredInLync, Call};
+use crate::{Moved, Options, PREFIX, PeerMessage, Trunk, connect};
 
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -38,36 +43,84 @@ pub async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
     tokio::time::timeout(PATIENCE, polling).await.expect(what);
 }
 
-type Requests = Rc<RefCell<BTreeMap<String, mpsc::Sender<Request>>>>;
+/// The trunks of the nodes that run, by name.
+type Trunks = Arc<Mutex<BTreeMap<String, Arc<Trunk>>>>;
+
+/// A node's lease, and its way to the other node.
+struct Cluster {
+    name: String,
+    may_act: AtomicBool,
+    trunks: Trunks,
+}
+
+impl Peers for Cluster {
+    fn own_name(&self) -> String {
+        self.name.clone()
+    }
+
+    fn may_act(&self) -> bool {
+        self.may_act.load(Ordering::Relaxed)
+    }
+
+    fn lease_remaining(&self) -> Duration {
+        Duration::ZERO
+    }
+
+    fn other_data_nodes(&self) -> Vec<String> {
+        self.trunks.lock().keys().filter(|name| **name != self.name).cloned().collect()
+    }
+
+    fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+        let trunk = self.trunks.lock().get(to).cloned();
+        Box::pin(async move {
+            let (peer_message, text) = PeerMessage::read(&message)?;
+            let answer = trunk.ok_or("it does not answer")?.handle(peer_message, text).await;
+            Ok(serde_json::to_vec(&answer).unwrap())
+        })
+    }
+
+    fn last_contact(&self, _: Incarnation) -> Option<Instant> {
+        None
+    }
+}
 
 /// One node's part of the trunk.
 pub struct Node {
     pub address: SocketAddr,
     pub records: Records,
-    pub is_leaving: Rc<Cell<bool>>,
-    pub may_act: Rc<Cell<bool>>,
-    pub state: TrunkState,
-    pub counts: Rc<RefCell<BTreeMap<&'static str, u64>>>,
-    pub answered_in_lync: Rc<RefCell<Vec<AnsweredInLync>>>,
-    name: String,
-    requests: Requests,
+    pub trunk: Arc<Trunk>,
+    pub answered_in_lync: Arc<Mutex<Vec<AnsweredInLync>>>,
+    cluster: Arc<Cluster>,
     tasks: Vec<AbortHandle>,
 }
 
 impl Drop for Node {
     fn drop(&mut self) {
-        self.requests.borrow_mut().remove(&self.name);
+        self.cluster.trunks.lock().remove(&self.cluster.name);
+        self.lose_lease();
         self.tasks.iter().for_each(AbortHandle::abort);
+        self.trunk.connections.close_all();
     }
 }
 
 impl Node {
-    pub async fn hand_over(&self, successor: &str) -> super::super::Moved {
-        self.is_leaving.set(true);
-        let (done, moved) = oneshot::channel();
-        let requests = self.requests.borrow()[&self.name].clone();
-        requests.send(Request::HandOver { successor: successor.to_owned(), done }).await.unwrap();
-        moved.await.unwrap()
+    pub fn lose_lease(&self) {
+        self.cluster.may_act.store(false, Ordering::Relaxed);
+    }
+
+    pub fn drain(&self) {
+        self.trunk.node.is_draining.store(true, Ordering::Relaxed);
+    }
+
+    pub async fn hand_over(&self, successor: &str) -> Moved {
+        self.drain();
+        self.trunk.hand_over(successor).await
+    }
+
+    /// A counter of the trunk.
+    pub fn count(&self, event: &str) -> u64 {
+        let mut counters = self.trunk.node.counters.snapshot().into_iter();
+        counters.find(|&(group, name, _)| (group, name) == ("trunk", event)).map_or(0, |(.., count)| count)
     }
 
     /// Records of calls, also of those that have ended.
@@ -87,7 +140,7 @@ pub struct Site {
     pub lync: TrunkPeer,
     pub phones: TrunkPeer,
     pub config: Config,
-    requests: Requests,
+    trunks: Trunks,
 }
 
 impl Site {
@@ -122,7 +175,7 @@ impl Site {
             phones.address()
         ));
         let config = config.unwrap();
-        let mut site = Self { store, nodes: Vec::new(), lync, phones, config, requests: Requests::default() };
+        let mut site = Self { store, nodes: Vec::new(), lync, phones, config, trunks: Trunks::default() };
         for (n, listener) in listeners.into_iter().enumerate() {
             let clock = Clock::start().ahead(n as u64 * ahead_ms);
             let node = site.node(&format!("node{}", n + 1), clock, listener).await;
@@ -133,80 +186,46 @@ impl Site {
 
     async fn node(&self, name: &str, clock: Clock, mut listener: Listener) -> Node {
         let records = Records::join(self.store.clone(), name).await.unwrap();
-        let (requests, asked) = mpsc::channel(REQUESTS_MAX);
-        self.requests.borrow_mut().insert(name.to_owned(), requests);
-        let (accepting, accepted) = mpsc::channel(16);
+        let cluster = Arc::new(Cluster { name: name.to_owned(), may_act: true.into(), trunks: self.trunks.clone() });
+        let rules = Arc::new(rules(&self.config, Arc::default(), dial_plan(&self.config).unwrap(), 0));
+        let links = Links::new([(String::new(), None)]).unwrap();
+        let no_front_ends = Arc::new(|_| -> BoxFuture<'static, _> { Box::pin(pending()) });
+        let core = Core::new(rules, clock, records.clone(), links, no_front_ends);
+        let core = Arc::new(Core { peers: Some(cluster.clone()), ..core });
         let address = listener.address();
-        let accepting = tokio::task::spawn_local(async move {
-            while let Some(next) = listener.accept().await {
-                let _ = accepting.send(next).await;
-            }
-        });
-        let rules = Arc::new(lyncpin_admin::feature::rules::rules(
-            &self.config,
-            Arc::new(Directory::default()),
-            dial_plan(&self.config).unwrap(),
-            0,
-        ));
-        let is_leaving = Rc::new(Cell::new(false));
-        let may_act = Rc::new(Cell::new(true));
-        let state = TrunkState::default();
-        let counts = Rc::<RefCell<BTreeMap<&'static str, u64>>>::default();
-        let answered_in_lync = Rc::<RefCell<Vec<AnsweredInLync>>>::default();
-        let all = self.requests.clone();
-        let own = name.to_owned();
-        let others = move || all.borrow().keys().filter(|name| **name != own).cloned().collect();
-        let all = self.requests.clone();
-        let setup = Setup {
-            name: name.to_owned(),
-            records: records.clone(),
-            clock,
-            tap: Arc::new(Tap::new(0, None)),
-            trunk: self.config.trunk.clone(),
-            rules: Box::new(move || rules.clone()),
+        let answered_in_lync = Arc::<Mutex<Vec<AnsweredInLync>>>::default();
+        let answered = answered_in_lync.clone();
+        let options = Options {
+            config: self.config.trunk.clone(),
             tcp: address.to_string(),
             tls: String::new(),
-            reading: Reading { limits: Limits::default(), head_timeout: Duration::from_secs(10) },
-            accepted: Arc::new(accepted.into()),
-            requests: Arc::new(asked.into()),
             connect: Box::new(|peer, hop| Box::pin(connect(Connector::default(), peer, hop))),
-            may_act: Box::new({
-                let may_act = may_act.clone();
-                move || may_act.get()
-            }),
-            is_leaving: Box::new({
-                let is_leaving = is_leaving.clone();
-                move || is_leaving.get()
-            }),
-            others: Box::new(others),
-            ask: Box::new(move |to, message| {
-                let node = all.borrow().get(to).cloned();
-                Box::pin(async move {
-                    let (peer_message, text) = PeerMessage::read(&message)?;
-                    let (answer, output) = oneshot::channel();
-                    let node = node.ok_or("it does not answer")?;
-                    node.send(Request::PeerMessage { peer_message, text, answer })
-                        .await
-                        .map_err(|error| error.to_string())?;
-                    serde_json::to_vec(&output.await.map_err(|error| error.to_string())?)
-                        .map_err(|error| error.to_string())
-                })
-            }),
-            count: Box::new({
-                let counts = counts.clone();
-                move |what| *counts.borrow_mut().entry(what).or_default() += 1
-            }),
-            answered_in_lync: Box::new({
-                let answered = answered_in_lync.clone();
-                move |call| answered.borrow_mut().push(call)
-            }),
-            state: state.clone(),
+            answered_in_lync: Box::new(move |call| answered.lock().push(call)),
         };
-        let running = tokio::task::spawn_local(async move { match run(setup).await {} });
-        let tasks = vec![accepting.abort_handle(), running.abort_handle()];
-        let name = name.to_owned();
-        let requests = self.requests.clone();
-        Node { address, records, is_leaving, may_act, state, counts, answered_in_lync, name, requests, tasks }
+        let trunk = Trunk::install(&core, options);
+        self.trunks.lock().insert(name.to_owned(), trunk.clone());
+
+        let (until_dropped, stop) = StopSignal::new();
+        spawn_local(trunk.clone().supervise(stop));
+        let accepting = spawn_local({
+            let trunk = trunk.clone();
+            async move {
+                let _until_dropped = until_dropped;
+                while let Some(accepted) = listener.accept().await {
+                    spawn_local(trunk.clone().accept(accepted));
+                }
+            }
+        });
+        let taking_over = spawn_local({
+            let (cluster, changes) = (cluster.clone(), records.store().watch());
+            async move {
+                takeover::take_over_soon(&core);
+                takeover::run(&core, &*cluster, changes).await;
+            }
+        });
+        let upkeep = spawn_local(trunk.clone().keep_up());
+        let tasks = vec![accepting.abort_handle(), taking_over.abort_handle(), upkeep.abort_handle()];
+        Node { address, records, trunk, answered_in_lync, cluster, tasks }
     }
 
     pub fn at(&self, n: usize) -> &Node {

@@ -4,11 +4,15 @@ use std::future::ready;
 use std::sync::{Arc, Mutex};
 
 use futures_util::future::BoxFuture;
+use futures_util::stream::{self, BoxStream};
 use lyncpin_admin::{
-    AppearanceView, DomainRefusal, Done, MissedCallView, NotDone, PhoneBackend, PhoneCallState, PhoneCallView,
-    PhoneChange, PhoneCommand, PhoneStatus, PhoneView,
+    AppearanceView, DomainRefusal, Done, FoundAccount, MissedCallView, NodeTime, NotDone, OrderError, PageRefusal,
+    PeopleChanges, PhoneBackend, PhoneCallState, PhoneCallView, PhoneChange, PhoneError, PhoneOrder, PhoneProblem,
+    PhoneStatus, PhoneView, TokensChange,
 };
 use lyncpin_proto::config::Secret;
+use lyncpin_proto::machine::api_token::Tokens;
+use lyncpin_proto::machine::personal_phone::provided::Provided;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use tokio::sync::watch;
 
@@ -70,10 +74,48 @@ impl PhoneBackend for OnePhone {
         let choice = Choice { line, device, partition: Some("Lab".into()), system: Some("plant".into()) };
         Box::pin(ready(vec![AppearanceView { choice, is_chosen: true, is_registered: None }]))
     }
-    fn choose(&self, _: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(ready(Ok(Done::new(choice.device))))
+    fn order(&self, _: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
+        Box::pin(ready(Ok(Done::new(format!("{:?}", order.action)))))
     }
-    fn execute(&self, _: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(ready(Ok(Done::new(format!("{command:?}")))))
+    fn has_domain(&self) -> bool {
+        true
+    }
+    fn find_domain_account(&self, _: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(ready(None))
+    }
+    fn is_address_of(&self, _: &str, _: &str) -> bool {
+        true
+    }
+    fn is_confirmed(&self, _: Option<&Provided>) -> bool {
+        false
+    }
+    fn trusts_password(&self, _: u64) -> bool {
+        true
+    }
+    fn is_in_doubt(&self, _: &str) -> bool {
+        false
+    }
+    fn listed_account(&self, _: String) -> BoxFuture<'_, Option<String>> {
+        Box::pin(ready(None))
+    }
+    fn note_refusal(&self, _: &str, _: PageRefusal) {}
+    fn note_sign_in(&self, _: &str) {}
+    fn people(&self, _: &str) -> PeopleChanges {
+        Box::new(|| None)
+    }
+    fn call_events(&self, _: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
+        Box::pin(stream::empty())
+    }
+    fn site_tokens(&self) -> Result<Tokens, NotDone> {
+        Ok(Tokens::default())
+    }
+    fn change_tokens(&self, _: Option<String>, _: TokensChange) -> BoxFuture<'_, Result<(), PhoneError>> {
+        Box::pin(ready(Err(PhoneProblem::NotSupported.refused())))
+    }
+    fn time(&self) -> Option<NodeTime> {
+        Some(NodeTime::default())
+    }
+    fn serves_alone(&self) -> bool {
+        false
     }
 }

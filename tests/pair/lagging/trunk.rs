@@ -5,22 +5,23 @@ use std::future::pending;
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::rules::rules;
 use lyncpin_lab::trunk::{Answering, PeerOptions, TrunkPeer};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::Records;
-use lyncpin_node::trace::Tap;
+use lyncpin_node::supervision::child::StopSignal;
 use lyncpin_node::transport::{Connector, ListenOptions, Listener};
 use lyncpin_proto::config::check;
 use lyncpin_proto::sip::Message;
 use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
-use lyncpin_trunk::{Reading, Setup, TrunkState, connect};
+use lyncpin_trunk::{Options, Trunk, connect};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc;
 use tokio::task::spawn_local;
 
 use super::Lagging;
@@ -75,33 +76,26 @@ impl Site {
         ));
         let config = config.unwrap();
         let rules = Arc::new(rules(&config, Arc::default(), Default::default(), 0));
-        let (accepting, accepted) = mpsc::channel(16);
-        spawn_local(async move {
-            while let Some(next) = listener.accept().await {
-                let _ = accepting.send(next).await;
-            }
-        });
-        spawn_local(lyncpin_trunk::run(Setup {
-            name: "node1".to_owned(),
-            records: Records::join(self.store.clone(), "node1").await.unwrap(),
-            clock: Clock::start(),
-            tap: Arc::new(Tap::new(0, None)),
-            trunk: config.trunk.clone(),
-            rules: Box::new(move || rules.clone()),
+        let records = Records::join(self.store.clone(), "node1").await.unwrap();
+        let links = Links::new([(String::new(), None)]).unwrap();
+        let no_front_ends = Arc::new(|_| -> BoxFuture<'static, _> { Box::pin(pending()) });
+        let node = Arc::new(Node::new(rules, Clock::start(), records, links, no_front_ends));
+        let options = Options {
+            config: config.trunk,
             tcp: self.node.to_string(),
             tls: String::new(),
-            reading: Reading { limits: Limits::default(), head_timeout: Duration::from_secs(10) },
-            accepted: Arc::new(accepted.into()),
-            requests: Arc::new(mpsc::channel(1).1.into()),
             connect: Box::new(|peer, hop| Box::pin(connect(Connector::default(), peer, hop))),
-            may_act: Box::new(|| true),
-            is_leaving: Box::new(|| false),
-            others: Box::new(Vec::new),
-            ask: Box::new(|_, _| Box::pin(pending())),
-            count: Box::new(|_| {}),
             answered_in_lync: Box::new(drop),
-            state: TrunkState::default(),
-        }));
+        };
+        let trunk = Trunk::install(&node, options);
+        spawn_local(async move {
+            let (_until_dropped, stop) = StopSignal::new();
+            spawn_local(trunk.clone().supervise(stop));
+            spawn_local(trunk.clone().keep_up());
+            while let Some(accepted) = listener.accept().await {
+                spawn_local(trunk.clone().accept(accepted));
+            }
+        });
     }
 
     /// A phone calls Lync. Returns the ACK.

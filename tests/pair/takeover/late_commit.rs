@@ -2,6 +2,7 @@
 
 use std::future::{pending, ready};
 use std::sync::Arc;
+use std::time::Duration;
 
 use actix::{Actor, Context, Handler};
 use futures_util::future::BoxFuture;
@@ -32,6 +33,10 @@ impl Peers for Late {
 
     fn may_act(&self) -> bool {
         true
+    }
+
+    fn lease_remaining(&self) -> Duration {
+        Duration::ZERO
     }
 
     fn other_data_nodes(&self) -> Vec<String> {

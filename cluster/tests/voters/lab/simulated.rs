@@ -15,6 +15,7 @@ use lyncpin_cluster::node::{FEATURE_LEVEL, LocalNode, failure_detector, watchdog
 use lyncpin_cluster::raft::{Types, Vote, Voter};
 use lyncpin_cluster::replica::{Parts, Peers, Proposed, Replica};
 use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
+use lyncpin_cluster::standings::Standing;
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{Change, Claims, Command, CommitError, FencedStore};
 use openraft::async_runtime::WatchReceiver;
@@ -306,6 +307,10 @@ impl Peers for Network {
     fn read_index(&self, to: u64) -> BoxFuture<'static, Result<Option<u64>, CommitError>> {
         let leader = self.voters.lock().unwrap().get(&to).cloned();
         Box::pin(async move { leader.ok_or(CommitError::NoQuorum)?.read_index_here().await })
+    }
+
+    fn compare(&self, _: u64, _: Standing) -> BoxFuture<'static, Option<Standing>> {
+        Box::pin(async { Some(Standing::default()) })
     }
 
     fn probe(&self, to: u64, probe: Probe) -> BoxFuture<'static, bool> {

@@ -50,6 +50,10 @@ impl Peers for Cluster {
         !self.is_expired.load(Ordering::Relaxed)
     }
 
+    fn lease_remaining(&self) -> Duration {
+        Duration::ZERO
+    }
+
     fn other_data_nodes(&self) -> Vec<String> {
         vec!["node2".to_owned()]
     }

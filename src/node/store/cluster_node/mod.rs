@@ -48,9 +48,7 @@ pub trait StatusSource: Send + Sync + 'static {
     fn status(&self) -> Vec<u8>;
 
     /// Runs before [`Self::status`]. Neither may block, because they run on a thread of consensus.
-    fn refresh(&self) -> BoxFuture<'_, ()> {
-        Box::pin(async {})
-    }
+    fn refresh(&self) -> BoxFuture<'_, ()>;
 }
 
 /// Why this node cannot start its voter or join the cluster.
@@ -372,7 +370,6 @@ impl ClusterNode {
     }
 }
 
-#[deny(clippy::missing_trait_methods, reason = "a default cannot report the lease")]
 impl Peers for ClusterNode {
     fn own_name(&self) -> String {
         self.name()

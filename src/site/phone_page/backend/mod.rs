@@ -9,8 +9,7 @@ use futures_util::future::{BoxFuture, join_all};
 use futures_util::stream::BoxStream;
 use lyncpin_admin::{
     AppearanceView, DomainRefusal, Done, FoundAccount, NodeTime, NotDone, OrderError, PageRefusal, PeopleChanges,
-    PhoneAction, PhoneBackend, PhoneChange, PhoneCommand, PhoneError, PhoneOrder, PhoneProblem, PhoneView,
-    TokensChange,
+    PhoneBackend, PhoneChange, PhoneError, PhoneOrder, PhoneProblem, PhoneView, TokensChange,
 };
 use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
 use lyncpin_node::actor::node::recent_attempts::Attempt;
@@ -61,7 +60,6 @@ impl PhonePage {
     }
 }
 
-#[deny(clippy::missing_trait_methods, reason = "some defaults grant access")]
 impl PhoneBackend for PhonePage {
     fn check_domain_account(
         &self,
@@ -185,17 +183,6 @@ impl PhoneBackend for PhonePage {
                 }
             }
             views
-        })
-    }
-
-    fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async { self.choose_phone(user, choice).await.map_err(|error| error.reason) })
-    }
-
-    fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move {
-            let order = PhoneOrder { action: PhoneAction::Command(command), id: None, deadline: None };
-            self.order_anywhere(&user, order).await.map_err(|error| PhoneError::from(error).reason)
         })
     }
 
