@@ -114,6 +114,7 @@ impl FillPart {
                 role: voter.role,
                 listen: voter.address.parse()?,
                 voters: voters.clone(),
+                unlisted: BTreeMap::new(),
                 folder,
                 security: Security::Loopback,
                 timers: Timers::WAN,

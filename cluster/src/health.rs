@@ -37,7 +37,6 @@ const SILENT_AFTER: Duration = Duration::from_secs(4);
 
 /// Why a voter cannot store, whichever other voter it reaches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Obstacle {
     DiskHangs,
     /// A write has failed, as on a full disk.
@@ -48,7 +47,6 @@ pub enum Obstacle {
 
 /// A voter's findings about its own health.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Report {
     pub obstacle: Option<Obstacle>,
     /// The voters that receive its small messages, but not its large ones.

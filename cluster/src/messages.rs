@@ -7,7 +7,6 @@ use crate::raft::{LogId, Types, Vote};
 
 /// A follower's answer to an append or a heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum AppendAnswer {
     /// All entries of the request are durable.
     Success,

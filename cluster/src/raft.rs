@@ -5,6 +5,7 @@ use std::{fmt, io};
 
 use openraft::{Config, SnapshotPolicy};
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
@@ -30,16 +31,17 @@ pub(crate) type Snapshot = openraft::type_config::alias::SnapshotOf<Types, crate
 pub(crate) type Membership = openraft::Membership<u64, Voter>;
 
 /// A voter in the membership, stored beside its id.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Voter {
     /// The node's name in the configuration. It stays the same when a node without a store rejoins under a new id.
     pub name: String,
     /// host:port of its cluster listener.
     pub address: String,
+    #[schema(inline)]
     pub role: Role,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
     /// Serves telephony.

@@ -44,7 +44,6 @@ pub struct Standing {
 /// Why a voter must not use its store any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Fate {
     /// The others have all that it has, and more.
     Older,

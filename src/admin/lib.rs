@@ -19,7 +19,7 @@
 //! | `routes` | the core's handlers, the table of all routes with their roles, and the OpenAPI document |
 //! | `server` | listeners and connections |
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-node` and the crates below it.
+//! This crate may use `lyncpin-node` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

@@ -3,7 +3,7 @@
 //!
 //! "Add a phone system" in `CONTRIBUTING.md` lists every step for a new driver.
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-proto` and `lyncpin-cluster`.
+//! This crate may use `lyncpin-proto` and `lyncpin-cluster`.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

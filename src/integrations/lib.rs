@@ -2,7 +2,7 @@
 //! [`mail`].
 //! [`watches`] follows the phones whose calls they report. No feature here imports another one.
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-admin` and the crates below it.
+//! This crate may use `lyncpin-admin` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

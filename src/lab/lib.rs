@@ -1,6 +1,6 @@
 //! The laboratory: simulated parts for trials and tests without a PBX, Lync or a load balancer.
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-users` and the crates below it.
+//! This crate may use `lyncpin-users` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

@@ -1,8 +1,7 @@
 //! Lyncpin: a gateway for Remote Call Control, with which people control their desk phone from Microsoft Lync.
 //!
 //! This crate joins all others to one node ([`gateway`]), and has the commands ([`cli`]). It may use every crate in `src`.
-//!
-//! It is no library for other programs: only the program, the tests and `chaos` use it.
+//! Only the program, the tests and `chaos` use it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

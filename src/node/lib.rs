@@ -13,7 +13,7 @@
 //! | [`entra`] | signs an application in to Entra ID |
 //! | [`actor`] | flows, router, sessions, links and failover |
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-cti`, `lyncpin-proto` and `lyncpin-cluster`.
+//! This crate may use `lyncpin-cti`, `lyncpin-proto` and `lyncpin-cluster`.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

@@ -10,7 +10,7 @@
 //! One node of the pair does the work for all people, see [`working_node`]. When it is lost or drained, another one
 //! continues with the same records. `machine` decides without I/O, and `feature` starts the worker in a node.
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-admin` and the crates below it.
+//! This crate may use `lyncpin-admin` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

@@ -7,7 +7,7 @@
 //! | [`machine`] | decisions: `step(state, input, now) -> effects` |
 //! | [`id`], [`alert_name`], [`text`] | identifiers, the names of alerts, and text for people |
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-cluster`, for back-off and planted bugs.
+//! This crate may use `lyncpin-cluster`, for back-off and planted bugs.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

@@ -12,12 +12,13 @@
 //! | [`phone_page`] | the routes of the phone page, a client for each person, and tokens for programs |
 //! | [`backup`] | backup and restore |
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-users` and the crates below it.
+//! This crate may use `lyncpin-users` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
 pub mod accounts;
 pub mod backup;
+pub mod node_status;
 pub mod page_certificate;
 pub mod pair_address;
 pub mod people;

@@ -9,7 +9,7 @@
 //! Each call is a supervised actor with a replicated record. The flows, the router, the takeover and the switchover are
 //! those of the sessions, in [`lyncpin_node::actor`].
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-admin` and the crates below it.
+//! This crate may use `lyncpin-admin` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

@@ -19,7 +19,7 @@
 //! [`UserList`] merges them into the user list with which users sign in, and follows every change.
 //! [`lyncpin_proto::machine::user_list`] has the rules.
 //!
-//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-admin` and the crates below it.
+//! This crate may use `lyncpin-admin` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 

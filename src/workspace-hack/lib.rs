@@ -4,4 +4,4 @@
 //! crate has this one as a dependency of its tests, so `cargo run`, `cargo test --workspace` and `cargo test -p` make the
 //! same choice. `tests/tidy` checks that.
 //!
-//! This crate is internal, has no code, and uses no other crate of Lyncpin.
+//! This crate has no code, and uses no other crate of Lyncpin.

@@ -61,6 +61,7 @@ pub async fn node(id: u64, addresses: &[String], folder: &Path, feature_level: u
         role: voters[&id].role,
         listen: voters[&id].address.parse().expect("an address"),
         voters,
+        unlisted: BTreeMap::new(),
         folder: folder.to_owned(),
         security: Security::Loopback,
         timers: Timers::DEFAULT,

@@ -66,6 +66,9 @@ pub struct NodeOptions {
     pub listen: SocketAddr,
     /// Every voter in the configuration, by node number, including this one.
     pub voters: BTreeMap<u64, Voter>,
+    /// Further voters that the configuration does not list. A node with an empty store asks them, too. Unlike configured
+    /// addresses, theirs never replace those in the membership.
+    pub unlisted: BTreeMap<u64, Voter>,
     pub folder: PathBuf,
     pub security: Security,
     pub timers: Timers,
@@ -135,18 +138,9 @@ struct Fixed {
 impl Node {
     /// Opens or creates the store, listens, and takes part in consensus. If the store is empty, this waits until the
     /// other voters have reported whether the cluster exists: only they record whether this node has voted before.
-    pub fn start(options: NodeOptions) -> BoxFuture<'static, Result<Self, StartError>> {
-        Self::start_among(options, BTreeMap::new())
-    }
-
-    /// Starts a node like [`Node::start`], with further voters that the configuration does not list. A node with an
-    /// empty store asks them, too. Unlike configured addresses, theirs never replace those in the membership.
-    pub fn start_among(
-        mut options: NodeOptions,
-        unlisted: BTreeMap<u64, Voter>,
-    ) -> BoxFuture<'static, Result<Self, StartError>> {
+    pub fn start(mut options: NodeOptions) -> BoxFuture<'static, Result<Self, StartError>> {
         let configured = options.voters.iter().map(|(id, voter)| (*id, voter.address.clone())).collect();
-        options.voters.extend(unlisted);
+        options.voters.append(&mut options.unlisted);
         // An `async fn` is compiled in each crate that awaits it. This one would take all of openraft there.
         Box::pin(Self::open_or_join(options, configured))
     }

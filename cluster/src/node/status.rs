@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use openraft::async_runtime::WatchReceiver;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::Node;
 use crate::raft::{Role, Voter};
@@ -11,24 +12,32 @@ use crate::raft::{Role, Voter};
 /// A line of 2 Mbit/s carries this in a second.
 const MISSING_BYTES_MAX: u64 = 256 * 1024;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A voter, as reported by itself.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Status {
     pub id: u64,
     pub name: String,
+    #[schema(inline)]
     pub role: Role,
+    #[schema(required)]
     pub leader: Option<u64>,
     pub term: u64,
+    /// Its lease holds: it has contact with a quorum, or with the leader.
     pub may_act: bool,
+    /// The number of its current start; `None`: a witness has none.
+    #[schema(required)]
     pub incarnation: Option<u64>,
+    #[schema(required)]
     pub applied: Option<u64>,
+    #[schema(required)]
     pub last: Option<u64>,
     pub records: usize,
     pub log_bytes: u64,
     pub disk_bytes: u64,
-    /// Includes learners: they follow, but do not vote yet.
+    /// By id, including voters that are being added.
+    #[schema(value_type = BTreeMap<String, Voter>)]
     pub voters: BTreeMap<u64, Voter>,
-    /// The members whose vote counts.
-    #[serde(default)]
+    /// Whose vote counts.
     pub voting: BTreeSet<u64>,
     pub feature_level: u32,
 }

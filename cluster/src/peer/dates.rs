@@ -33,7 +33,6 @@ pub(super) fn validity(certificate: &CertificateDer<'_>) -> Option<RangeInclusiv
 
 /// Why the TLS handshake with another voter has failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum TlsFailure {
     #[error("its certificate has expired")]
     Expired,

@@ -1,5 +1,5 @@
 //! Starts tasks in a box. tokio compiles about a hundred functions for each type of task, and all boxes of one output
-//! have the same type. These functions are for the crates of Lyncpin, and are not offered to other programs.
+//! have the same type.
 
 use std::any::Any;
 

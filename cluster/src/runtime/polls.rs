@@ -1,5 +1,4 @@
-//! Pauses between two polls. Waking a thread costs more than most polls, so the polls of a process wake together. These
-//! functions are for the crates of Lyncpin, and are not offered to other programs.
+//! Pauses between two polls. Waking a thread costs more than most polls, so the polls of a process wake together.
 
 use std::sync::OnceLock;
 use std::time::Duration;

@@ -333,6 +333,7 @@ async fn start(folder: &Path, security: &Security, more: &[(u64, &str)]) -> Resu
         role: Role::Data,
         listen,
         voters,
+        unlisted: BTreeMap::new(),
         folder: folder.to_owned(),
         security: security.clone(),
         timers: Timers::DEFAULT,

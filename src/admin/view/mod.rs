@@ -47,7 +47,7 @@ pub struct NodeView {
     pub feature_level_max: u32,
     pub uptime_s: u64,
     /// Its voter. `None`: the node runs alone.
-    #[schema(value_type = Option<schema::Status>, required)]
+    #[schema(value_type = Option<lyncpin_node::store::cluster_node::Status>, required)]
     pub voter: Option<VoterView>,
     /// Its service for users. `None`: it is a witness.
     #[schema(required)]

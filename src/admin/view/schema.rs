@@ -1,50 +1,6 @@
 //! Schemas for the OpenAPI document that no type of this crate provides.
 
-use std::collections::BTreeMap;
-
-use utoipa::ToSchema;
 use utoipa::openapi::{ObjectBuilder, Type};
-
-// The two structs mirror types of the `cluster` crate. The tests compare responses with the document.
-
-/// A voter, as reported by itself.
-#[derive(ToSchema)]
-#[expect(dead_code, reason = "only the schema is used")]
-pub(super) struct Status {
-    id: u64,
-    name: String,
-    #[schema(schema_with = voter_role)]
-    role: String,
-    #[schema(required)]
-    leader: Option<u64>,
-    term: u64,
-    /// Its lease holds: it has contact with a quorum, or with the leader.
-    may_act: bool,
-    /// The number of its current start; `None`: a witness has none.
-    #[schema(required)]
-    incarnation: Option<u64>,
-    #[schema(required)]
-    applied: Option<u64>,
-    #[schema(required)]
-    last: Option<u64>,
-    records: usize,
-    log_bytes: u64,
-    disk_bytes: u64,
-    /// By id, including voters that are being added.
-    voters: BTreeMap<String, Voter>,
-    /// Whose vote counts.
-    voting: Vec<u64>,
-    feature_level: u32,
-}
-
-#[derive(ToSchema)]
-#[expect(dead_code, reason = "only the schema is used")]
-struct Voter {
-    name: String,
-    address: String,
-    #[schema(schema_with = voter_role)]
-    role: String,
-}
 
 /// A `String` that has one of these values.
 fn one_of(values: &[&str]) -> ObjectBuilder {

@@ -12,7 +12,6 @@
 pub mod address_agent;
 mod heartbeat;
 pub mod name_test;
-mod peer_report;
 pub mod port_test;
 pub mod protocol;
 pub mod rehearsal;

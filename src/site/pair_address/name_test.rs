@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use hyper::Method;
 use lyncpin_admin::TroubleView;
-use lyncpin_admin::health_checks::{ALIVE, PAIR_QUERY, pair_answer};
+use lyncpin_admin::health_checks::{PAIR_QUERY, pair_answer};
 use lyncpin_cluster::dns;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{HttpClient, Trust};
@@ -22,7 +22,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use super::other_node;
-use super::peer_report::node_reports;
+use crate::node_status::NodeStatus;
 use crate::setup::host_and_port;
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -137,7 +137,8 @@ impl NameTest {
     /// At the witness: replaces the targets with those of the first node that serves.
     pub async fn follow_nodes(&self) -> ! {
         loop {
-            let mut services = node_reports(&self.pair).await.into_iter().map(|report| report.service);
+            let mut services =
+                NodeStatus::of_others(&self.pair).await.into_iter().filter_map(|status| status.node.service);
             if let Some(service) = services.find(|service| service.is_ready) {
                 let mut targets = self.targets.lock();
                 let known = |url: &String| targets.iter().find(|target| target.url.to_string() == *url).cloned();
@@ -192,7 +193,7 @@ impl NameTest {
         }
         // An open connection would hide that the name has changed, or that new connections are refused.
         let failure = match self.http.send(Method::GET, &target.url, &[("connection", "close")], Vec::new()).await {
-            Ok(response) if response.status == 200 && self.is_of_this_pair(&response.body).await => None,
+            Ok(response) if response.status == 200 && self.is_of_this_pair(&response.body) => None,
             Ok(response) => Some(format!("another server answers, with the status {}", response.status)),
             Err(error) => Some(error.to_string()),
         };
@@ -203,11 +204,8 @@ impl NameTest {
         }
     }
 
-    async fn is_of_this_pair(&self, answer: &[u8]) -> bool {
-        let expected = pair_answer(&self.pair.cluster().0);
-        answer == expected.as_bytes()
-            || (answer == ALIVE.as_bytes()
-                && node_reports(&self.pair).await.iter().any(|node| node.user_ports.is_none()))
+    fn is_of_this_pair(&self, answer: &[u8]) -> bool {
+        answer == pair_answer(&self.pair.cluster().0).as_bytes()
     }
 
     /// The first node is used by its own address until the second one has joined.

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
 use super::other_node;
-use super::peer_report::node_reports;
+use crate::node_status::NodeStatus;
 use crate::setup::host_and_port;
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -80,9 +80,11 @@ impl PortTest {
 
     pub async fn closed_ports(&self) -> Vec<TroubleView> {
         let mut closed = Vec::new();
-        for node in node_reports(&self.pair).await.iter().filter(|node| !node.service.is_stopping) {
-            let tests = node.user_ports.iter().flatten().map(|port| test(&node.name, port));
-            closed.extend(join_all(tests).await.into_iter().flatten());
+        for NodeStatus { node, user_ports, .. } in NodeStatus::of_others(&self.pair).await {
+            if node.service.is_some_and(|service| !service.is_stopping) {
+                let tests = user_ports.iter().map(|port| test(&node.name, port));
+                closed.extend(join_all(tests).await.into_iter().flatten());
+            }
         }
         closed
     }

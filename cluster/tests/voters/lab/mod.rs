@@ -167,6 +167,7 @@ impl Lab {
             role: voter.role,
             listen: voter.address.parse().unwrap(),
             voters: self.voters_of(id),
+            unlisted: BTreeMap::new(),
             folder: self.folders[&id].path().to_owned(),
             security: Security::Loopback,
             timers: self.timers_of_first.filter(|_| id == 1).unwrap_or(self.timers),

@@ -86,7 +86,9 @@ fn tls_trouble(name: &str, failure: &TlsFailure) -> TroubleView {
     let remedy = match failure {
         TlsFailure::Expired => renew(name),
         TlsFailure::OwnExpired => renew("this machine"),
-        _ => "check that both machines have certificates of the same authority, each for its own node".to_owned(),
+        TlsFailure::Other(_) => {
+            "check that both machines have certificates of the same authority, each for its own node".to_owned()
+        }
     };
     trouble(AlertName::VoterTls, format!("TLS with {name} fails: {failure}"), &remedy)
 }

@@ -47,7 +47,7 @@ impl ClusterNode {
             problems.extend(report.obstacle.map(|obstacle| match obstacle {
                 Obstacle::DiskHangs => StoreProblem::DiskHangs(from.clone()),
                 Obstacle::DiskFails => StoreProblem::DiskFails(from.clone()),
-                _ => StoreProblem::Stalled(from.clone()),
+                Obstacle::Stalled => StoreProblem::Stalled(from.clone()),
             }));
             let unreached = report.unreached.iter().filter_map(name);
             problems.extend(unreached.map(|to| StoreProblem::LargePacketsLost { from: from.clone(), to }));

@@ -161,6 +161,7 @@ impl ClusterNode {
             role: role(local_voter.role),
             listen,
             voters,
+            unlisted,
             folder: config.node.data_dir.clone(),
             security: security.clone(),
             timers: timers_of(config.cluster.pace),
@@ -169,7 +170,7 @@ impl ClusterNode {
             relay: Arc::new(PeerRequests { handlers: handlers.clone(), names, clock: clock.clone() }),
         };
 
-        let started = threads.handle.spawn(Node::start_among(options, unlisted)).await;
+        let started = threads.handle.spawn(Node::start(options)).await;
         let node = started.map_err(|error| ClusterNodeError::Threads(io::Error::other(error)))??;
         let cluster = config.cluster.name.clone();
         let clock_task = threads.handle.spawn(clocks::follow(node.clone(), clock.clone(), config.is_witness()));

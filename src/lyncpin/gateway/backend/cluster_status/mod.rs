@@ -21,11 +21,10 @@ use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::store::cluster_node::health::StoreProblem;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 use lyncpin_proto::id::Moment;
+use lyncpin_site::node_status::NodeStatus;
 use lyncpin_site::pair_address::PairAddress;
-use lyncpin_site::pair_address::port_test::UserPort;
 use lyncpin_site::turn;
 use lyncpin_users::alerts::{correct_refusal_advice, users_differ};
-use serde::{Deserialize, Serialize};
 
 use super::NodeBackend;
 use super::store_troubles::store_troubles;
@@ -120,13 +119,9 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
 pub(super) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
     let mut all = refusals;
     let mut nodes = Vec::new();
-    for bytes in pair.peer_statuses().await.into_values().flatten() {
-        if let Ok(additions) = serde_json::from_slice::<Additions>(&bytes) {
-            all.extend(additions.refusals);
-        }
-        if let Ok(node) = serde_json::from_slice::<NodeView>(&bytes) {
-            nodes.push(node);
-        }
+    for status in NodeStatus::of_others(pair).await {
+        all.extend(status.refusals);
+        nodes.push(status.node);
     }
     nodes.push(local_view);
     all.sort_by_key(|refusal| Reverse(refusal.at_ms));
@@ -320,29 +315,9 @@ async fn raise_feature_level(pair: &ClusterNode, local_view: NodeView) -> Result
     Ok(Done::new(format!("the cluster is at feature level {level}")))
 }
 
-/// The report of one node to another: its status, its refused sign-ins, its memory limit and its ports.
-#[derive(Serialize)]
-struct NodeStatus {
-    #[serde(flatten)]
-    node: NodeView,
-    refusals: Vec<RefusalView>,
-    memory_limit: Option<MemoryLimit>,
-    /// Also sent if it is empty: its absence marks an older version.
-    user_ports: Vec<UserPort>,
-}
-
-/// The parts of [`NodeStatus`] that older versions do not send.
-#[derive(Deserialize)]
-struct Additions {
-    #[serde(default)]
-    refusals: Vec<RefusalView>,
-    memory_limit: Option<MemoryLimit>,
-}
-
 /// The limits of the other voters that report one.
 pub(super) async fn memory_limits(pair: &ClusterNode) -> Vec<MemoryLimit> {
-    let statuses = pair.peer_statuses().await.into_values().flatten();
-    statuses.filter_map(|bytes| serde_json::from_slice::<Additions>(&bytes).ok()?.memory_limit).collect()
+    NodeStatus::of_others(pair).await.into_iter().filter_map(|status| status.memory_limit).collect()
 }
 
 /// Reports the status of a node to the others while its backend exists.
