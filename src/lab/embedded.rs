@@ -1,6 +1,5 @@
 //! The simulated phone system that `[lab] embedded_pbx` asks for, on the addresses of the configured links.
 
-use lyncpin_cti as cti;
 use lyncpin_proto::config::{Config, Cti, PhoneSystem};
 
 use super::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, StartError};

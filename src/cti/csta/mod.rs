@@ -50,7 +50,7 @@ impl CstaDriver {
         }
     }
 
-    fn with_login(self, link: &Cti, password: &Secret) -> Self {
+    pub(crate) fn with_login(self, link: &Cti, password: &Secret) -> Self {
         let login = link.user().map(|user| LoginInfo {
             user_name: user.to_owned(),
             password: password.reveal().to_owned(),

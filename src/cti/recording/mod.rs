@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 pub use self::replay::{Replayed, replay};
 use self::substitutes::Substitutes;
 use crate::csta::frame::{self, FrameReader};
-use crate::{asterisk, icws};
 
 pub const RECORDING_S_MAX: u64 = 600;
 pub const RECORDING_BYTES_MAX: usize = 20_000_000;

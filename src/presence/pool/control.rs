@@ -25,7 +25,7 @@ pub struct Control {
 }
 
 impl Control {
-    pub fn progress(&self, pool: &str) -> Progress {
+    pub(crate) fn progress(&self, pool: &str) -> Progress {
         self.progress.lock().get(pool).cloned().unwrap_or_default()
     }
 

@@ -19,7 +19,6 @@ use std::time::Instant;
 use lyncpin_admin::Refusal;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{self as admin, LinkTestView, PhoneTestView, TroubleView};
-use lyncpin_cti::dmcc;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::worker_threads::block_on;

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::{Done, NotDone, Trouble};
-use lyncpin_cti::asterisk::{self, AsteriskDriver, ListOf};
-use lyncpin_cti::icws;
+use lyncpin_cti::asterisk::{AsteriskDriver, ListOf};
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::{Cti, PhoneSystem};

@@ -25,7 +25,6 @@ use std::time::{Duration, Instant};
 
 use actix_rt::ArbiterHandle;
 use futures_util::future::{BoxFuture, join_all};
-use futures_util::stream;
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{

@@ -20,7 +20,7 @@ use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::refusal::{Refusal, TryLater};
 use lyncpin_proto::machine::routing::Accepted;
 use lyncpin_proto::machine::session::{Context, Session};
-use lyncpin_proto::machine::sign_in::{SignIn, refuse, sign_in};
+use lyncpin_proto::machine::sign_in::{self, SignIn, refuse};
 use lyncpin_proto::machine::transaction::{OpenRequest, invite_key};
 use lyncpin_proto::sip::{Message, reason_of};
 use tracing::{info, warn};
@@ -62,7 +62,7 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
 
     let link_of = |system: Option<&str>| node.links.pick(system).map(|entry| entry.name.clone());
     let choice_of = |user: &str| choice(&node.records, user);
-    match sign_in(cx, id, flow.id, &invite, &open, choice_of, link_of) {
+    match sign_in::sign_in(cx, id, flow.id, &invite, &open, choice_of, link_of) {
         SignIn::Refused { response, refusal, user } => {
             refused(node, refusal, &user, &invite);
             flow.outgoing.push(response.to_bytes());
@@ -330,7 +330,7 @@ fn refused(node: &Node, refusal: Option<Refusal>, user: &str, invite: &Message) 
     node.counters.count("sign_in_refused", name);
     let agent = invite.headers.get("User-Agent").unwrap_or_default();
     node.refusals.add(node.clock.now(), user, name, invite, String::new());
-    node.record_refusal(user, name, invite, String::new());
+    node.record_refusal(user, name, invite);
     // Clients retry by themselves, so repeated refusals suggest a fault only while this node has no session.
     let repeats = if node.routes.sessions_count() == 0 { Repeats::Count } else { Repeats::Ignore };
     if !is_own_client(agent) {
