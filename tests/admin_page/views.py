@@ -143,7 +143,7 @@ def help_shows_every_guide_and_route(site: Company, page: Page) -> None:
     site.open("api")
     page.shows("#api-routes", "/api/v1/drain")
     for address, title, is_scrolled in [
-        ("operate/runbook#lyncpinnoquorum", "Runbook", True),
+        ("operate/runbook#a-machine-does-not-reach-a-quorum", "Runbook", True),
         ("install/by-files", "Install by files", False),
         ("no/such-page", "Contents", False),
     ]:
