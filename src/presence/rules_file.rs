@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
-use lyncpin_proto::config::{LastGood, Presence, Problem, SAVE_AS_UTF8, Text, files};
+use lyncpin_proto::config::{
+    Encoding, LastGood, NotText, Presence, Problem, SAVE_AS_UTF8, UNREADABLE, decode, decode_with_remarks, files,
+};
 use parking_lot::Mutex;
 
 use super::machine::rules::{RULES_BYTES_MAX, Rules, read};
@@ -63,28 +65,41 @@ fn load(path: &Path) -> Result<Good, Vec<Problem>> {
         let reason = format!("the file has more than {RULES_BYTES_MAX} bytes");
         return Err(whole("too_long", reason, "check that it is the right file"));
     }
-    let text = Text::of_xml(&bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?;
-    if let Some(line) = doubtful_line(&text) {
-        let reason = "the file's encoding is unknown, so this line may be misread".to_owned();
-        let problems = whole("encoding", reason, SAVE_AS_UTF8).into_iter();
+    let text = decode_xml(bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?;
+    if let Some(line) = unreadable_line(&text) {
+        let remedy =
+            format!(r#"{SAVE_AS_UTF8}, or state its encoding in line 1: <?xml version="1.0" encoding="NAME"?>"#);
+        let problems = whole("encoding", "this line is not valid UTF-8".to_owned(), &remedy).into_iter();
         return Err(problems.map(|problem| of_file(problem.at(Some(line)))).collect());
     }
-    let text = text.text;
     match read(&text) {
         Ok((rules, warnings)) => Ok(Good { rules, text, warnings: warnings.into_iter().map(of_file).collect() }),
         Err(problems) => Err(problems.into_iter().map(of_file).collect()),
     }
 }
 
-/// The first line that may be misread. Remarks do not count.
-fn doubtful_line(Text { text, is_guess }: &Text) -> Option<usize> {
-    if !is_guess {
-        return None;
-    }
-    let mut rest = text.as_str();
+/// Decodes the file as Unicode, or else in the encoding that it declares.
+fn decode_xml(bytes: Vec<u8>) -> Result<String, NotText> {
+    let text = decode_with_remarks(bytes.clone(), None)?;
+    let declared = declared_encoding(&text).filter(|_| text.contains(UNREADABLE));
+    let declared = declared.and_then(|encoding| decode(bytes, Some(encoding)).ok());
+    // A file that declares UTF-16 may be saved in a code page.
+    Ok(declared.filter(|declared| declared.starts_with("<?xml")).unwrap_or(text))
+}
+
+/// Reads `<?xml version="1.0" encoding="windows-1250"?>`.
+fn declared_encoding(text: &str) -> Option<Encoding> {
+    let (declaration, _) = text.strip_prefix("<?xml")?.split_once("?>")?;
+    let (_, value) = declaration.split_once("encoding")?;
+    value.split(['"', '\'']).nth(1)?.parse().ok()
+}
+
+/// The first line with invalid bytes. Remarks do not count.
+fn unreadable_line(text: &str) -> Option<usize> {
+    let mut rest = text;
     loop {
         let (before, after) = rest.split_once("<!--").unwrap_or((rest, ""));
-        if let Some(at) = before.find(|letter: char| !letter.is_ascii()) {
+        if let Some(at) = before.find(UNREADABLE) {
             let before = &text[..text.len() - rest.len() + at];
             return Some(1 + before.matches('\n').count());
         }
@@ -243,6 +258,10 @@ mod tests {
         let reported: Vec<_> =
             load(&path).err().unwrap().into_iter().map(|problem| (problem.rule, problem.line)).collect();
         assert_eq!(reported, [("encoding", Some(3))]);
+        for label in ["utf-8", "utf-16", "latin"] {
+            fs::write(&path, latin(&(head.replace("?>", &format!(" encoding=\"{label}\"?>")) + &status))).unwrap();
+            assert_eq!(load(&path).err().unwrap()[0].rule, "encoding", "{label}");
+        }
         let named = head.replace("?>", " encoding=\"iso-8859-1\"?>");
         for bytes in [latin(&(named.clone() + &status)), [head, &status].concat().into_bytes()] {
             fs::write(&path, bytes).unwrap();

@@ -2,8 +2,8 @@
 
 use lyncpin_admin::view::schema;
 use lyncpin_admin::view::users::{ListedUserView, entry_of};
-use lyncpin_proto::config::Problem;
-use lyncpin_proto::machine::user_list::ListedUser;
+use lyncpin_proto::config::{Encoding, Problem};
+use lyncpin_proto::machine::user_list::{ListedUser, Person};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -75,6 +75,20 @@ pub struct ImportView {
     #[serde(default)]
     #[schema(required)]
     pub workbook: Vec<String>,
+    /// If the encoding is stated: the first names with letters beyond ASCII, which show whether it is the right one.
+    #[serde(default)]
+    #[schema(required)]
+    pub decoded: Vec<String>,
+}
+
+/// The names for [`ImportView::decoded`]. A person whose name is ASCII may have another such text.
+pub(crate) fn decoded_names<'p>(people: impl Iterator<Item = &'p Person>, stated: Option<Encoding>) -> Vec<String> {
+    const NAMES_MAX: usize = 5;
+    if stated.is_none() {
+        return Vec::new();
+    }
+    let names = people.filter_map(|person| person.texts().into_iter().find(|text| !text.is_ascii()));
+    names.take(NAMES_MAX).map(str::to_owned).collect()
 }
 
 /// A column of an imported table.

@@ -28,6 +28,17 @@ CHOOSE_KINDS = """
     }
     return table.standby_monitors ?? false;
 """
+CHOOSE_ENCODING = """
+    const [table, name] = arguments;
+    const { setting_field } = await import("/page/setting_fields.js");
+    const form = { id_of: () => "encoding", is_in_file: () => false };
+    const field = { name: "accounts_encoding", kind: "text", doc: "" };
+    const select = setting_field({ form, key: "cti[0].accounts_encoding", field, table }).querySelector("select");
+    const shown = select.selectedOptions[0].text;
+    select.selectedIndex = [...select.options].findIndex(({ text }) => text.startsWith(name));
+    select.dispatchEvent(new Event("change"));
+    return [shown, JSON.stringify(table)];
+"""
 SHOW_PROBLEM = """
     const [id, remedy] = arguments;
     (await import("/page/verdict.js")).show("warn", "", "", [{ id, level: "warn", says: "it fails", remedy }]);
@@ -49,6 +60,12 @@ def kinds_of_phone_systems_match_the_drivers(site: Company, page: Page) -> None:
         ({"address": "dmcc://aes", "standby_monitors": True}, ["csta"], True),
     ]:
         assert page.run(CHOOSE_KINDS, link, choices) == has_standby_monitors, (link, choices)
+
+
+def encoding_of_the_accounts_is_stored_only_if_chosen(site: Company, page: Page) -> None:
+    site.open()
+    assert page.run(CHOOSE_ENCODING, {}, "Central") == ["Unicode (UTF-8)", '{"accounts_encoding":"windows-1250"}']
+    assert page.run(CHOOSE_ENCODING, {"accounts_encoding": "latin2"}, "Unicode") == ["latin2", "{}"]
 
 
 def status_names_the_fields_of_active_directory(site: Company, page: Page) -> None:
@@ -247,6 +264,7 @@ def input_survives_the_loss_of_its_node(site: Company, page: Page) -> None:
 
 CASES = [
     kinds_of_phone_systems_match_the_drivers,
+    encoding_of_the_accounts_is_stored_only_if_chosen,
     status_names_the_fields_of_active_directory,
     draft_is_rebased_on_the_changes_of_others,
     forms_keep_their_input_until_it_is_in_use,

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from browser import ENTER, ESCAPE, TAB
+from browser import DOWN, ENTER, ESCAPE, TAB
 from company import BOB, Company, Page
 
 
@@ -161,6 +161,31 @@ def columns_of_an_import_are_chosen(site: Company, page: Page) -> None:
     page.has_clean_console(422)
 
 
+def encoding_of_an_import_is_chosen(site: Company, page: Page) -> None:
+    for view, noun, name, table in [
+        ("users", "users", "Łukasz Wąsik", "Name;Extension\n{};5110"),
+        ("directory", "contacts", "Łucja Żak", "Name;Phone\n{};+48 22 5550100"),
+    ]:
+        site.open(view)
+        page.activate(f"#import-{noun}")
+        page.has("document.getElementById('import-encoding-part').hidden", True)
+        page.upload("#import-file", f"{noun}.csv", table.format(name), "cp1250")
+        page.shows_all("#import-preview", "Line 2 is not valid UTF-8", '"CSV UTF-8", or choose its encoding above')
+        page.has("document.getElementById('import-yes').disabled", True)
+        page.is_legible(f"encoding-of-{noun}")
+        page.focus("#import-encoding")
+        page.press(*"West")
+        page.shows("#import-preview", "choose another encoding: £u")
+        page.press(DOWN)
+        page.shows("#import-preview", f"choose another encoding: {name}")
+        page.is_legible(f"decoded-{noun}")
+        page.activate("#import-yes")
+        page.shows("#import-outcome", f"The {noun} were imported")
+        page.press(ESCAPE)
+        page.shows(f"#view-{view}", name)
+    page.has_clean_console()
+
+
 def refused_user_has_one_row_and_is_added_from_it(site: Company, page: Page) -> None:
     def repeat_the_newest(refusals: Any) -> None:
         newest = refusals[0]
@@ -185,5 +210,6 @@ CASES = [
     change_by_another_administrator_is_not_overwritten,
     import_shows_faulty_rows_before_any_change,
     columns_of_an_import_are_chosen,
+    encoding_of_an_import_is_chosen,
     refused_user_has_one_row_and_is_added_from_it,
 ]

@@ -62,7 +62,8 @@ def many(count: int) -> bytes:
 
 
 def contacts_as_people_save_them(site: Site) -> None:
-    for file in (table(";", "cp1252"), table("\t", "utf-16"), table(",", "utf-8-sig"), workbook(), CARD.encode()):
+    assert "line 4 is not valid UTF-8" in imports(site, table(";", "cp1252"), status=1)
+    for file in (table(";", "utf-8"), table("\t", "utf-16"), table(",", "utf-8-sig"), workbook(), CARD.encode()):
         assert "1 new" in imports(site, file, "--dry-run") and listed(site) == []
         imports(site, file)
         [zoe] = listed(site)
@@ -92,7 +93,7 @@ def contacts_follow_the_dial_plan_and_a_restore(site: Site) -> None:
     site.add("Anna", "5101")
     anna = Person("5101")
     anna.misses_call(site, "5101", CALLER)
-    imports(site, table(";", "cp1252"))
+    imports(site, table(";", "cp1252"), "--encoding=windows-1252")
     site.configure({"dial_plan": {"country_code": "49"}})
     sees_name(anna, "Zoë Weiß")
     assert "lost a zero" in imports(

@@ -114,9 +114,9 @@ class CheckedPage(Browser):
         notify = "for (const kind of ['input', 'change']) it.dispatchEvent(new Event(kind, { bubbles: true }))"
         self.focus(selector, f"it.value = {value!r}; {notify}")
 
-    def upload(self, selector: str, name: str, content: str) -> None:
+    def upload(self, selector: str, name: str, content: str, encoding: str = "utf-8") -> None:
         file = Path(tempfile.mkdtemp(), name)
-        file.write_text(content)
+        file.write_text(content, encoding)
         self.type(selector, str(file))
 
     def sign_in(self, field: str, name: str) -> None:

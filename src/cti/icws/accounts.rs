@@ -5,7 +5,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{NotText, Secret, Text, files};
+use lyncpin_proto::config::{Encoding, NotText, Secret, UNREADABLE, USUAL_ENCODINGS, decode_with_remarks, files};
 use lyncpin_proto::machine::centre::UserType;
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -80,9 +80,9 @@ pub enum AccountsError {
         "the accounts file has a wrong row in line {0}: the columns are device,user,password,station,remote_number,presence"
     )]
     Row(u64),
-    /// A guessed password could lock the account.
     #[error(
-        "line {0} of the accounts file has letters beyond ASCII, and the file's encoding is unknown: save it as UTF-8"
+        "line {0} of the accounts file cannot be decoded: save the file as \"CSV UTF-8\", or state its encoding in \
+         accounts_encoding (\"Encoding of the accounts\" on the admin page), {USUAL_ENCODINGS}"
     )]
     Encoding(u64),
 }
@@ -97,12 +97,13 @@ type Version = files::Stamp;
 #[derive(Debug)]
 pub struct Accounts {
     path: PathBuf,
+    encoding: Option<Encoding>,
     read: Mutex<Option<(Version, Arc<Table>)>>,
 }
 
 impl Accounts {
-    pub fn new(path: PathBuf) -> Self {
-        Self { path, read: Mutex::new(None) }
+    pub fn new(path: PathBuf, encoding: Option<Encoding>) -> Self {
+        Self { path, encoding, read: Mutex::new(None) }
     }
 
     /// Whether the file can be used.
@@ -143,17 +144,17 @@ impl Accounts {
         if length > FILE_BYTES_MAX {
             return Err(AccountsError::TooLarge);
         }
-        Ok(read.insert((version, Arc::new(table(&files::read(&self.path)?)?))).clone())
+        Ok(read.insert((version, Arc::new(table(files::read(&self.path)?, self.encoding)?))).clone())
     }
 }
 
-fn table(bytes: &[u8]) -> Result<Table, AccountsError> {
-    let text = Text::of(bytes)?;
+fn table(bytes: Vec<u8>, encoding: Option<Encoding>) -> Result<Table, AccountsError> {
+    let text = decode_with_remarks(bytes, encoding)?;
     // Excel writes semicolons or tabs in some countries.
-    let header = text.text.lines().next().unwrap_or_default();
+    let header = text.lines().next().unwrap_or_default();
     let delimiter = b";\t".iter().copied().find(|mark| header.contains(char::from(*mark))).unwrap_or(b',');
     let mut reader =
-        csv::ReaderBuilder::new().delimiter(delimiter).trim(csv::Trim::Headers).from_reader(text.text.as_bytes());
+        csv::ReaderBuilder::new().delimiter(delimiter).trim(csv::Trim::Headers).from_reader(text.as_bytes());
     let mut table = Table::new();
     let fault = |fault: csv::Error| AccountsError::Row(fault.position().map_or(1, csv::Position::line));
     let columns: csv::StringRecord = reader.headers().map_err(fault)?.iter().map(str::to_ascii_lowercase).collect();
@@ -164,7 +165,7 @@ fn table(bytes: &[u8]) -> Result<Table, AccountsError> {
     for record in reader.records() {
         let record = record.map_err(fault)?;
         let line = record.position().map_or(1, csv::Position::line);
-        if !record.iter().all(|field| text.is_certain(field)) {
+        if record.as_slice().contains(UNREADABLE) {
             return Err(AccountsError::Encoding(line));
         }
         let row: Row = record.deserialize(Some(&columns)).map_err(|_| AccountsError::Row(line))?;
@@ -195,7 +196,7 @@ mod tests {
             "device,user,password,station,remote_number\n5101,ann,\"a,b \",Desk7,\n5102,bob,x,,+14255550102\n5102,eve,y,,\n",
         )
         .unwrap();
-        let accounts = Accounts::new(path.clone());
+        let accounts = Accounts::new(path.clone(), None);
         let ann = accounts.of("5101").unwrap().unwrap();
         let actual = (ann.user.as_str(), ann.password.reveal(), ann.station.as_deref(), ann.remote_number.as_deref());
         assert_eq!(actual, ("ann", "a,b ", Some("Desk7"), None));
@@ -215,6 +216,8 @@ mod tests {
         // Excel in Germany, "CSV": semicolons, and a code page that the file does not name.
         std::fs::write(&path, b"Device;User;Password;Station\r\n5101;ann;x;\r\n5102;bob;Gr\xfc\xdfe;\r\n").unwrap();
         assert!(matches!(accounts.check().unwrap_err(), AccountsError::Encoding(3)));
+        let stated = Accounts::new(path.clone(), "windows-1252".parse().ok());
+        assert_eq!(stated.of("5102").unwrap().unwrap().password.reveal(), "Grüße");
         std::fs::write(&path, "").unwrap();
         assert!(matches!(accounts.check().unwrap_err(), AccountsError::Row(1)));
         std::fs::remove_file(&path).unwrap();

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use lyncpin_node::client::Product;
+use lyncpin_proto::config::Encoding;
 
 /// Simulated Lync users that sign in and call each other.
 ///
@@ -35,6 +36,9 @@ pub struct UsersOptions {
     /// Read the users from a CSV file with the columns sip and line, and optionally server, epid and product.
     #[arg(long, value_name = "FILE")]
     pub users_csv: Option<PathBuf>,
+    /// The encoding of that file, such as windows-1252, unless it is UTF-8 or has a byte-order mark.
+    #[arg(long, value_name = "NAME", requires = "users_csv")]
+    pub encoding: Option<Encoding>,
     /// Pattern of the users' SIP URIs; {n:04} becomes the user's number, with at least 4 digits.
     #[arg(long, value_name = "URI", default_value = "sip:user{n:04}@contoso.com")]
     pub user_pattern: String,

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use lyncpin_node::client::{Product, UserOptions};
-use lyncpin_proto::config::{Problem, Text};
+use lyncpin_proto::config::{NotText, Problem, USUAL_ENCODINGS, decode};
 use lyncpin_users::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
 
 use super::options::{UsersOptions, fill};
@@ -20,6 +20,8 @@ pub enum PopulationError {
     Read { file: PathBuf, why: io::Error },
     #[error("{}: {why}", file.display())]
     File { file: PathBuf, why: Box<Problem> },
+    #[error("{}: {why}; save it as \"CSV UTF-8\", or state its --encoding, {USUAL_ENCODINGS}", file.display())]
+    Encoding { file: PathBuf, why: NotText },
     #[error("no users")]
     NoUsers,
     #[error("{users} users; at most {USERS_MAX}")]
@@ -56,8 +58,11 @@ fn from_pattern(n: usize, options: &UsersOptions) -> UserOptions {
 fn from_file(file: &Path, options: &UsersOptions) -> Result<Vec<UserOptions>, PopulationError> {
     let failed = |reason| PopulationError::File { file: file.to_owned(), why: Box::new(reason) };
     let unread = |reason| PopulationError::Read { file: file.to_owned(), why: reason };
-    let text = std::fs::read(file).and_then(|bytes| Text::of(&bytes).map_err(io::Error::other)).map_err(unread)?;
-    let mut table = Table::open(&text.text, &COLUMNS).map_err(|mut faults| failed(faults.swap_remove(0)))?;
+    let text = decode(std::fs::read(file).map_err(unread)?, options.encoding).map_err(|why| match why {
+        NotText::Workbook => unread(io::Error::other(why)),
+        _ => PopulationError::Encoding { file: file.to_owned(), why },
+    })?;
+    let mut table = Table::open(&text, &COLUMNS).map_err(|mut faults| failed(faults.swap_remove(0)))?;
     let mut users = Vec::new();
     while let Some(row) = table.next_row() {
         let row = row.map_err(failed)?;

@@ -6,6 +6,7 @@ use super::address::{CtiAddress, Host};
 use super::astdb::AstDb;
 use super::reader::settings;
 use super::secret::SecretSource;
+use super::text::Encoding;
 use super::value::choice;
 
 /// Most CTI links of a node.
@@ -78,6 +79,8 @@ settings! {
         /// A CSV file with the account of each phone's user (icws only): device, user, password, and if needed
         /// station or remote_number.
         accounts_file: Option<PathBuf> = None;
+        /// The encoding of `accounts_file`, unless that is UTF-8 or has a byte-order mark (icws only).
+        accounts_encoding: Option<Encoding> = None;
         /// With TLS: a PEM file with the phone system's certificate, or with the authorities that signed it.
         tls_ca: Option<PathBuf> = None;
         /// With TLS: the name in the phone system's certificate, if it is not the host of the address.

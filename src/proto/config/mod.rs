@@ -79,6 +79,9 @@ pub use secret::{SECRET_BYTES_MAX, Secret, SecretError, SecretSource};
 pub use section::{Config, Lab, Log, LogFormat, LogLevel, Node, Trace, UserEntry, Users};
 pub use sip::{Limits, NO_NAME, Sip, Tls, TlsVersion, Transport};
 pub use teams::Teams;
-pub use text::{NotText, SAVE_AS_UTF8, Text, in_every_code_page, pem};
+pub use text::{
+    Encoding, NotText, SAVE_AS_UTF8, UNREADABLE, USUAL_ENCODINGS, UnknownEncoding, decode, decode_settings,
+    decode_with_remarks, pem,
+};
 pub use trunk::{Trunk, TrunkCode, TrunkPeer, TrunkSide};
 pub use webhooks::{WebhookEvent, WebhookReceiver, Webhooks};

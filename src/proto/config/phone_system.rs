@@ -142,7 +142,7 @@ const ICWS: Facts = Facts {
         ("password_file", "asks for a password; password_env will do as well"),
         ("accounts_file", "lets each user control their own calls only, so it asks for their accounts"),
     ],
-    uses: &["user", "password_file", "password_env", "accounts_file"],
+    uses: &["user", "password_file", "password_env", "accounts_file", "accounts_encoding"],
     is_contact_centre: true,
     has_whole_calls: false,
     has_features_by_phone: false,

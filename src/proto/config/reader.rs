@@ -100,15 +100,13 @@ pub(super) struct Input<'i> {
     lines: RefCell<Lines>,
     /// All existing keys, for "did you mean".
     key_paths: Vec<String>,
-    /// Characters beyond ASCII may be wrong: see [`Text::is_guess`](super::Text::is_guess).
-    is_guess: bool,
 }
 
 impl<'i> Input<'i> {
-    pub fn new(text: &'i str, key_paths: Vec<String>, is_guess: bool) -> Self {
+    pub fn new(text: &'i str, key_paths: Vec<String>) -> Self {
         let starts = text.match_indices('\n').map(|(at, _)| at + 1);
         let line_starts = std::iter::once(0).chain(starts).collect();
-        Self { text, line_starts, problems: RefCell::default(), lines: RefCell::default(), key_paths, is_guess }
+        Self { text, line_starts, problems: RefCell::default(), lines: RefCell::default(), key_paths }
     }
 
     pub fn finish(self) -> (Vec<Problem>, Lines) {
@@ -142,14 +140,13 @@ impl<'i> Input<'i> {
     }
 
     /// Whether a text can be used; if not, this is reported. Comments in the file may have any encoding.
-    pub fn is_certain(&self, text: &str, value: &Value<'_>, key: &str) -> bool {
-        let is_certain = !self.is_guess || text.is_ascii();
-        if !is_certain {
-            let problem = Problem::fault("encoding", key).at(Some(self.line(&value.span()))).value(format!("{text:?}"));
-            let problem = problem.allowed("the file's encoding is unknown, so these letters may be others");
-            self.report(problem.remedy(super::SAVE_AS_UTF8));
+    pub fn is_readable(&self, text: &str, value: &Value<'_>, key: &str) -> bool {
+        let is_readable = !text.contains(super::UNREADABLE);
+        if !is_readable {
+            let problem = Problem::fault("encoding", key).at(Some(self.line(&value.span())));
+            self.report(problem.allowed("this value is not valid UTF-8").remedy(super::SAVE_AS_UTF8));
         }
-        is_certain
+        is_readable
     }
 
     fn note(&self, key: &str, span: &Range<usize>) -> bool {

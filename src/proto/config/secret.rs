@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use super::files;
-use super::text::{NotText, Text};
+use super::text::{NotText, UNREADABLE, decode_with_remarks};
 
 /// Bytes a secret may have.
 pub const SECRET_BYTES_MAX: usize = 4096;
@@ -48,7 +48,7 @@ pub enum SecretError {
     Environment { name: String },
     #[error("the file {path} cannot be used: {source}")]
     NotText { path: PathBuf, source: NotText },
-    #[error("the secret has letters beyond ASCII, and the file's encoding is unknown: save it as UTF-8")]
+    #[error("the secret is not valid UTF-8: save its file as UTF-8")]
     Encoding,
     #[error("the secret is empty")]
     Empty,
@@ -63,9 +63,10 @@ impl SecretSource {
             Self::File(path) => {
                 let fail = |source| SecretError::File { path: path.clone(), source };
                 let bytes = files::read_at_most(path, FILE_BYTES_MAX).map_err(fail)?;
-                let text = Text::of(&bytes).map_err(|source| SecretError::NotText { path: path.clone(), source })?;
-                let line = text.text.lines().next().unwrap_or_default();
-                if !text.is_certain(line) {
+                let text = decode_with_remarks(bytes, None)
+                    .map_err(|source| SecretError::NotText { path: path.clone(), source })?;
+                let line = text.lines().next().unwrap_or_default();
+                if line.contains(UNREADABLE) {
                     return Err(SecretError::Encoding);
                 }
                 line.to_owned()
@@ -99,7 +100,7 @@ mod tests {
         assert_eq!(SecretSource::File(path.clone()).load().expect("read").reveal(), "hunter2");
         // PowerShell's `>`: UTF-16 with a byte-order mark.
         let windows: Vec<u8> = "\u{feff}hunter2\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for bytes in [windows.as_slice(), b"\xef\xbb\xbfhunter2\r\n", b"hunter2\rnote \xfc"] {
+        for bytes in [windows.as_slice(), &windows[2..], b"\xef\xbb\xbfhunter2\r\n", b"hunter2\rnote \xfc"] {
             std::fs::write(&path, bytes).expect("write");
             assert_eq!(SecretSource::File(path.clone()).load().expect("read").reveal(), "hunter2", "{bytes:x?}");
         }

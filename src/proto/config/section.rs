@@ -21,6 +21,7 @@ use super::reader::settings;
 use super::sign_on::SignOn;
 use super::sip::Sip;
 use super::teams::Teams;
+use super::text::Encoding;
 use super::trunk::Trunk;
 use super::value::choice;
 use super::webhooks::Webhooks;
@@ -83,9 +84,13 @@ settings! {
         /// A table (.csv, .txt or .tsv) whose header names the columns sip,line,device,partition,licensed,system and
         /// name,department,title,mail in any order, an export of Get-CsUser, or a .toml file with [[user]].
         file: Option<PathBuf> = None;
+        /// The encoding of `file`, unless that is UTF-8 or has a byte-order mark.
+        file_encoding: Option<Encoding> = None;
         /// A table of people without Lync and without a phone of this site, such as suppliers, for the phone book:
         /// name,phone,mobile,company,department,title,mail, an export of Outlook or Google Contacts, or a vCard file.
         contacts_file: Option<PathBuf> = None;
+        /// The encoding of `contacts_file`, unless that is UTF-8 or has a byte-order mark.
+        contacts_encoding: Option<Encoding> = None;
         /// How often the files are checked for changes; 0: never.
         reload_s: u32 = 5, 0 to 86400;
         /// Most users, from both sources together.

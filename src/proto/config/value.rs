@@ -13,6 +13,7 @@ use super::http_url::HttpUrl;
 use super::ldap_address::LdapAddress;
 use super::pool_address::PoolAddress;
 use super::reader::{Input, Key, Setting};
+use super::text::Encoding;
 
 /// Elements a list may have.
 const ELEMENTS_MAX: usize = 200_000;
@@ -84,6 +85,7 @@ texts! {
     PoolAddress => PoolAddress::FORMS,
     HttpUrl => HttpUrl::FORMS,
     HepAddress => "\"udp://host:port\"",
+    Encoding => "the name of an encoding, such as \"windows-1252\", \"windows-1250\" or \"shift_jis\"",
     IpAddr => "an IP address",
     SocketAddr => "an IP address with a port, such as \"10.1.0.53:53\"",
     Network => "an IP address or a network such as \"10.1.0.0/16\", with zeros behind the prefix",
@@ -102,7 +104,7 @@ impl Setting for String {
                 input.wrong("form", value, key, allowed);
                 None
             }
-            DeValue::String(text) => input.is_certain(text, value, key).then(|| text.clone().into_owned()),
+            DeValue::String(text) => input.is_readable(text, value, key).then(|| text.clone().into_owned()),
             _ => {
                 input.wrong("type", value, key, allowed);
                 None

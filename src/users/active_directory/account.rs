@@ -4,7 +4,7 @@ use std::fmt;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Config, EXTENSION, Text};
+use lyncpin_proto::config::{Config, EXTENSION};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{Appearance, Fault};
 use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
@@ -328,7 +328,7 @@ fn log_on_address(entry: &Entry) -> String {
 
 /// "FALSE", "nein", "0": as in the column `licensed` of a users file.
 fn is_no(value: &str) -> bool {
-    Text::of(value.as_bytes()).is_ok_and(|text| parse_boolean(value, &text) == Some(false))
+    parse_boolean(value) == Some(false)
 }
 
 #[cfg(test)]

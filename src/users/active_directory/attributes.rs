@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use lyncpin_proto::config::{Config, LastGood, Problem, SAVE_AS_UTF8, Text, files};
+use lyncpin_proto::config::{Config, LastGood, Problem, SAVE_AS_UTF8, decode_settings, files};
 use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
 
 use super::entry::Entry;
@@ -52,11 +52,11 @@ impl Default for Attributes {
 impl Attributes {
     /// Reads lines such as `BusinessPhone = msRTCSIP-Line, telephoneNumber`. Fields that are not named keep their usual
     /// attribute.
-    fn parse(text: &Text) -> Result<Self, Vec<Problem>> {
+    fn parse(text: &str) -> Result<Self, Vec<Problem>> {
         let mut all = Self::default();
         let mut is_set = [false; FIELDS.len()];
         let mut faults = Vec::new();
-        for (at, line) in text.text.lines().enumerate() {
+        for (at, line) in text.lines().enumerate() {
             let line = line.trim();
             if line.is_empty() || line.starts_with('#') {
                 continue;
@@ -150,7 +150,7 @@ fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Problem>> {
             return Err(whole(format!("the file cannot be read: {error}"), "check the path and its permissions"));
         }
     };
-    let text = Text::of(&bytes).map_err(|error| whole(error.to_string(), SAVE_AS_UTF8))?;
+    let text = decode_settings(bytes.clone()).map_err(|error| whole(error.to_string(), SAVE_AS_UTF8))?;
     let in_file = |problem: Problem| Problem { file: Some(name.clone()), ..problem };
     match Attributes::parse(&text) {
         Ok(attributes) => Ok((bytes, attributes)),
@@ -183,7 +183,7 @@ impl AttributeFile {
     pub fn keep_copies(&mut self, copies: LastGood) {
         if self.path.is_some()
             && let Ok(bytes) = copies.read(COPY)
-            && let Ok(text) = Text::of(&bytes)
+            && let Ok(text) = decode_settings(bytes)
             && let Ok(attributes) = Attributes::parse(&text)
         {
             self.attributes = attributes;
@@ -223,7 +223,7 @@ mod tests {
     use super::*;
 
     fn parse(text: &str) -> Result<Attributes, Vec<String>> {
-        let text = Text::of(text.as_bytes()).unwrap();
+        let text = decode_settings(text.into()).unwrap();
         let describe = |fault: &Problem| format!("{} {}", fault.line.unwrap_or_default(), fault.allowed);
         Attributes::parse(&text).map_err(|faults| faults.iter().map(describe).collect())
     }

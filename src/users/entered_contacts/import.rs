@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
-use lyncpin_proto::config::{Config, Problem};
+use lyncpin_proto::config::{Config, Encoding, Problem};
 use lyncpin_proto::machine::phone_book::{Contact, name_key, uri_of_number};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -14,10 +14,13 @@ use crate::contacts::ListedContact;
 use crate::files::{
     ContactColumns, FileContact, FileContacts, Loss, NUMBERS_MAX, Purpose, complete_person, import_contacts,
 };
-use crate::view::{ImportChangeView, ImportView, RowProblemView};
+use crate::identity::are_readings_of_one_name;
+use crate::view::{ImportChangeView, ImportView, RowProblemView, decoded_names};
 
 /// Changes, or problems, in a preview.
 const SHOWN_MAX: usize = 200;
+/// Contacts with one number among which a misread name is searched.
+const SHARING_MAX: usize = 64;
 /// A shorter `UID` may be a counter, which another address book has for another person.
 const UNIQUE_UID_BYTES_MIN: usize = 16;
 
@@ -37,6 +40,9 @@ pub(super) struct ImportTerms {
     columns: ContactColumns,
     /// The sheet of a workbook.
     pub sheet: Option<String>,
+    /// The encoding of a text file, such as `windows-1250`, unless it is UTF-8 or has a byte-order mark.
+    #[param(value_type = Option<String>)]
+    pub encoding: Option<Encoding>,
 }
 
 impl ContactChanges {
@@ -48,7 +54,7 @@ impl ContactChanges {
     ) -> Result<ImportView, ContactRefused> {
         let room = Room::now().replacing(self.stored.len());
         let FileContacts { contacts, faults, warnings, columns, incomplete } =
-            self.read(file, &terms.columns, config.users.file_bytes_max)?;
+            self.read(file, terms, config.users.file_bytes_max)?;
         let mut problems = if faults.is_empty() { warnings } else { faults };
         let mut size = ListSize::default();
         for row in &contacts {
@@ -56,8 +62,10 @@ impl ContactChanges {
         }
         room.check_list(size, FILE_CONTACT, config)?;
 
+        let decoded = decoded_names(contacts.iter().map(|row| &row.contact.person), terms.encoding);
         let mut view = self.compare(contacts, &incomplete, terms.replace);
         view.columns = columns;
+        view.decoded = decoded;
         let after = self.stored.len() + view.new - view.removed;
         if after > CONTACTS_MAX {
             return Err(ContactRefused::TooMany);
@@ -91,17 +99,18 @@ impl ContactChanges {
         Ok(ImportView { is_entered: !terms.dry_run, ..view })
     }
 
-    fn read(&self, file: Vec<u8>, columns: &ContactColumns, bytes_max: usize) -> Result<FileContacts, ContactRefused> {
+    fn read(&self, file: Vec<u8>, terms: &ImportTerms, bytes_max: usize) -> Result<FileContacts, ContactRefused> {
+        let (columns, encoding) = (&terms.columns, terms.encoding);
         // A file with this many lines is counted first, which takes much less time than checking its numbers.
         if file.iter().filter(|byte| **byte == b'\n').count() > CONTACTS_MAX
-            && import_contacts(file.clone(), bytes_max, columns, &self.plan, Purpose::Count).contacts.len()
+            && import_contacts(file.clone(), encoding, bytes_max, columns, &self.plan, Purpose::Count).contacts.len()
                 > CONTACTS_MAX
         {
             return Err(ContactRefused::TooMany);
         }
         let numbers = self.stored.values().flat_map(|listed| &listed.contact.numbers);
         let stored_numbers = &BTreeSet::from_iter(numbers.map(String::as_str));
-        Ok(import_contacts(file, bytes_max, columns, &self.plan, Purpose::Import { stored_numbers }))
+        Ok(import_contacts(file, encoding, bytes_max, columns, &self.plan, Purpose::Import { stored_numbers }))
     }
 
     /// For each row, the id of the stored contact with its `UID`.
@@ -137,7 +146,28 @@ impl ContactChanges {
                 }
             }
         }
+        self.identify_misread(rows, &mut ids, taken);
         ids
+    }
+
+    /// Gives each further row the contact with its first number whose name was read in another encoding.
+    fn identify_misread(&self, rows: &[FileContact], ids: &mut [Option<String>], mut taken: BTreeSet<String>) {
+        let mut by_number: BTreeMap<&String, Vec<&ListedContact>> = BTreeMap::new();
+        for listed in self.stored.values().filter(|one| !taken.contains(&one.id) && !one.contact.person.name.is_ascii())
+        {
+            for number in &listed.contact.numbers {
+                by_number.entry(number).or_default().push(listed);
+            }
+        }
+        for (FileContact { contact, .. }, id) in rows.iter().zip(ids).filter(|(_, id)| id.is_none()) {
+            let sharing = contact.numbers.first().and_then(|number| by_number.get(number));
+            let found = sharing.into_iter().flatten().take(SHARING_MAX).find(|listed| {
+                !taken.contains(&listed.id)
+                    && are_readings_of_one_name(&listed.contact.person.name, &contact.person.name)
+            });
+            *id = found.map(|listed| listed.id.clone());
+            taken.extend(id.clone());
+        }
     }
 
     fn compare(&mut self, rows: Vec<FileContact>, incomplete: &BTreeSet<String>, replaces: bool) -> ImportView {

@@ -177,13 +177,14 @@ async fn remove(State(state): Shared, Path(id): Path<String>) -> Response {
 async fn import(
     State(state): Shared,
     Extension(imports): Extension<Arc<ImportQueue>>,
-    Query(terms): Query<ImportTerms>,
+    Query(mut terms): Query<ImportTerms>,
     request: Request,
 ) -> Result<Response, Response> {
     let config = state.backend().feature::<Users>().map_err(|error| answer(Err(error)))?.config.clone();
     let (bytes, turn) = imports.receive(request, &config.users).await.map_err(IntoResponse::into_response)?;
     let upload = Upload::from_file(String::new(), bytes, terms.sheet.clone(), &config.users).await;
     let Upload { bytes, sheets, notes, .. } = upload.map_err(IntoResponse::into_response)?;
+    terms.encoding = terms.encoding.filter(|_| sheets.is_empty());
     if terms.replace && terms.sheet.is_none() && sheets.len() > 1 {
         let reason = "the workbook has several sheets, and the contacts of the others would be removed; choose a sheet";
         return Err(problem(StatusCode::CONFLICT, reason));

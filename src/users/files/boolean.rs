@@ -1,7 +1,5 @@
 //! True and false as spreadsheets write them in each language, and yes and no as people write them.
 
-use lyncpin_proto::config::{Text, in_every_code_page};
-
 const TRUE: &str = "\
     true yes y 1 -1 on wahr ja vrai oui verdadero sí si verdadeiro sim vero sì waar sand sann sant tosi \
     kyllä tõene jah patiess jā teisinga taip prawda tak pravda ano áno igaz igen adevărat adevarat da istina \
@@ -12,15 +10,12 @@ const FALSE: &str = "\
     väär aplams nepatiess nē klaidinga ne fałsz nie nepravda hamis nem fals nu neistina laž yanlış hayır \
     ψευδεσ ψευδήσ όχι ложь нет хибність ні нетачно не salah tidak 假 否 いいえ 아니요 sai";
 
-/// `None`: neither of them, or the code page is ambiguous.
-pub(crate) fn parse_boolean(word: &str, text: &Text) -> Option<bool> {
-    let meaning_of = |word: &str| {
-        // In lower case, Greek has a second form of `σ` at the end of a word.
-        let word = word.to_lowercase().replace('ς', "σ");
-        let is_in = |words: &str| words.split(' ').any(|one| one == word);
-        if is_in(TRUE) { Some(true) } else { is_in(FALSE).then_some(false) }
-    };
-    if text.is_certain(word) { meaning_of(word) } else { in_every_code_page(word).find_map(|word| meaning_of(&word)) }
+/// `None`: neither of them.
+pub(crate) fn parse_boolean(word: &str) -> Option<bool> {
+    // In lower case, Greek has a second form of `σ` at the end of a word.
+    let word = word.to_lowercase().replace('ς', "σ");
+    let is_in = |words: &str| words.split(' ').any(|one| one == word);
+    if is_in(TRUE) { Some(true) } else { is_in(FALSE).then_some(false) }
 }
 
 #[cfg(test)]
@@ -33,18 +28,12 @@ mod tests {
     }
 
     #[test]
-    fn words_are_read_in_any_case_and_code_page() {
-        let certain = Text::of("é".as_bytes()).expect("text");
+    fn words_are_read_in_any_case() {
         for (word, is_true) in
             [("WAHR", true), ("Falsch", false), ("ИСТИНА", true), ("ΨΕΥΔΕΣ", false), ("FAŁSZ", false)]
         {
-            assert_eq!(parse_boolean(word, &certain), Some(is_true), "{word}");
+            assert_eq!(parse_boolean(word), Some(is_true), "{word}");
         }
-        assert_eq!(parse_boolean("maybe", &certain), None);
-        // ЛОЖЬ in windows-1251, FAŁSZ in windows-1250, DOĞRU in windows-1254.
-        for (bytes, is_true) in [(&b"\xcb\xce\xc6\xdc"[..], false), (b"FA\xa3SZ", false), (b"DO\xd0RU", true)] {
-            let text = Text::of(bytes).expect("text");
-            assert_eq!(parse_boolean(&text.text, &text), Some(is_true), "{bytes:x?}");
-        }
+        assert_eq!(parse_boolean("maybe"), None);
     }
 }

@@ -5,8 +5,6 @@
 
 use std::ops::Range;
 
-use lyncpin_proto::config::Text;
-
 use super::employee_id;
 use super::records::Record;
 use super::table::{Column, Table};
@@ -179,11 +177,6 @@ pub(super) const OF_USERS_FILE: [Column; COLUMNS.len()] = {
     columns[LINE] = LINE_COLUMN;
     columns
 };
-
-/// Decodes a table in the code page that the names of its columns show. Outlook exports in that of Windows.
-pub(super) fn in_code_page(text: Text) -> Text {
-    text.settled_by(|head| Table::find(head, &COLUMNS).map_or(0, |table| table.known()))
-}
 
 /// Decides about the columns whose meaning depends on the others.
 pub(super) fn resolve_ambiguous(table: &mut Table<'_>) {

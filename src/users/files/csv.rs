@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Problem, SAVE_AS_UTF8, Text};
+use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
@@ -21,7 +21,7 @@ use super::load::FAULTS_MAX;
 use super::phone::PhoneColumn;
 use super::records::{BadLine, Malformed, Record};
 use super::row::{Absent, Place, Row};
-use super::table::{Table, folded, problem_of, uncertain_name};
+use super::table::{Table, folded, problem_of};
 use super::{employee_id, person};
 
 /// Columns whose text is used unchanged.
@@ -39,8 +39,8 @@ const ENABLED_STATES: &str = "active enabled current employed onleave fulltime p
 const STATES_NAMED_MAX: usize = 10;
 
 /// Returns the enabled rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
-pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
-    match Table::open(&text.text, &OF_USERS_FILE) {
+pub(super) fn read(text: &str, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
+    match Table::open(text, &OF_USERS_FILE) {
         Ok(table) => {
             let (mut rows, mut problems) =
                 read_rows(as_users_file(table), PhoneColumn::Device, text, file, rows_max, problems_max);
@@ -73,7 +73,7 @@ pub(super) fn as_users_file(mut table: Table<'_>) -> Table<'_> {
 pub(super) fn read_rows(
     mut table: Table<'_>,
     phones: PhoneColumn<'_>,
-    text: &Text,
+    text: &str,
     file: &Arc<str>,
     rows_max: usize,
     problems_max: usize,
@@ -97,17 +97,17 @@ pub(super) fn read_rows(
     let mut left_out = 0;
     let mut phoneless_lines = Vec::new();
     let mut unknown_states = BTreeSet::new();
-    let (mut uncertain, mut without_mail, mut unread, mut faulty_count) = (None, None, None, 0);
-    let unended_line = (!text.text.ends_with('\n')).then(|| text.text.lines().count());
+    let (mut without_mail, mut unread, mut faulty_count) = (None, None, 0);
+    let unended_line = (!text.ends_with('\n')).then(|| text.lines().count());
     while rows.len() < rows_max && problems.len() < problems_max && faulty_count < FAULTS_MAX {
-        let Some((record, shift)) = next_record(&mut table, text) else { break };
+        let Some((record, shift)) = next_record(&mut table) else { break };
         problems.extend(swallowed_rows(&record, &table).map(in_file));
 
         let is_shifted = shift.is_some();
         let cells = record.fields.len();
         let open_cell = (unended_line == Some(record.line) && cells <= table.width()).then_some(cells);
-        let is_disabled = is_disabled(&record, &table, text, is_shifted) && !(is_shifted && open_cell.is_some());
-        let (appearance, fault) = match shift.map(Box::new).map_or_else(|| user(&record, &table, phones, text), Err) {
+        let is_disabled = is_disabled(&record, &table, is_shifted) && !(is_shifted && open_cell.is_some());
+        let (appearance, fault) = match shift.map(Box::new).map_or_else(|| user(&record, &table, phones), Err) {
             _ if is_disabled => (unchecked_entry(&record, &table, phones), None),
             Ok(Some(appearance)) if !appearance.device.is_empty() => (appearance, None),
             Ok(None) if matches!(phones, PhoneColumn::Device) => {
@@ -141,14 +141,11 @@ pub(super) fn read_rows(
             without_mail.get_or_insert_with(|| in_cell(no_mail_address(&cell), &record, &table, MAIL));
         }
         if !is_disabled {
-            if uncertain.is_none() {
-                uncertain = uncertain_name(text, row.person.texts(), record.line);
-            }
             if unread.is_none() {
                 unread = unread_state(&record, &table);
             }
             if unknown_states.len() < STATES_NAMED_MAX {
-                unknown_states.extend(unknown_state(&record, &table, text));
+                unknown_states.extend(unknown_state(&record, &table));
             }
             rows.push(row);
         } else if disabled.len() < rows_max {
@@ -156,7 +153,7 @@ pub(super) fn read_rows(
         }
     }
 
-    problems.extend(uncertain.into_iter().chain(without_mail).chain(unread).map(in_file));
+    problems.extend(without_mail.into_iter().chain(unread).map(in_file));
     if !unknown_states.is_empty() {
         problems.push(in_file(with_unknown_states(&Vec::from_iter(unknown_states))));
     }
@@ -171,10 +168,10 @@ pub(super) fn read_rows(
 }
 
 /// The next row, and the fault by which its cells may be in the wrong columns.
-fn next_record(table: &mut Table<'_>, text: &Text) -> Option<(Record, Option<Problem>)> {
+fn next_record(table: &mut Table<'_>) -> Option<(Record, Option<Problem>)> {
     let fault = match table.next_row()? {
         Ok(record) => {
-            let shift = shifted(&record, table, text);
+            let shift = shifted(&record, table);
             let has_lines = shift.is_some() && record.fields.iter().any(|field| field.contains('\n'));
             let mut keys =
                 TEXTS.into_iter().chain(DISPLAY_NAME..=LAST_NAME).chain([MAIL]).map(|key| table.value(&record, key));
@@ -203,8 +200,8 @@ fn column_numbers(table: &Table<'_>) -> Arc<[(&'static str, usize)]> {
 }
 
 /// Whether the row states that its person is disabled. An unknown word does not.
-fn is_disabled(record: &Record, table: &Table<'_>, text: &Text, is_shifted: bool) -> bool {
-    let flag = |column: usize| parse_boolean(table.first_value(record, [column])?, text);
+fn is_disabled(record: &Record, table: &Table<'_>, is_shifted: bool) -> bool {
+    let flag = |column: usize| parse_boolean(table.first_value(record, [column])?);
     let is_state = |cell: &str| is_among(cell, DISABLED_STATES);
     flag(ENABLED) == Some(false)
         || flag(ACCOUNT_ENABLED) == Some(false)
@@ -249,9 +246,9 @@ fn is_among(status: &str, states: &str) -> bool {
 }
 
 /// The status of an enabled row in quotes, if it may mean that the person has left.
-fn unknown_state(record: &Record, table: &Table<'_>, text: &Text) -> Option<String> {
+fn unknown_state(record: &Record, table: &Table<'_>) -> Option<String> {
     let status = table.first_value(record, [STATUS, ACCOUNT_ENABLED])?;
-    if is_among(status, ENABLED_STATES) || parse_boolean(status, text) == Some(true) {
+    if is_among(status, ENABLED_STATES) || parse_boolean(status) == Some(true) {
         return None;
     }
     Some(format!("{:?}", person::short(status)))
@@ -367,14 +364,9 @@ fn device_column(table: &Table<'_>) -> Option<Problem> {
 }
 
 /// `None`: according to the export, this user does not control a phone.
-fn user(
-    record: &Record,
-    table: &Table<'_>,
-    phones: PhoneColumn<'_>,
-    text: &Text,
-) -> Result<Option<Appearance>, Box<Problem>> {
+fn user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Result<Option<Appearance>, Box<Problem>> {
     let Some((mut device, partition)) = phones.read(record, table) else { return Ok(None) };
-    let flag = |column: usize, name: &str| read_flag(record, table, text, column, name);
+    let flag = |column: usize, name: &str| read_flag(record, table, column, name);
     let line = table.value(record, LINE);
     // Users of the pool who use only instant messaging have no line.
     if !flag(CONTROLLED, "remote call control")? || (line.is_empty() && table.is_alias(LINE)) {
@@ -382,13 +374,6 @@ fn user(
     }
     flag(ENABLED, "enabled")?;
     let licensed = flag(LICENSED, "licensed")?;
-
-    if let Some(column) = TEXTS.into_iter().find(|column| !text.is_certain(table.value(record, *column))) {
-        let problem = Problem::fault("csv_text", COLUMNS[column].name)
-            .value(format!("{:?}", table.value(record, column)))
-            .allowed("the file's encoding is unknown, so these letters may be others");
-        return Err(in_cell(problem.remedy(SAVE_AS_UTF8), record, table, column).into());
-    }
 
     if !table.has(DEVICE) {
         let Some(extension) = extension(line) else {
@@ -404,12 +389,12 @@ fn user(
 }
 
 /// Reads a cell with true or false. An empty one counts as true.
-fn read_flag(record: &Record, table: &Table<'_>, text: &Text, column: usize, name: &str) -> Result<bool, Box<Problem>> {
+fn read_flag(record: &Record, table: &Table<'_>, column: usize, name: &str) -> Result<bool, Box<Problem>> {
     let word = table.value(record, column);
     if word.is_empty() {
         return Ok(true);
     }
-    parse_boolean(word, text).ok_or_else(|| {
+    parse_boolean(word).ok_or_else(|| {
         let problem = Problem::fault("csv_licensed", name)
             .value(format!("{word:?}"))
             .allowed("allowed is true or false, in any language; nothing means true");
@@ -428,7 +413,7 @@ fn is_line_parameter(field: &str) -> bool {
 }
 
 /// Detects that values may be in the wrong columns. Spreadsheets only omit or add empty fields at the end of a row.
-fn shifted(record: &Record, table: &Table<'_>, text: &Text) -> Option<Problem> {
+fn shifted(record: &Record, table: &Table<'_>) -> Option<Problem> {
     let fields = &record.fields;
     if table.separator == ';'
         && let Some(cut) = fields.iter().find(|field| is_line_parameter(field))
@@ -442,7 +427,7 @@ fn shifted(record: &Record, table: &Table<'_>, text: &Text) -> Option<Problem> {
     let last = fields.last().map_or("", String::as_str);
     let is_shifted = fields.len() < table.width()
         && table.field(PARTITION) == Some(fields.len() - 1)
-        && parse_boolean(last, text).is_some();
+        && parse_boolean(last).is_some();
     // In our own table each user has a line. In an export most users have none.
     let is_absent = |&column: &usize| table.field(column).is_some_and(|field| field >= fields.len());
     let is_cut_off = table.has(LINE) && !table.is_alias(LINE) && [SIP, LINE, DEVICE].iter().any(is_absent);

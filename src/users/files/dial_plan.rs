@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Problem, SAVE_AS_UTF8, Text, files};
+use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Problem, SAVE_AS_UTF8, decode_settings, files};
 use lyncpin_proto::machine::dial_plan::{DialPlan, Rule, has_prefix_for_each_carrier};
 
 use super::load::PROBLEMS_MAX;
@@ -197,7 +197,7 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
             "check that this is the right file",
         ));
     }
-    let text = Text::of(&bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?.text;
+    let text = decode_settings(bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?;
 
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let fault = |line: usize, value: &str, reason: String, hint: &str| {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Problem, Text, sort};
+use lyncpin_proto::config::{Encoding, Problem, sort};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::transaction::fingerprint;
@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::columns::SIP;
 use super::completion::{complete_line, is_generated, unused_address};
 use super::csv;
+use super::decoding::Decoding;
 use super::import_columns::{ColumnChoice, ImportTable};
 use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, too_many_faults, whole};
 use super::row::{Absent, Place, Row};
@@ -60,6 +61,7 @@ impl ImportedRow {
 pub struct ImportRules<'r> {
     pub bytes_max: usize,
     pub users_max: usize,
+    pub encoding: Option<Encoding>,
     pub columns: &'r ColumnChoice,
     /// Turns extensions into lines.
     pub plan: &'r DialPlan,
@@ -67,8 +69,13 @@ pub struct ImportRules<'r> {
 
 /// The end of `name` selects the format, as for a users file.
 pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
-    let rules =
-        ImportRules { bytes_max: usize::MAX, users_max, columns: &ColumnChoice::default(), plan: &DialPlan::default() };
+    let rules = ImportRules {
+        bytes_max: usize::MAX,
+        users_max,
+        encoding: None,
+        columns: &ColumnChoice::default(),
+        plan: &DialPlan::default(),
+    };
     let (mut rows, problems, _) = import_rows(name, bytes.to_vec(), &rules);
     rows.retain(|row| !row.is_disabled && !row.is_skipped());
     Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), problems }
@@ -82,8 +89,8 @@ pub(crate) fn import_rows(
     rules: &ImportRules<'_>,
 ) -> (Vec<ImportedRow>, Vec<Problem>, Vec<ImportColumnView>) {
     let mut columns = Vec::new();
-    let read_table = |text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize| {
-        let mut found = match ImportTable::guess(&text.text) {
+    let read_table = |text: &str, file: &Arc<str>, rows_max: usize, problems_max: usize| {
+        let mut found = match ImportTable::guess(text) {
             Ok(found) => found,
             Err(faults) => return (Vec::new(), faults),
         };
@@ -108,7 +115,8 @@ pub(crate) fn import_rows(
 
     let path = Path::new(name);
     let rows_max = rules.users_max.saturating_add(1);
-    let (rows, problems) = from_bytes(path, bytes, rules.bytes_max, rows_max, FAULTS_MAX, read_table);
+    let decoding = Decoding::of_import(rules.encoding);
+    let (rows, problems) = from_bytes(path, bytes, decoding, rules.bytes_max, rows_max, FAULTS_MAX, read_table);
     let (rows, problems) = valid_rows(path, rows, problems, rules.users_max);
     (rows, problems, columns)
 }

@@ -5,11 +5,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
-use lyncpin_proto::config::{Config, Lines, Problem, SAVE_AS_UTF8, Severity, Text, files, sort};
+use lyncpin_proto::config::{Config, Lines, NotText, Problem, SAVE_AS_UTF8, Severity, decode, files, sort};
 use lyncpin_proto::machine::directory::{Directory, EntryFault, Fault};
 use lyncpin_proto::machine::user_list::People;
 
-use super::columns::in_code_page;
+use super::decoding::Decoding;
 use super::file_users::FileUsers;
 use super::row::{Offset, Row};
 use super::skipped::{Skipped, mark_words};
@@ -58,7 +58,7 @@ pub(super) fn load_within(
     let mut skipped = Skipped::default();
     if let Some(path) = &config.users.file {
         let rows_max = (users_max + 1).saturating_sub(rows.len());
-        let (mut more, mut problems) = from_file(path, config.users.file_bytes_max, rows_max, room);
+        let (mut more, mut problems) = from_file(path, config, rows_max, room);
         // A file with too many rows is not read to its end, so it must remain too long.
         if more.len() < rows_max {
             mark_words(&mut more, previous);
@@ -199,9 +199,11 @@ pub(super) fn shortened(mut problems: Vec<Problem>) -> Vec<Problem> {
     problems
 }
 
-fn from_file(path: &Path, bytes_max: usize, rows_max: usize, room: Room) -> (Vec<Row>, Vec<Problem>) {
+fn from_file(path: &Path, config: &Config, rows_max: usize, room: Room) -> (Vec<Row>, Vec<Problem>) {
+    let bytes_max = config.users.file_bytes_max;
+    let decoding = Decoding::of_setting("users.file_encoding", config.users.file_encoding);
     match content(path, KEY, bytes_max, rows_max, room) {
-        Ok(bytes) => from_bytes(path, bytes, bytes_max, rows_max, PROBLEMS_MAX + 1, csv::read),
+        Ok(bytes) => from_bytes(path, bytes, decoding, bytes_max, rows_max, PROBLEMS_MAX + 1, csv::read),
         Err(faults) => (Vec::new(), faults),
     }
 }
@@ -246,12 +248,24 @@ fn too_long(path: &Path, key: &str, bytes_max: usize, how: &str) -> Problem {
 }
 
 /// Decodes the file that the setting `key` names. The limit applies to the result too, which may be three times as long.
-pub(super) fn text_of(path: &Path, key: &str, bytes: Vec<u8>, bytes_max: usize) -> Result<Text, Vec<Problem>> {
-    match Text::of_owned(bytes) {
-        Ok(text) if text.text.len() > bytes_max => Err(vec![too_long(path, key, bytes_max, " in UTF-8")]),
-        Ok(text) => Ok(text),
-        Err(error) => Err(vec![fault_of_file(path, key, "csv_text", error.to_string(), SAVE_AS_UTF8)]),
-    }
+pub(super) fn text_of(
+    path: &Path,
+    key: &str,
+    bytes: Vec<u8>,
+    decoding: Decoding,
+    is_table: bool,
+    bytes_max: usize,
+) -> Result<String, Vec<Problem>> {
+    let fault = match decode(bytes, decoding.stated) {
+        Ok(text) if text.len() <= bytes_max => return Ok(text),
+        Ok(_) => too_long(path, key, bytes_max, " in UTF-8"),
+        Err(error @ NotText::Workbook) => fault_of_file(path, key, "csv_text", error.to_string(), SAVE_AS_UTF8),
+        Err(error) => {
+            let file = path.file_name().map(|name| name.to_string_lossy().into_owned());
+            Problem { file, ..decoding.fault(error, is_table) }
+        }
+    };
+    Err(vec![fault])
 }
 
 /// Reads the rows of a users file. The end of its name selects the format. Stops after `rows_max` rows or
@@ -259,22 +273,23 @@ pub(super) fn text_of(path: &Path, key: &str, bytes: Vec<u8>, bytes_max: usize) 
 pub(super) fn from_bytes(
     path: &Path,
     bytes: Vec<u8>,
+    decoding: Decoding,
     bytes_max: usize,
     rows_max: usize,
     problems_max: usize,
-    read_table: impl FnOnce(&Text, &Arc<str>, usize, usize) -> (Vec<Row>, Vec<Problem>),
+    read_table: impl FnOnce(&str, &Arc<str>, usize, usize) -> (Vec<Row>, Vec<Problem>),
 ) -> (Vec<Row>, Vec<Problem>) {
     let name: Arc<str> = path.file_name().unwrap_or_default().to_string_lossy().into();
-    let text = match text_of(path, KEY, bytes, bytes_max) {
+    let extension = path.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
+    let text = match text_of(path, KEY, bytes, decoding, extension != "toml", bytes_max) {
         Ok(text) => text,
         Err(faults) => return (Vec::new(), faults),
     };
-    let extension = path.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
     let wrong_kind = |allowed: &str, hint: &str| whole(path, "users_file_kind", allowed.to_owned(), hint);
     match extension.as_str() {
-        "csv" | "txt" | "tsv" => read_table(&in_code_page(text), &name, rows_max, problems_max),
+        "csv" | "txt" | "tsv" => read_table(&text, &name, rows_max, problems_max),
         "toml" => user_tables::read(&text, &name, rows_max, problems_max),
-        _ if text.text.trim().is_empty() => {
+        _ if text.trim().is_empty() => {
             let (rows, faults) = wrong_kind("", "");
             (rows, faults.into_iter().map(empty_file).collect())
         }
@@ -364,14 +379,13 @@ mod tests {
     fn every_wrong_line_of_a_csv_file_is_reported_with_line_and_column() {
         let mut text =
             b"sip,line,device,licensed\nbob,5102,,maybe\nsip:bob@c.com,tel:1-800-FLOWERS,1\nbob,5102,5102,\n".to_vec();
-        text.extend(b"sip:alice@contoso.com,tel:+14255550101;ext=5101,5101,true\nsip:\xff@c.com,tel:1,1,1\n");
+        text.extend(b"sip:alice@contoso.com,tel:+14255550101;ext=5101,5101,true\n");
         let expected = [
             "2: entry rows_skipped",
             "2:4 licensed csv_licensed",
             "3:2 line line_uri",
             "4:1 sip sip_address",
             "5: entry user_twice",
-            "6:1 sip csv_text",
         ];
         assert_eq!(problems("users.csv", &text), expected);
         assert_eq!(users("users.csv", &text), []);
@@ -409,13 +423,11 @@ mod tests {
         let semicolons = plain.replace("tel:+14255550102;ext=5102", "\"tel:+14255550102;ext=5102\"").replace(',', ";");
         let quoted = "\"sip\",\"line\",\"device\",\"licensed\"\r\n\"sip:bob@contoso.com\",\"tel:+14255550102;ext=5102\",\"5102\",\
                       \"True\"\r\n\"sip:carol@contoso.com\",\"tel:73124\",\"SEP3\",\"False\"\r\n";
-        let cyrillic =
-            [semicolons.replace("TRUE", "").replace("FALSE\r\n", "").as_bytes(), b"\xcb\xce\xc6\xdc"].concat();
         let files: [(&str, Vec<u8>); 13] = [
             ("Excel, CSV UTF-8", format!("\u{feff}{plain}").into_bytes()),
             ("Excel, Unicode text", utf16(&tabs)),
             ("Excel in Germany", semicolons.replace("TRUE", "WAHR").replace("FALSE", "FALSCH").into_bytes()),
-            ("Excel in Russia, windows-1251", cyrillic),
+            ("Excel in Russia", semicolons.replace("TRUE", "").replace("FALSE", "ЛОЖЬ").into_bytes()),
             ("Excel's separator line", format!("sep=;\r\n{semicolons}").into_bytes()),
             (
                 "PowerShell 5",
@@ -566,7 +578,7 @@ mod tests {
         // In which code page?
         assert_eq!(
             problems("users.csv", b"sip,line,device\nsip:bob@contoso.com,tel:2,B\xfcro\n"),
-            ["2:3 device csv_text"]
+            ["2: users.file_encoding encoding"]
         );
         let open = "sip,line,device\n\"sip:bob@contoso.com,tel:2,5102\nx,tel:3,5103\n";
         assert_eq!(problems("users.csv", open), ["2: entry csv_quote", "3:1 sip sip_address"]);
@@ -635,7 +647,7 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn any_csv_is_answered(text in "(sip|line|device|licensed|[,;\"\n]|[a-z:@.0-9]{0,6}){0,30}") {
-            let _ = csv::read(&Text { text, is_guess: true }, &"users.csv".into(), 100, 100);
+            let _ = csv::read(&text, &"users.csv".into(), 100, 100);
         }
     }
 

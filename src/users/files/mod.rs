@@ -4,6 +4,7 @@
 //! * `import` reads a file that an administrator sends, and `export` writes one.
 //! * `contacts` reads people for the phone book, and `dial_plan` the rules for numbers.
 //! * `columns` names the columns of all these tables, and `person` and `phone` read their cells. `vcard` reads cards.
+//! * `decoding` has the remedies for a list in another encoding than UTF-8.
 //! * `records` and `table` parse separated text, and `workbook` converts Excel and LibreOffice files to it.
 //! * `skipped` takes out the rows that cannot be used, and `loss` decides when a much shorter list is held back.
 //!
@@ -15,6 +16,7 @@ mod completion;
 mod contacts;
 mod copy;
 mod csv;
+mod decoding;
 mod dial_plan;
 mod employee_id;
 mod export;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
-use lyncpin_proto::config::{Problem, SAVE_AS_UTF8, Text};
+use lyncpin_proto::config::Problem;
 
 use super::records::{BadLine, FIELDS_MAX, Malformed, ROW_BYTES_MAX, Record, Records};
 
@@ -280,17 +280,6 @@ pub(super) fn too_many_lines(text: &str) -> Option<Problem> {
         .allowed(format!("the file has more than {LINES_MAX} lines"))
         .remedy("remove the empty ones, or check that this is the right file");
     Some(problem)
-}
-
-/// Warns that a name may be misread. One warning stands for all names of the file.
-pub(super) fn uncertain_name(text: &Text, names: [&str; 4], line: usize) -> Option<Problem> {
-    names.into_iter().find(|name| !text.is_certain(name)).map(|name| misread_name(name, line))
-}
-
-pub(super) fn misread_name(name: &str, line: usize) -> Problem {
-    let problem = Problem::warning("name_encoding", "name").at(Some(line)).value(format!("{name:?}"));
-    let allowed = "the file's encoding is unknown, so letters beyond ASCII may be wrong, here and in further rows";
-    problem.allowed(allowed).remedy(SAVE_AS_UTF8)
 }
 
 pub(super) fn empty_file(problem: Problem) -> Problem {

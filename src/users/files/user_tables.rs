@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Problem, Text, examine_users};
+use lyncpin_proto::config::{Problem, examine_users};
 
 use super::row::{Offset, Row};
 use super::table::{empty_file, too_many_lines};
@@ -13,10 +13,10 @@ const PART_BYTES: usize = 16 * 1024;
 const PART_BYTES_MAX: usize = 256 * 1024;
 
 /// Returns the rows in order, or all faults. Stops after `rows_max` rows or `problems_max` problems.
-pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
+pub(super) fn read(text: &str, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
     let mut rows = Vec::new();
-    let mut problems = Vec::from_iter(too_many_lines(&text.text));
-    let mut rest = if problems.is_empty() { text.text.as_str() } else { "" };
+    let mut problems = Vec::from_iter(too_many_lines(text));
+    let mut rest = if problems.is_empty() { text } else { "" };
     let mut offset = Offset::default();
     while !rest.is_empty() && offset.tables < rows_max && problems.len() < problems_max {
         let (part, after) = match first_part(rest) {
@@ -28,7 +28,7 @@ pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: 
                 break;
             }
         };
-        let (users, faults, lines) = examine_users(&Text { text: part.to_owned(), is_guess: text.is_guess });
+        let (users, faults, lines) = examine_users(part);
         problems.extend(faults.into_iter().map(|fault| moved(fault, offset)));
         if problems.is_empty() {
             rows.extend(Row::from_tables(&users, Some(file), &lines, offset));
@@ -36,7 +36,7 @@ pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: 
         offset = Offset { tables: offset.tables + users.len(), lines: offset.lines + part.lines().count() };
         rest = after;
     }
-    if text.text.trim().is_empty() {
+    if text.trim().is_empty() {
         problems.push(empty_file(Problem::warning("no_user", "user")));
     }
     problems.truncate(problems_max);
@@ -86,7 +86,7 @@ mod tests {
     type Found = (Option<usize>, String, &'static str);
 
     fn read_text(text: String) -> (Vec<Row>, Vec<Found>) {
-        let (rows, problems) = read(&Text { text, is_guess: false }, &"users.toml".into(), 10_000, 10);
+        let (rows, problems) = read(&text, &"users.toml".into(), 10_000, 10);
         (rows, problems.into_iter().map(|problem| (problem.line, problem.key, problem.rule)).collect())
     }
 

@@ -5,10 +5,10 @@ use std::iter::{Peekable, Zip};
 use std::ops::RangeFrom;
 use std::str::Lines;
 
-use lyncpin_proto::config::{Problem, Text};
-use lyncpin_proto::text::charset;
+use lyncpin_proto::config::{Encoding, NotText, Problem, decode};
 
 use super::contacts::reader::{Entry, Number};
+use super::decoding::Decoding;
 use super::person::{short, whole_name, with_company};
 use super::spreadsheet::plain_value;
 
@@ -18,8 +18,28 @@ const PROPERTY_BYTES_MAX: usize = 4096;
 /// Numbers that are read of one card.
 const NUMBERS_MAX: usize = 32;
 
-pub(super) fn is_vcard(text: &str) -> bool {
-    text.trim_start().get(..BEGIN.len()).is_some_and(|start| start.eq_ignore_ascii_case(BEGIN))
+/// Whether a file begins with a card, in any encoding.
+pub(super) fn is_vcard(bytes: &[u8]) -> bool {
+    let start = bytes.iter().filter(|byte| byte.is_ascii_graphic()).take(BEGIN.len());
+    start.map(u8::to_ascii_uppercase).eq(BEGIN.bytes())
+}
+
+/// Converts each property to UTF-8 from its `CHARSET`, or else from the stated encoding. A file that was saved as Unicode
+/// overrules both. Bytes that do not fit stay, and the caller reports their line.
+pub(super) fn with_declared_charsets(bytes: Vec<u8>, stated: Option<Encoding>) -> Vec<u8> {
+    if str::from_utf8(&bytes).is_ok() || bytes.contains(&0) || bytes.starts_with("\u{feff}".as_bytes()) {
+        return bytes;
+    }
+    let mut converted = Vec::new();
+    let mut declared = None;
+    for line in bytes.split_inclusive(|byte| b"\r\n".contains(byte)) {
+        if !line[0].is_ascii_whitespace() {
+            declared = Property::new(0, &String::from_utf8_lossy(line)).charset();
+        }
+        let text = declared.or(stated).and_then(|encoding| encoding.decode(line));
+        converted.extend(text.as_deref().map_or(line, str::as_bytes));
+    }
+    converted
 }
 
 /// A card while it is read.
@@ -32,31 +52,28 @@ struct Card {
 }
 
 impl Card {
-    fn add(&mut self, property: &Property, is_file_guessed: bool) {
-        let mut decoded = || {
-            let value = property.decoded(is_file_guessed);
-            self.entry.is_guess |= value.is_guess;
-            value.text
-        };
+    fn add(&mut self, property: &Property, stated: Option<Encoding>) -> Result<(), NotText> {
+        let decoded = || property.decoded(stated);
         let person = &mut self.entry.person;
         match property.name.as_str() {
-            "FN" if !property.value.is_empty() => person.name = unescaped(&decoded()),
+            "FN" if !property.value.is_empty() => person.name = unescaped(&decoded()?),
             "N" if person.name.is_empty() => {
-                let [last, first] = components(&decoded());
+                let [last, first] = components(&decoded()?);
                 person.name = short(&whole_name(&first, &last));
             }
-            "ORG" => [self.company, person.department] = components(&decoded()),
-            "UID" => self.entry.uid = unescaped(&decoded()).to_lowercase().replace("urn:uuid:", ""),
-            "TITLE" => person.title = unescaped(&decoded()),
-            "EMAIL" if person.mail.is_empty() => person.mail = unescaped(&decoded()),
+            "ORG" => [self.company, person.department] = components(&decoded()?),
+            "UID" => self.entry.uid = unescaped(&decoded()?).to_lowercase().replace("urn:uuid:", ""),
+            "TITLE" => person.title = unescaped(&decoded()?),
+            "EMAIL" if person.mail.is_empty() => person.mail = unescaped(&decoded()?),
             "TEL" if !property.is_only_fax() && !property.value.is_empty() && self.numbers.len() < NUMBERS_MAX => {
                 let is_at_desk = property.has("WORK") && !property.has("CELL");
                 let is_preferred = property.parameter("PREF").map_or(property.has("PREF"), |rank| rank == "1");
-                let number = Number { text: unescaped(&decoded()), line: property.line, column: None };
+                let number = Number { text: unescaped(&decoded()?), line: property.line, column: None };
                 self.numbers.push(((is_at_desk, is_preferred), number));
             }
             _ => {}
         }
+        Ok(())
     }
 
     fn finished(mut self, line: usize) -> Entry {
@@ -114,34 +131,33 @@ impl Property {
         None
     }
 
-    /// The value in its declared character set. A file that was saved as Unicode overrules that for unescaped letters.
-    fn decoded(&self, is_file_guessed: bool) -> Text {
-        let as_written = |is_guess| Text { text: self.value.clone(), is_guess };
-        let bytes = if self.is_quoted_printable() && self.value.contains('=') {
-            from_quoted_printable(&self.value)
-        } else if !is_file_guessed {
-            return as_written(false);
-        } else if let Some(bytes) = charset::bytes_of_guess(&self.value) {
-            bytes
-        } else {
-            return as_written(true);
-        };
-        match self.parameter("CHARSET").and_then(|name| charset::decode(name, &bytes)) {
-            Some(text) => Text { text, is_guess: false },
-            None => Text::of(&bytes).unwrap_or_else(|_| as_written(true)),
+    fn charset(&self) -> Option<Encoding> {
+        self.parameter("CHARSET")?.parse().ok()
+    }
+
+    /// The value, with its quoted bytes in the declared character set, or else in that of the file.
+    fn decoded(&self, stated: Option<Encoding>) -> Result<String, NotText> {
+        if !self.is_quoted_printable() || !self.value.contains('=') {
+            return Ok(self.value.clone());
         }
+        let bytes = from_quoted_printable(&self.value);
+        if let Some(text) = self.charset().and_then(|declared| declared.decode(&bytes)) {
+            return Ok(text.into_owned());
+        }
+        let encoding = stated.unwrap_or_default();
+        decode(bytes, stated).map_err(|_| NotText::Invalid { line: self.line, encoding })
     }
 }
 
 /// The cards of a text. A card without an end is a fault, because the file may have been cut off.
 pub(super) struct Cards<'t> {
     lines: Peekable<Zip<RangeFrom<usize>, Lines<'t>>>,
-    is_guess: bool,
+    decoding: Decoding,
 }
 
 impl<'t> Cards<'t> {
-    pub fn new(text: &'t Text) -> Self {
-        Self { lines: (1..).zip(text.text.lines()).peekable(), is_guess: text.is_guess }
+    pub fn new(text: &'t str, decoding: Decoding) -> Self {
+        Self { lines: (1..).zip(text.lines()).peekable(), decoding }
     }
 
     /// Joins the lines of a property: one that begins with a blank (RFC 6350 §3.2), and one after a soft line break
@@ -177,7 +193,11 @@ impl Iterator for Cards<'_> {
                 "END" if !property.value.eq_ignore_ascii_case("VCARD") => break,
                 "END" if depth == 0 => return Some(Ok(card.finished(line))),
                 "END" => depth -= 1,
-                _ if depth == 0 => card.add(&property, self.is_guess),
+                _ if depth == 0
+                    && let Err(error) = card.add(&property, self.decoding.stated) =>
+                {
+                    return Some(Err(self.decoding.fault(error, false)));
+                }
                 _ => {}
             }
         }

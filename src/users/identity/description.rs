@@ -10,6 +10,7 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Person};
 use serde::{Deserialize, Serialize};
 
+use super::are_readings_of_one_name;
 use crate::files::{folded, is_generated};
 
 /// Names, mail addresses or phones in one description.
@@ -265,13 +266,16 @@ fn without_typography(character: char) -> Option<char> {
     }
 }
 
-/// Whether two names are equal, or one only adds middle initials: `Anna Berg` and `Berg, Anna M.`
+/// Whether two names are equal, one only adds middle initials (`Anna Berg` and `Berg, Anna M.`), or one was misread.
 fn is_same_name(one: &str, other: &str) -> bool {
     if one == other {
         return true;
     }
-    let [one, other] = [one, other].map(comparable);
-    one == other || without_middle_initials(&one) == other || without_middle_initials(&other) == one
+    let [first, second] = [one, other].map(comparable);
+    first == second
+        || without_middle_initials(&first) == second
+        || without_middle_initials(&second) == first
+        || are_readings_of_one_name(one, other)
 }
 
 /// Whether two names have a word in common, or differ in one letter.

@@ -7,6 +7,7 @@ mod comparison;
 mod description;
 mod kind;
 mod misplaced;
+mod misreading;
 mod question;
 mod view;
 
@@ -17,6 +18,7 @@ pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake,
 pub use self::description::{Description, Key, Resemblances};
 pub use self::kind::Kind;
 pub use self::misplaced::remove_misplaced_ids;
+pub(crate) use self::misreading::are_readings_of_one_name;
 pub use self::question::{Answer, AnswerError, Answers, Question, WaitingRows};
 pub(crate) use self::view::first_names;
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};

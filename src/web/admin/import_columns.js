@@ -1,6 +1,7 @@
-// The sheet and the columns of an import: the node's guess, and the administrator's corrections.
+// The sheet, the encoding and the columns of an import: the node's guess, and the administrator's corrections.
 
 import { by, el, set_text } from "./dom.js";
+import { ENCODINGS } from "./encodings.js";
 
 const USER_FIELDS = {
   name: "Name",
@@ -47,6 +48,7 @@ let sheet = "";
 export const query = () => ({
   columns: [...corrections].map(([field, column]) => `${field}=${column}`).join(","),
   ...(sheet ? { sheet } : {}),
+  ...(by("import-encoding").value ? { encoding: by("import-encoding").value } : {}),
 });
 
 function reset_columns() {
@@ -59,6 +61,8 @@ export function reset() {
   reset_columns();
   sheet = "";
   by("import-sheet-part").hidden = true;
+  by("import-encoding").value = "";
+  by("import-encoding-part").hidden = true;
 }
 
 /**
@@ -66,7 +70,8 @@ export function reset() {
  * @param {Api.ImportView} view
  * @param {"user" | "contact"} noun
  */
-export function show({ columns, sheets, users }, noun) {
+export function show({ columns, sheets, users, problems }, noun) {
+  if (problems.some(({ field }) => field === "encoding")) by("import-encoding-part").hidden = false;
   if (by("import-sheet-part").hidden)
     by("import-sheet").replaceChildren(...sheets.map((name) => new Option(name, name)));
   by("import-sheet-part").hidden = by("import-sheet").length < 2;
@@ -99,6 +104,11 @@ export function show({ columns, sheets, users }, noun) {
 export function begin(changed) {
   by("import-columns").addEventListener("change", ({ target }) => {
     if (target instanceof HTMLSelectElement) corrections.set(target.dataset.field ?? "", target.value);
+    changed();
+  });
+  by("import-encoding").append(...Object.entries(ENCODINGS).map(([label, name]) => new Option(name, label)));
+  by("import-encoding").addEventListener("change", () => {
+    reset_columns();
     changed();
   });
   by("import-sheet").addEventListener("change", () => {

@@ -45,7 +45,7 @@ export const KINDS = {
     title: "Genesys PureConnect",
     guide: "docs/phone-systems/genesys.md",
     ports: [8018, 8019],
-    uses: [...LOGIN, "accounts_file"],
+    uses: [...LOGIN, "accounts_file", "accounts_encoding"],
   },
   csta: {
     title: "Other system with CSTA",

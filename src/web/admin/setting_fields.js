@@ -2,6 +2,7 @@
 
 import { button, copyable } from "./controls.js";
 import { el, with_code } from "./dom.js";
+import { ENCODINGS } from "./encodings.js";
 import { choice_label, hint_of, label_of, unit_of } from "./setting_labels.js";
 
 /** @import { Field } from "./site_settings.js" */
@@ -143,6 +144,16 @@ function one_choice({ key, field, table }, id) {
   );
 }
 
+/**
+ * A file may name an encoding that the list lacks.
+ * @type {Control}
+ */
+function encoding({ field, table }, id) {
+  const stated = `${table[field.name] ?? ""}`;
+  const choices = Object.entries({ ...ENCODINGS, [stated]: ENCODINGS[stated] ?? stated });
+  return text_control("select", { id }, stated, (value) => (table[field.name] = value || undefined), choices);
+}
+
 /** @type {Control} */
 function several_choices({ key, field, table }, id) {
   const chosen = new Set([table[field.name] ?? default_of(field) ?? []].flat());
@@ -261,6 +272,7 @@ function control_of({ form, key, field }) {
   if (field.kind === "boolean") return field.default ? flag : flag_or_default;
   if (field.kind === "choice") return field.is_list ? several_choices : one_choice;
   if (field.is_list) return lines;
+  if (field.name.endsWith("_encoding")) return encoding;
   // In a node's file, passwords and files are paths.
   if (form.is_in_file(key)) return line;
   if (field.kind === "password" && key.startsWith("webhooks.") && /^(second_)?password_file$/.test(field.name))

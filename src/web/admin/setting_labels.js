@@ -120,6 +120,7 @@ const USUAL = {
   "cti.password_file": ["Password"],
   "cti.switch_name": ["Switch", "The name of the switch connection in the AES."],
   "cti.accounts_file": ["Accounts of the users"],
+  "cti.accounts_encoding": ["Encoding of the accounts", "Needed only if that file is not saved as UTF-8."],
   "cti.tls_ca": ["Certificate authority", "The phone system's certificate, or the authority that signed it (PEM)."],
   "cti.astdb": ["Forwarding and do not disturb", "FreePBX is recognised. With `none`, users cannot set them."],
   "cti.name": ["Name of the link", "Shown in the status, the history and the log."],

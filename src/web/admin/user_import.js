@@ -51,14 +51,15 @@ function outcome(level, text) {
 
 /** @param {Api.RowProblemView} problem */
 function row_problem({ is_warning, line, field, value, says, remedy }) {
-  const place = line === null ? "The file" : `Row ${line}, ${field}`;
+  const is_encoding = field === "encoding";
+  const place = line === null || is_encoding ? "The file" : `Row ${line}, ${field}`;
   return el(
     "li",
     { "data-level": is_warning ? "warn" : "bad" },
     el("b", {}, `${place}: `),
     value ? el("code", {}, value) : null,
     ` ${sentence(says)}`,
-    el("span.remedy", {}, for_page(remedy)),
+    el("span.remedy", {}, for_page(is_encoding ? remedy.replace(/state its .*/, "choose its encoding above") : remedy)),
   );
 }
 
@@ -78,6 +79,9 @@ function preview(view) {
   const more = view.new + view.changed + view.removed - changes.length;
   return [
     view.workbook.length ? el("p.says", {}, view.workbook.map(for_page).join(" ")) : null,
+    view.decoded?.length
+      ? el("p.says", {}, "If these names look wrong, choose another encoding: ", el("b", {}, view.decoded.join("; ")))
+      : null,
     el(
       "p.figures",
       {},

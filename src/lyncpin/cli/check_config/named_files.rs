@@ -328,7 +328,7 @@ fn accounts(config: &Config) -> Vec<Problem> {
     let check = |(n, link): (usize, &Cti)| {
         let path = link.accounts_file.as_ref()?;
         let key = format!("cti[{n}].accounts_file");
-        match Accounts::new(path.clone()).check().err()? {
+        match Accounts::new(path.clone(), link.accounts_encoding).check().err()? {
             AccountsError::File(error) => Some(unreadable(key, path, error.kind())),
             error => {
                 let problem = Problem::fault("accounts_unusable", key).allowed(error.to_string());

@@ -6,7 +6,7 @@ use std::io::{Read, Write};
 use std::path::PathBuf;
 
 use clap::Args;
-use lyncpin_proto::config::NotText;
+use lyncpin_proto::config::{Encoding, NotText};
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::files::workbook;
 use lyncpin_users::identity::{Answers, QuestionsView};
@@ -37,6 +37,9 @@ pub(crate) struct ImportOptions {
     /// The sheet of a workbook [default: the first visible one with people].
     #[arg(long, value_name = "NAME")]
     pub sheet: Option<String>,
+    /// The encoding of a text file, such as windows-1252 or windows-1250, unless it is UTF-8 or has a byte-order mark.
+    #[arg(long, value_name = "NAME")]
+    pub encoding: Option<Encoding>,
     /// Correct the guessed columns, by name or number: device=Extension,name=2,mail= (for contacts: phone=Office).
     #[arg(long, value_name = "FIELD=COLUMN,...")]
     pub columns: Option<String>,
@@ -101,9 +104,10 @@ impl ImportOptions {
         let Self { replace, accept_loss, .. } = self;
         let [name, columns] = [name, self.columns.as_deref().unwrap_or_default()].map(escaped);
         let [same, successor, colleague] = [&*answers.same, &*answers.successor, &*answers.colleague].map(escaped);
+        let encoding = self.encoding.map(|encoding| format!("&encoding={encoding}")).unwrap_or_default();
         format!(
             "/api/v1/{noun}s/import?name={name}&columns={columns}&replace={replace}&accept_loss={accept_loss}\
-             &same={same}&successor={successor}&colleague={colleague}"
+             &same={same}&successor={successor}&colleague={colleague}{encoding}"
         )
     }
 
@@ -127,6 +131,9 @@ impl ImportOptions {
         let mut bytes = Vec::new();
         (&mut file).take(8).read_to_end(&mut bytes).map_err(|error| self.failed(&error))?;
         if NotText::is_workbook(&bytes) {
+            if self.encoding.is_some() {
+                return Err(self.failed(&"this is a workbook; leave out --encoding"));
+            }
             return self.upload_of_workbook(bytes.as_slice().chain(file));
         }
         if self.sheet.is_some() {
@@ -166,6 +173,9 @@ fn preview(out: &mut impl Write, noun: &str, view: &ImportView) -> Result<(), Fa
     }
     if !renamed.is_empty() {
         writeln!(out, "Columns: {}", renamed.join(", "))?;
+    }
+    if !view.decoded.is_empty() {
+        writeln!(out, "Check the encoding by these names: {}", view.decoded.join("; "))?;
     }
 
     let users = counted(users, &format!("valid {noun}"));

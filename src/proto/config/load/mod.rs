@@ -8,7 +8,7 @@ use toml::de::{DeTable, DeValue};
 use super::problem::{Problem, sort};
 use super::reader::{Input, Key, Lines, PROBLEMS_MAX, Setting};
 use super::section::UsersFile;
-use super::text::{SAVE_AS_UTF8, Text};
+use super::text::{SAVE_AS_UTF8, UNREADABLE, decode_settings};
 use super::{Config, UserEntry, cross};
 
 /// Largest configuration file. Many users belong in a users file.
@@ -39,18 +39,13 @@ pub fn check(text: &str) -> Result<Config, Vec<Problem>> {
 /// Like [`check`], also with warnings and line numbers.
 pub fn examine(text: &str) -> Checked {
     let text = text.trim_prefix('\u{feff}');
-    examine_text(&Text { text: text.to_owned(), is_guess: false })
-}
-
-fn examine_text(file: &Text) -> Checked {
-    let text = &file.text;
     if text.len() > CONFIG_BYTES_MAX {
         let problem = Problem::fault("too_long", "").value(format!("{} bytes", text.len()));
         let problem = problem.allowed(format!("a configuration has at most {CONFIG_BYTES_MAX} bytes"));
         let problem = problem.remedy("put the users into a file of their own and name it in [users] file");
         return Checked { config: Config::default(), problems: vec![problem], lines: Lines::default() };
     }
-    let (mut config, mut problems, lines) = read::<Config>(file);
+    let (mut config, mut problems, lines) = read::<Config>(text);
     if problems.iter().all(|problem| problem.rule != "syntax") {
         problems.extend(cross::check(&config, &lines, &problems));
     }
@@ -60,24 +55,24 @@ fn examine_text(file: &Text) -> Checked {
 }
 
 /// The `[[user]]` tables of a users file, with their problems and lines.
-pub fn examine_users(text: &Text) -> (Vec<UserEntry>, Vec<Problem>, Lines) {
+pub fn examine_users(text: &str) -> (Vec<UserEntry>, Vec<Problem>, Lines) {
     let (file, problems, lines) = read::<UsersFile>(text);
     (file.user, problems, lines)
 }
 
-fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
+fn read<T: Setting + Default>(text: &str) -> (T, Vec<Problem>, Lines) {
     // Text that is copied from a web page has no-break spaces, which TOML does not accept as spaces.
-    let text = &file.text.replace('\u{a0}', " ");
+    let text = &text.replace('\u{a0}', " ");
     let key_paths = T::keys("").into_iter().filter(|key| !key.is_table).map(|key| key.path).collect();
-    let input = Input::new(text, key_paths, file.is_guess);
+    let input = Input::new(text, key_paths);
     let (mut document, errors) = DeTable::parse_recoverable(text);
     for error in errors.iter().take(PROBLEMS_MAX) {
         let span = error.span().unwrap_or_default();
         let problem = Problem::fault("syntax", "").at(Some(input.line(&span)));
         let problem = Problem { column: Some(input.column(&span)), ..problem };
         let line = text.lines().nth(input.line(&span) - 1).unwrap_or_default();
-        let mistake = if file.is_guess && !line.is_ascii() {
-            Some(("the file's encoding is unknown, so this line may be misread", SAVE_AS_UTF8))
+        let mistake = if line.contains(UNREADABLE) {
+            Some(("this line is not valid UTF-8", SAVE_AS_UTF8))
         } else {
             probable_mistake(line)
         };
@@ -164,16 +159,16 @@ pub(super) fn load_file(path: &Path) -> (Checked, Option<String>) {
             return unreadable(format!("the file cannot be read: {error}"), "check the path and its permissions");
         }
     };
-    let text = match Text::of(&bytes) {
+    let text = match decode_settings(bytes) {
         Ok(text) => text,
         Err(error) => return unreadable(error.to_string(), SAVE_AS_UTF8),
     };
-    let mut checked = examine_text(&text);
+    let mut checked = examine(&text);
     checked.config.rebase(path.parent().unwrap_or(Path::new("")));
-    if text.text.len() > CONFIG_BYTES_MAX {
+    if text.len() > CONFIG_BYTES_MAX {
         return (checked, None);
     }
-    (checked, Some(text.text.replace('\u{a0}', " ")))
+    (checked, Some(text))
 }
 
 /// Reads one byte more than allowed, which shows that a file is too long.

@@ -223,7 +223,9 @@ fn encodings_and_line_ends_are_accepted_or_reported() {
     let utf16: Vec<u8> = format!("\u{feff}{windows}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let remark = [b"# B\xfcro\r\n".as_slice(), windows.as_bytes()].concat();
     let copied = SAMPLE.replace(" = ", "\u{a0}= ");
-    for bytes in [&utf16, &remark, copied.as_bytes(), SAMPLE.replace('\n', "\r").as_bytes()] {
+    let in_code_page = encoding_rs::WINDOWS_1252.encode(&copied).0;
+    for bytes in [&utf16, &utf16[2..], &remark, &in_code_page, copied.as_bytes(), SAMPLE.replace('\n', "\r").as_bytes()]
+    {
         let checked = load_bytes(bytes);
         assert_eq!((&checked.config, &checked.problems), (&plain.config, &Vec::new()), "{bytes:x?}");
     }
@@ -238,6 +240,9 @@ fn encodings_and_line_ends_are_accepted_or_reported() {
     assert_eq!(reported(quotes.as_bytes()), (Some(10), "syntax", "write straight ones: \"...\"".to_owned()));
     let capital = SAMPLE.replace("licensed = true", "licensed = True");
     assert_eq!(reported(capital.as_bytes()), (Some(16), "syntax", "write true or false".to_owned()));
+    let stated = |label: &str| format!("{SAMPLE}[users]\nfile_encoding = \"{label}\"\n");
+    assert_eq!(check(&stated("CP1250")).expect("good").users.file_encoding, "windows-1250".parse().ok());
+    assert_eq!(reported(stated("ansi").as_bytes()).1, "form");
     assert_eq!(reported(b"PK\x03\x04").1, "unreadable");
     assert_eq!(
         check(&format!("{SAMPLE}[log]\nlevel = \"WARN\"\n")).expect("good").log.level,

@@ -4,6 +4,7 @@ mod cases;
 mod company;
 mod held;
 mod history;
+mod misread;
 mod model;
 mod older;
 mod stories;
@@ -69,6 +70,7 @@ impl People {
         let rules = ImportRules {
             bytes_max: usize::MAX,
             users_max: 1_000,
+            encoding: None,
             columns: &Default::default(),
             plan: &Default::default(),
         };

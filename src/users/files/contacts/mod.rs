@@ -12,7 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
-use lyncpin_proto::config::{Config, Problem, Text};
+use lyncpin_proto::config::{Config, Encoding, Problem};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::Contact;
@@ -20,8 +20,10 @@ use lyncpin_proto::machine::phone_book::Contact;
 pub(crate) use self::number::{NATIONAL_DIGITS_MIN, without_pin};
 pub(crate) use self::reader::{FileContact, FileContacts, Purpose, complete_person};
 pub(crate) use self::table::ContactColumns;
+use super::decoding::Decoding;
 use super::load::{content, fault_of_file, no_room, shortened, text_of};
 use super::seen_file::{PollOutcome, SeenFile, pair_ms};
+use super::vcard;
 use crate::records::stable_hash;
 
 /// The setting that names the file.
@@ -48,10 +50,12 @@ pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<
 fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(LoadedContacts, u64), Vec<Problem>> {
     let Some(path) = &config.users.contacts_file else { return Ok((LoadedContacts::default(), 0)) };
     let bytes = content(path, KEY, config.users.file_bytes_max, USERS_MAX, room)?;
-    let text = text_of(path, KEY, bytes, config.users.file_bytes_max)?;
+    let decoding = Decoding::of_setting("users.contacts_encoding", config.users.contacts_encoding);
+    let text = text_of_contacts(path, KEY, bytes, decoding, config.users.file_bytes_max)?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let text_digest = stable_hash(&text.text);
-    let loaded = read_file(text, plan);
+    let text_digest = stable_hash(&text);
+    let loaded = read_file(&text, decoding, plan);
+    drop(text);
     let in_file = |problem: Problem| Problem { file: Some(name.to_string()), ..problem };
     let loaded = loaded.map_err(|faults| shortened(faults.into_iter().map(in_file).collect()))?;
 
@@ -68,8 +72,20 @@ fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(Load
     Ok((LoadedContacts { warnings, people: loaded.people }, text_digest))
 }
 
-fn read_file(text: Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
-    let file = reader::read(text, &ContactColumns::default(), plan, Purpose::ContactsFile);
+fn text_of_contacts(
+    path: &Path,
+    key: &str,
+    bytes: Vec<u8>,
+    decoding: Decoding,
+    bytes_max: usize,
+) -> Result<String, Vec<Problem>> {
+    let is_table = !vcard::is_vcard(&bytes);
+    let bytes = if is_table { bytes } else { vcard::with_declared_charsets(bytes, decoding.stated) };
+    text_of(path, key, bytes, decoding, is_table, bytes_max)
+}
+
+fn read_file(text: &str, decoding: Decoding, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
+    let file = reader::read(text, decoding, &ContactColumns::default(), plan, Purpose::ContactsFile);
     if !file.faults.is_empty() {
         return Err(file.faults);
     }
@@ -87,13 +103,15 @@ fn read_file(text: Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>
 /// Reads a file that an administrator has sent.
 pub(crate) fn import_contacts(
     bytes: Vec<u8>,
+    encoding: Option<Encoding>,
     bytes_max: usize,
     columns: &ContactColumns,
     plan: &DialPlan,
     purpose: Purpose<'_>,
 ) -> FileContacts {
-    match text_of(Path::new("contacts"), "file", bytes, bytes_max) {
-        Ok(text) => reader::read(text, columns, plan, purpose),
+    let decoding = Decoding::of_import(encoding);
+    match text_of_contacts(Path::new("contacts"), "file", bytes, decoding, bytes_max) {
+        Ok(text) => reader::read(&text, decoding, columns, plan, purpose),
         Err(faults) => FileContacts { faults, ..FileContacts::default() },
     }
 }

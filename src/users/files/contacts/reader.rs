@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_proto::config::{Problem, Text};
+use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::{Contact, Namesakes, contact_uri, name_key, uri_of_number};
@@ -12,10 +12,9 @@ use lyncpin_proto::machine::user_list::Person;
 use super::NUMBERS_MAX;
 use super::number::{is_italian_mobile, may_lack_zero, without_pin};
 use super::table::{ContactColumns, ContactTable};
-use crate::files::columns::in_code_page;
+use crate::files::decoding::Decoding;
 use crate::files::load::PROBLEMS_MAX;
 use crate::files::spreadsheet::Damage;
-use crate::files::table::misread_name;
 use crate::files::vcard::{Cards, is_vcard};
 use crate::view::ImportColumnView;
 
@@ -59,8 +58,6 @@ pub(in crate::files) struct Entry {
     /// In lower case, without `urn:uuid:`. Empty: it has none.
     pub uid: String,
     pub numbers: Vec<Number>,
-    /// Its letters beyond ASCII may be wrong.
-    pub is_guess: bool,
     /// It has further numbers, which cannot be used.
     pub is_incomplete: bool,
     pub warnings: Vec<Problem>,
@@ -80,25 +77,28 @@ struct Reader<'r> {
     purpose: Purpose<'r>,
     file: FileContacts,
     namesakes: Namesakes,
-    /// One warning stands for all names of the file.
-    misread_name: Option<Problem>,
     lines_without_number: Vec<usize>,
 }
 
 /// Reads a table or vCards.
-pub(super) fn read(text: Text, columns: &ContactColumns, plan: &DialPlan, purpose: Purpose<'_>) -> FileContacts {
+pub(super) fn read(
+    text: &str,
+    decoding: Decoding,
+    columns: &ContactColumns,
+    plan: &DialPlan,
+    purpose: Purpose<'_>,
+) -> FileContacts {
     let mut reader = Reader {
         plan,
         purpose,
         file: FileContacts::default(),
         namesakes: Namesakes::default(),
-        misread_name: None,
         lines_without_number: Vec::new(),
     };
-    if is_vcard(&text.text) {
-        reader.read_cards(&text);
+    if is_vcard(text.as_bytes()) {
+        reader.read_cards(text, decoding);
     } else {
-        reader.read_table(&in_code_page(text), columns);
+        reader.read_table(text, columns);
     }
     if !reader.file.faults.is_empty() {
         reader.file.contacts.clear();
@@ -107,12 +107,12 @@ pub(super) fn read(text: Text, columns: &ContactColumns, plan: &DialPlan, purpos
 }
 
 impl Reader<'_> {
-    fn read_cards(&mut self, text: &Text) {
-        self.add_all(Cards::new(text));
+    fn read_cards(&mut self, text: &str, decoding: Decoding) {
+        self.add_all(Cards::new(text, decoding));
         self.warn_of_left_out("card", "", "add the numbers");
     }
 
-    fn read_table(&mut self, text: &Text, columns: &ContactColumns) {
+    fn read_table(&mut self, text: &str, columns: &ContactColumns) {
         let table = match ContactTable::new(text, columns) {
             Ok(table) => table,
             Err(faults) => {
@@ -142,11 +142,10 @@ impl Reader<'_> {
                 break;
             }
         }
-        self.file.warnings.extend(self.misread_name.take());
     }
 
     fn add(&mut self, entry: Entry) {
-        let Entry { line, person, uid, numbers, is_guess, mut is_incomplete, warnings } = entry;
+        let Entry { line, person, uid, numbers, mut is_incomplete, warnings } = entry;
         self.file.warnings.extend(warnings);
 
         // An earlier entry of the same contact is found by these keys: the URIs of the numbers, and the `UID`.
@@ -169,11 +168,6 @@ impl Reader<'_> {
         if kept.is_empty() {
             self.lines_without_number.push(line);
             return;
-        }
-
-        if is_guess && self.misread_name.is_none() {
-            let uncertain = person.texts().into_iter().find(|text| !text.is_ascii());
-            self.misread_name = uncertain.map(|text| misread_name(text, line));
         }
 
         if !uid.is_empty() {

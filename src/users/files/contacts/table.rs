@@ -1,6 +1,6 @@
 //! Reads the rows of a table of contacts. Its columns are guessed from the header, or chosen by the administrator.
 
-use lyncpin_proto::config::{Problem, Text};
+use lyncpin_proto::config::Problem;
 use serde::Deserialize;
 
 use super::NUMBERS_MAX;
@@ -71,13 +71,12 @@ pub(super) struct ContactTable<'t> {
     /// The columns with numbers.
     phones: Vec<usize>,
     unread: UnreadColumns,
-    is_guess: bool,
 }
 
 impl<'t> ContactTable<'t> {
-    pub fn new(text: &'t Text, choice: &ContactColumns) -> Result<Self, Vec<Problem>> {
+    pub fn new(text: &'t str, choice: &ContactColumns) -> Result<Self, Vec<Problem>> {
         // Not `open`: among the hundred columns of an export, a similar name is not misspelt.
-        let mut table = Table::find_widest(&text.text, &COLUMNS)?;
+        let mut table = Table::find_widest(text, &COLUMNS)?;
         resolve_ambiguous(&mut table);
         if table.has(NAME) {
             table.set_field(DISPLAY_NAME, None);
@@ -90,7 +89,7 @@ impl<'t> ContactTable<'t> {
             }
         }
         choice.0.apply(&mut table)?;
-        Ok(Self { phones: phone_columns(&table), unread: UnreadColumns::new(&table), table, is_guess: text.is_guess })
+        Ok(Self { phones: phone_columns(&table), unread: UnreadColumns::new(&table), table })
     }
 
     /// The columns for a preview. A further column of numbers fills the field `number`.
@@ -151,15 +150,7 @@ impl<'t> ContactTable<'t> {
 
         warnings.extend(self.unread.warnings(record, table));
         let is_incomplete = numbers.len() < written;
-        Entry {
-            line: record.line,
-            person,
-            uid: String::new(),
-            numbers,
-            is_guess: self.is_guess,
-            is_incomplete,
-            warnings,
-        }
+        Entry { line: record.line, person, uid: String::new(), numbers, is_incomplete, warnings }
     }
 }
 

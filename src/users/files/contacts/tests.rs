@@ -4,11 +4,17 @@ use super::*;
 
 /// `name, department, title, mail: numbers` of each person, and `line rule` of each problem.
 fn read_text(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
+    read_stated(bytes, None)
+}
+
+fn read_stated(bytes: &[u8], encoding: Option<Encoding>) -> (Vec<String>, Vec<String>) {
     let describe = |problems: &[Problem]| {
         let describe = |problem: &Problem| format!("{} {}", problem.line.unwrap_or_default(), problem.rule);
         problems.iter().map(describe).collect()
     };
-    match read_file(Text::of(bytes).unwrap(), &DialPlan::default()) {
+    let decoding = Decoding::of_import(encoding);
+    let text = text_of_contacts(Path::new(""), KEY, bytes.to_vec(), decoding, usize::MAX);
+    match text.and_then(|text| read_file(&text, decoding, &DialPlan::default())) {
         Ok(LoadedContacts { people, warnings }) => {
             let person = |(_, contact): &(String, Contact)| {
                 format!("{}: {}", contact.person.texts().join(", "), contact.numbers.join(" "))
@@ -42,7 +48,7 @@ fn an_export_of_outlook_is_read() {
 }
 
 #[test]
-fn outlook_is_read_in_its_language_and_code_page() {
+fn outlook_is_read_in_its_language_and_a_stated_code_page() {
     use encoding_rs::{SHIFT_JIS, UTF_8, WINDOWS_1252};
     for (page, header, row, name) in [
         (WINDOWS_1252, "Vorname,Nachname,Firma,Fax geschäftlich,Telefon geschäftlich", "Jörg,Weiß", "Jörg Weiß"),
@@ -53,11 +59,11 @@ fn outlook_is_read_in_its_language_and_code_page() {
     ] {
         let text = format!("{header}\r\n{row},Acme,+4989999,+49 89 5550101\r\n");
         let expected = (vec![format!("{name}, Acme, , : tel:+49895550101")], vec![]);
-        assert_eq!(read_text(&page.encode(&text).0), expected, "{header}");
+        assert_eq!(read_stated(&page.encode(&text).0, page.name().parse().ok()), expected, "{header}");
         assert_eq!(read_text(text.as_bytes()), expected, "{header}");
     }
-    let (_, warnings) = read_text(b"name,phone\n\xc8\xe2\xe0\xed,+74955550101\n\xc0\xed\xff,+74955550102\n");
-    assert_eq!(warnings, ["2 name_encoding"], "these columns do not show the code page");
+    let unstated = read_text(b"name,phone\nEve,+74955550100\n\xc8\xe2\xe0\xed,+74955550101\n");
+    assert_eq!(unstated, (vec![], vec!["3 encoding".to_owned()]));
 }
 
 #[test]
@@ -87,12 +93,17 @@ fn cards_of_each_version_are_read() {
 
 #[test]
 fn a_card_without_an_end_or_in_an_unknown_encoding_is_reported() {
-    let card = "BEGIN:VCARD\nFN;ENCODING=QUOTED-PRINTABLE:J=F6rg\nTEL:+49305550100\n";
+    let card = "BEGIN:VCARD\nFN;ENCODING=QUOTED-PRINTABLE:J=C3=B6rg\nTEL:+49305550100\n";
     for text in [card.to_owned(), format!("{card}{card}END:VCARD"), format!("{card}END:VCARD{card}END:VCARD")] {
         assert_eq!(read_text(text.as_bytes()), (vec![], vec!["1 vcard_end".to_owned()]), "{text}");
     }
-    let expected = (vec!["Jörg, , , : tel:+49305550100".to_owned()], vec!["1 name_encoding".to_owned()]);
-    assert_eq!(read_text(format!("{card}END:VCARD").as_bytes()), expected);
+    let quoted = format!("{card}END:VCARD").replace("=C3=B6", "=F6").into_bytes();
+    let unquoted = b"BEGIN:VCARD\nFN:J\xf6rg\nTEL:+49305550100\nEND:VCARD".to_vec();
+    for bytes in [quoted, unquoted] {
+        assert_eq!(read_text(&bytes), (vec![], vec!["2 encoding".to_owned()]));
+        let expected = (vec!["Jörg, , , : tel:+49305550100".to_owned()], vec![]);
+        assert_eq!(read_stated(&bytes, "windows-1252".parse().ok()), expected);
+    }
 }
 
 #[test]
@@ -102,7 +113,7 @@ fn a_card_is_read_in_the_character_set_that_it_names() {
         (b"FN;CHARSET=\"ISO-8859-2\";QUOTED-PRINTABLE:=A3ucja", "Łucja"),
         ("FN;CHARSET=windows-1250:Łucja".as_bytes(), "Łucja"),
         (b"N;CHARSET=SHIFT_JIS:\x94\x5c;\x82\xa0", "能 あ"),
-        (b"NOTE:\xa3\nFN:\xc5\x81ucja", "Łucja"),
+        (b"NOTE;CHARSET=windows-1252:\r\n \xa3\r\nFN:\xc5\x81ucja", "Łucja"),
     ];
     for (property, name) in cases {
         let card = [b"BEGIN:VCARD\n".as_slice(), property, b"\nTEL:+48225550100\nEND:VCARD".as_slice()].concat();

@@ -18,6 +18,7 @@ use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_proto::config::Encoding;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::UtoipaMethodRouterExt;
@@ -72,6 +73,9 @@ struct ImportOptions {
     columns: ColumnChoice,
     /// The sheet of a workbook. Without it, the first visible one with users is read.
     sheet: Option<String>,
+    /// The encoding of a text file, such as `windows-1250`, unless it is UTF-8 or has a byte-order mark.
+    #[param(value_type = Option<String>)]
+    encoding: Option<Encoding>,
 }
 
 /// The result of an import, or its preview. It also lists the questions that the request has answered.
@@ -121,10 +125,11 @@ async fn import(
     Query(answers): Query<Answers>,
     request: Request,
 ) -> Result<Response, NotReceived> {
-    let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet } = how;
+    let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet, encoding } = how;
     let limits = state.backend().users_config();
     let (bytes, turn) = imports.receive(request, &limits).await?;
     let Upload { name, bytes, sheets, notes, is_ambiguous } = Upload::from_file(name, bytes, sheet, &limits).await?;
+    let encoding = encoding.filter(|_| sheets.is_empty());
     if replace && is_ambiguous {
         let reason = "several sheets have users, and those of the others would be removed; choose a sheet, or copy \
                       all users into one";
@@ -142,7 +147,7 @@ async fn import(
     let (bytes_max, users_max) = (limits.file_bytes_max, limits.users_max);
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let planning = move |backend: &dyn Backend| {
-        let rules = ImportRules { bytes_max, users_max, columns: &columns, plan: &dial_plan(backend) };
+        let rules = ImportRules { bytes_max, users_max, encoding, columns: &columns, plan: &dial_plan(backend) };
         let terms = Terms { replace, accept_loss, backend: Some(backend), voters: voters.as_deref() };
         (Plan::new(&present_list(backend), (&name, bytes), &rules, &answers, terms), turn)
     };

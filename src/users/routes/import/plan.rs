@@ -24,7 +24,7 @@ use crate::files::{
 use crate::identity::{Answer, AnswerError, Answers, Extent, Question, Stake, first_names};
 use crate::machine::UserImport;
 use crate::source_rows::{self, SourceRow};
-use crate::view::{ImportChangeView, ImportView, RowProblemView};
+use crate::view::{ImportChangeView, ImportView, RowProblemView, decoded_names};
 use crate::waiting::HeldRows;
 use crate::{Difference, UserList, UserRefused};
 
@@ -93,6 +93,7 @@ impl Plan {
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
         let (mut rows, problems, columns) = import_rows(name, bytes, rules);
+        let decoded = decoded_names(rows.iter().map(|row| &row.user.person), rules.encoding);
 
         let mut sides = Sides::read(list, &mut rows, terms.replace);
         let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
@@ -103,6 +104,7 @@ impl Plan {
             .retain(|one| !one.is_about_sharer() || answered.iter().any(|(other, _)| other.address == one.address));
         let mut plan = Self::with_answers(list, sides, (rows, problems), &answered, terms);
         plan.view.columns = columns;
+        plan.view.decoded = decoded;
         Ok(Self { questions, answered, ..plan })
     }
 

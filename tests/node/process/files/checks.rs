@@ -2,8 +2,6 @@
 
 use std::fs;
 
-use encoding_rs::WINDOWS_1252;
-
 use super::{assert_reply, start};
 
 #[test]
@@ -15,7 +13,7 @@ fn exports_of_outlook_are_read_and_rows_without_a_number_are_counted() {
         fs::write(node.path("contacts.csv"), bytes).unwrap();
         node.ctl(&["reload"])
     };
-    assert_reply(reload(&WINDOWS_1252.encode(german).0), true, &["1 contact and"]);
+    assert_reply(reload(german.as_bytes()), true, &["1 contact and"]);
     let english =
         "First Name,Last Name,Business Phone,Home Phone\r\nEva,Lang,,+49 89 5550101\r\nTom,Kurz,,\r\nIda,Roth,,\r\n";
     assert_reply(reload(english.as_bytes()), true, &["1 contact and"]);

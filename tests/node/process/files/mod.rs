@@ -1,6 +1,7 @@
 //! Files as people have them, and files that are far too large: users, contacts, imports and workbooks.
 
 mod checks;
+mod encodings;
 mod imports;
 mod limits;
 mod losses;

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use lyncpin_admin::Done;
 use lyncpin_proto::config::site::MACHINE_KEYS;
-use lyncpin_proto::config::{Text, write_private_with};
+use lyncpin_proto::config::{UNREADABLE, decode_settings, write_private_with};
 use lyncpin_site::settings::view::SettingsChange;
 use serde_json::json;
 use toml_edit::{DocumentMut, Item};
@@ -55,7 +55,7 @@ pub(super) fn run(node: &NodeOptions, call: &Call, base: u64, only: &[String]) -
 
 /// The file without these sections. Its comments and the keys of the machine stay.
 fn without(file: &[u8], sections: &[String]) -> io::Result<String> {
-    let text = Text::of(file).map_err(io::Error::other)?.text.replace('\u{a0}', " ");
+    let text = decode_settings(file.to_vec()).map_err(io::Error::other)?.replace(UNREADABLE, "?");
     let mut document: DocumentMut = text.parse().map_err(io::Error::other)?;
     document.retain(|name, item| !sections.iter().any(|moved| moved == name) || keep_machine_keys(name, item));
     let node = document.entry("node").or_insert_with(toml_edit::table).as_table_like_mut();
