@@ -23,6 +23,11 @@ pub const READ_BYTES: usize = 64 * 1024;
 const HEAD_BYTES: usize = 9;
 /// Version of the frame format and of the kinds' meanings.
 pub const PROTOCOL: u16 = 1;
+/// The oldest release that may run beside this one, as its major and minor number.
+const PEER_VERSION_MIN: (u64, u64) = (0, 9);
+/// What an administrator does about a voter whose version [`is_outdated`].
+pub const OUTDATED_REMEDY: &str = "upgrade all machines to 0.9.0 first, or stop them all and then start them with the new \
+                                   version: docs/operate/upgrade.md#from-an-older-release";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[repr(u8)]
@@ -118,13 +123,13 @@ pub struct Hello {
     pub epoch: u64,
     pub from: u64,
     pub to: u64,
-    /// The software's version, for display.
+    /// The program's version. A voter is rejected if it [`is_outdated`].
     #[serde(default)]
     pub version: String,
     /// The feature level that every node of the cluster must support, as last seen by the sender.
     #[serde(default)]
     pub feature_level: u32,
-    /// The highest feature level that the sender supports; 0: its version does not report this.
+    /// The highest feature level that the sender supports.
     #[serde(default)]
     pub understands: u32,
     /// `to` is a node number: its voter is meant, whatever its id. Sent by a node with an empty store, which
@@ -169,8 +174,22 @@ impl Hello {
         if !is_meant {
             return Some(format!("this is node {}, not {}", local.from, self.to));
         }
-        None
+        // Both sides log this text, so it names both.
+        is_outdated(&self.version).then(|| {
+            let (sender, receiver) = (node_number(self.from), node_number(local.from));
+            let version = if self.version.is_empty() { "an unknown version" } else { &self.version };
+            format!(
+                "node {sender} runs {version}, which is too old for {} on node {receiver}; {OUTDATED_REMEDY}",
+                local.version
+            )
+        })
     }
+}
+
+/// Whether a program of this version, such as `0.9.0+3028f06`, must not run beside this one. True for any other text.
+pub fn is_outdated(version: &str) -> bool {
+    let mut numbers = version.split('.').map(|number| number.parse().ok());
+    numbers.next().flatten().zip(numbers.next().flatten()).is_none_or(|version| version < PEER_VERSION_MIN)
 }
 
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
@@ -217,4 +236,19 @@ pub async fn read<R: AsyncRead + Unpin>(reader: &mut R, bytes_max: usize) -> io:
 pub async fn write<W: AsyncWrite + Unpin>(writer: &mut W, bytes: &[u8]) -> io::Result<()> {
     writer.write_all(bytes).await?;
     writer.flush().await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn versions_are_compared_by_their_numbers() {
+        for version in ["0.9.0", "0.9.0+3028f06", "0.10.0", "0.11.0-rc.1", "1.0.0", env!("CARGO_PKG_VERSION")] {
+            assert!(!is_outdated(version), "{version}");
+        }
+        for version in ["0.8.99", "0.8.0+9a6791d", "0.1.0", "", "1", "dev"] {
+            assert!(is_outdated(version), "{version}");
+        }
+    }
 }

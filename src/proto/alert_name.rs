@@ -42,6 +42,7 @@ alert_names! {
         SipCertificate = "sip_certificate",
         VoterCertificate = "voter_certificate",
         VoterTls = "voter_tls",
+        VoterVersion = "voter_version",
         Clock = "clock",
         LinkPassword = "link_password",
         AdminCertificate = "admin_certificate",

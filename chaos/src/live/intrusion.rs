@@ -188,7 +188,7 @@ fn greeting(node: u32) -> Vec<u8> {
         epoch: 0,
         from: if node == 1 { 2 } else { 1 },
         to: node.into(),
-        version: String::new(),
+        version: env!("CARGO_PKG_VERSION").to_owned(),
         feature_level: 0,
         understands: 0,
         any: false,

@@ -155,6 +155,13 @@ impl Link {
         })
     }
 
+    /// The peer's version, if the last attempt to connect has found it too old.
+    pub fn outdated_version(&self) -> Option<String> {
+        let mismatch = self.0.mismatch.lock();
+        let peer = mismatch.as_ref().filter(|peer| peer.cluster_id == self.0.options.hello.cluster_id)?;
+        wire::is_outdated(&peer.version).then(|| peer.version.clone())
+    }
+
     /// Reconnects whenever the connection is lost, until the link is closed or dropped.
     pub fn keep_up(&self) {
         let weak = Arc::downgrade(&self.0);

@@ -19,7 +19,7 @@ use lyncpin_cluster::peer::{
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
 use lyncpin_cluster::timers::Timers;
-use lyncpin_cluster::wire::{self, Hello, Kind, PROTOCOL, StopNotice};
+use lyncpin_cluster::wire::{self, Hello, Kind, OUTDATED_REMEDY, PROTOCOL, StopNotice};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -83,7 +83,7 @@ fn hello(from: u64, to: u64) -> Hello {
         epoch: 3,
         from,
         to,
-        version: String::new(),
+        version: "0.9.0".into(),
         feature_level: 1,
         understands: 1,
         any: false,
@@ -105,8 +105,12 @@ struct Shared {
 
 impl Shared {
     async fn open(security: Security) -> Self {
+        Self::open_as(security, hello(1, 0)).await
+    }
+
+    async fn open_as(security: Security, local: Hello) -> Self {
         let (stop_notice_sender, stop_notices) = mpsc::channel(1);
-        let links = Links::new(security.clone(), hello(1, 0), stop_notice_sender);
+        let links = Links::new(security.clone(), local.clone(), stop_notice_sender);
         let log = Log::open(Arc::new(MemoryDisk::default()), None, Mode::Inline).unwrap();
         let parts = Parts {
             id: 1,
@@ -125,7 +129,7 @@ impl Shared {
         let service = Service { replica, relay, links, begun_with: None };
         let (sender, service) = watch::channel(Some(Arc::new(service)));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let acceptor = Acceptor::start(listener, security, hello(1, 0), service).unwrap();
+        let acceptor = Acceptor::start(listener, security, local, service).unwrap();
         Self { address: acceptor.address(), received, acceptor, stop_notices, service: sender }
     }
 
@@ -175,6 +179,26 @@ async fn voters_of_one_authority_connect_and_replies_match_their_requests() {
     assert!(matches!(unknown, Err(AskError::Refused { .. })), "an unknown kind gets this reply: {unknown:?}");
     assert_eq!(link.peer_hello().unwrap().from, 1);
     listening.acceptor.stop().await;
+}
+
+#[tokio::test]
+async fn an_outdated_voter_is_rejected_with_the_remedy_whichever_side_connects() {
+    for (version, shown) in [("0.8.0", "0.8.0"), ("", "an unknown version")] {
+        let outdated = |hello| Hello { version: version.into(), ..hello };
+        for (local, remote, old, new) in
+            [(hello(1, 0), outdated(hello(2, 1)), 2, 1), (outdated(hello(1, 0)), hello(2, 1), 1, 2)]
+        {
+            let listening = Shared::open_as(Security::Loopback, local).await;
+            let link = listening.link(Security::Loopback, remote);
+            let Err(AskError::NotSent { why, .. }) = request(&link, b"x").await else { panic!("{shown} is accepted") };
+            assert_eq!(
+                why,
+                format!("node {old} runs {shown}, which is too old for 0.9.0 on node {new}; {OUTDATED_REMEDY}")
+            );
+            assert_eq!(link.outdated_version().as_deref(), (old == 1).then_some(version));
+            assert_eq!(listening.peer_hello(), 0);
+        }
+    }
 }
 
 #[tokio::test]

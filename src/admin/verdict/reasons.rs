@@ -9,12 +9,13 @@ use super::machines::RESTORE_QUORUM;
 use crate::view::health::{Finding, Level};
 
 /// The kinds of findings that keep a machine out. Their texts name it. An earlier one may be the cause of a later one.
-const REASONS: [&str; 9] = [
+const REASONS: [&str; 10] = [
     "replaced",
     "other_data",
     "older_data",
     "lost_data",
     AlertName::VoterTls.as_str(),
+    AlertName::VoterVersion.as_str(),
     AlertName::CannotStore.as_str(),
     AlertName::WitnessCannotStore.as_str(),
     AlertName::VotersApart.as_str(),

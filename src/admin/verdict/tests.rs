@@ -220,6 +220,10 @@ fn a_machine_that_is_out_has_one_reason() {
         ["WARNING node1: TLS with the witness fails"]
     );
     assert_eq!(
+        problems(&with_trouble(silent.clone(), 1, "voter_version", "node3 is too old")),
+        ["WARNING node1: the witness is too old"]
+    );
+    assert_eq!(
         problems(&with_trouble(silent, 1, "voter_tls", "TLS with node30 fails")),
         ["WARNING node1: TLS with node30 fails", "WARNING the witness does not answer"]
     );

@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use lyncpin_admin::stop::{self, Stop};
 use lyncpin_admin::{ClusterView, Done, NodeView, SeenNode};
+use lyncpin_cluster::wire::{OUTDATED_REMEDY, is_outdated};
 use lyncpin_proto::config::load;
 use lyncpin_site::turn::{BALANCER_DELAY, HOLD_MAX, TurnError};
 use serde_json::json;
@@ -29,8 +30,6 @@ const TURN: &str = "/api/v1/turn";
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const LEASE: Duration = Duration::from_secs(10);
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(2);
-/// Each request for the turn tests the network between the other machines. Without a turn, the status must show a cut.
-const CUT_SHOWN_WITHIN: Duration = Duration::from_secs(7);
 
 /// Before a reboot or an upgrade: wait until this machine may stop, make the other machines wait, and drain.
 #[derive(Debug, Args)]
@@ -97,20 +96,12 @@ struct Machine {
 
 impl Machine {
     fn prepare(&self, hold: Duration) -> Result<Done, Failed> {
-        let Some(cluster) = self.check()? else {
+        if self.check()?.is_none() {
             let name = &self.name;
             return Ok(Done::new(format!("{name} is the only machine: its users have no service while it is stopped")));
-        };
-        if let Some(first) = first_without_turn(&cluster) {
-            if first.name != self.name {
-                let first = first.label();
-                return Err(Failed::Reason(format!("{first} runs a version before 0.7.0, and must be upgraded first")));
-            }
-            sleep(CUT_SHOWN_WITHIN);
-            return self.drain();
         }
         let drained = self.with_lease(|| self.drain())?;
-        self.keep_turn(&cluster, hold)?;
+        self.keep_turn(hold)?;
         self.confirm(drained)
     }
 
@@ -130,6 +121,9 @@ impl Machine {
             };
         };
         let cluster: ClusterView = read(cluster)?;
+        if let Some(obstacle) = outdated_peer(&cluster, name) {
+            return Err(Failed::Reason(obstacle));
+        }
         match stop::judge(&cluster, name) {
             Stop::Harmless => Ok(Some(cluster)),
             Stop::OfOnlyMachine => Ok(None),
@@ -141,12 +135,8 @@ impl Machine {
         self.call.send(Method::Post, TURN, json!({ "hold_s": hold.as_secs() }).to_string().as_bytes()).map(drop)
     }
 
-    /// Keeps the turn until the restart. A process of 0.7.0 cannot do that, so it takes its longest turn.
-    fn keep_turn(&self, cluster: &ClusterView, hold: Duration) -> Result<(), Failed> {
-        let report = self.among(cluster).and_then(|machine| machine.says.as_ref());
-        if report.is_some_and(|report| report.version.starts_with("0.7.")) {
-            return self.take_turn(HOLD_MAX);
-        }
+    /// Keeps the turn until the restart.
+    fn keep_turn(&self, hold: Duration) -> Result<(), Failed> {
         let turn = json!({ "hold_s": hold.as_secs(), "until_restart": true });
         self.call.send(Method::Post, TURN, turn.to_string().as_bytes()).map(drop)
     }
@@ -214,16 +204,13 @@ fn start_fault(config_file: &Path) -> Option<String> {
     checked.config.unlisted_voters().err().map(|error| error.to_string())
 }
 
-/// Versions before 0.7.0 have no turn to stop. Their machines go in a fixed order instead: the witness, then the nodes by
-/// name. All commands find the same first one, and it stays the first until it is upgraded.
-fn first_without_turn(cluster: &ClusterView) -> Option<&SeenNode> {
-    let older = cluster.nodes.iter().filter(|machine| lacks_turn(machine));
-    older.min_by_key(|machine| (machine.role == "data", machine.name.clone()))
-}
-
-fn lacks_turn(machine: &SeenNode) -> bool {
-    let Some(report) = &machine.says else { return false };
-    (1..7).any(|minor| report.version.starts_with(&format!("0.{minor}.")))
+/// Describes another machine that this program would reject after the restart of the machine `name`.
+fn outdated_peer(cluster: &ClusterView, name: &str) -> Option<String> {
+    cluster.nodes.iter().filter(|machine| machine.name != name).find_map(|machine| {
+        let version = &machine.says.as_ref().filter(|report| is_outdated(&report.version))?.version;
+        let own = env!("CARGO_PKG_VERSION");
+        Some(format!("{} runs {version}, which is too old for {own}; {OUTDATED_REMEDY}", machine.label()))
+    })
 }
 
 #[cfg(test)]
@@ -231,8 +218,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn older_machines_go_in_a_fixed_order() {
-        let first = |versions: [&str; 3]| {
+    fn a_machine_does_not_restart_beside_an_outdated_one() {
+        let obstacle = |versions: [&str; 3]| {
             let mut cluster = ClusterView::default();
             for (id, version) in (1..).zip(versions) {
                 let role = if id == 3 { "witness" } else { "data" }.to_owned();
@@ -246,11 +233,10 @@ mod tests {
                     says,
                 });
             }
-            first_without_turn(&cluster).map(|machine| machine.id)
+            outdated_peer(&cluster, "node1")
         };
-        assert_eq!(first(["0.6.0", "0.6.0", "0.6.0"]), Some(3));
-        assert_eq!(first(["0.6.0", "0.5.0", "0.7.0"]), Some(1));
-        assert_eq!(first(["0.7.0", "0.6.0", "0.7.0"]), Some(2));
-        assert_eq!(first(["0.7.0", "0.10.0", "1.0.0"]), None);
+        let named = obstacle(["0.9.0", "0.9.0", "0.8.0"]).unwrap();
+        assert!(named.starts_with("the witness runs 0.8.0") && named.ends_with(OUTDATED_REMEDY), "{named}");
+        assert_eq!(obstacle(["0.8.0", "0.9.0", "0.10.0"]), None, "the restart replaces its own version");
     }
 }

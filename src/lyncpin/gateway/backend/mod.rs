@@ -16,6 +16,7 @@ mod session_views;
 pub(super) mod starting;
 pub(super) mod store_troubles;
 mod trace_target;
+mod version_troubles;
 pub(super) mod witness;
 
 use std::any::{Any, TypeId};
@@ -187,6 +188,7 @@ impl Backend for NodeBackend {
         alerts.extend(node.call_feed.exceeded_budget_mib().map(store_troubles::shortened_lists));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(node.pair.iter().flat_map(clocks::troubles));
+        alerts.extend(node.pair.iter().flat_map(version_troubles::version_troubles));
         alerts.extend(centre_alerts(node).chain(attempts::alerts(node)).chain(attempts::undelivered_events(node)));
         alerts.extend(published.alerts);
         NodeView {

@@ -20,6 +20,7 @@ use tokio::time::{sleep, timeout};
 
 use super::cluster_status::{NodeStatusSource, node_view};
 use super::revert_troubles::revert_troubles;
+use super::version_troubles::version_troubles;
 use crate::gateway::file_checks::unanswered_alert;
 
 /// Interval between two polls of the other voters. A normal start is complete before the first one.
@@ -100,6 +101,7 @@ impl Backend for StartingBackend {
         let service =
             ServiceView { not_ready: vec![reason.to_string()], waits_for, is_starting: true, ..ServiceView::default() };
         let mut troubles = self.pair.get().map(revert_troubles).unwrap_or_default();
+        troubles.extend(self.pair.get().into_iter().flat_map(version_troubles));
         troubles.extend(unanswered_alert());
         NodeView { troubles, ..node_view(&self.name, self.started_at, self.pair.get(), Some(service)) }
     }

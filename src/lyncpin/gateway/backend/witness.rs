@@ -30,6 +30,7 @@ use super::cluster_status::{self, NodeStatusSource, cluster_view, node_view};
 use super::history;
 use super::peer_requests::execute_at;
 use super::revert_troubles::revert_troubles;
+use super::version_troubles::version_troubles;
 use crate::gateway::alerts::MachineAlerts;
 use crate::gateway::file_checks::{FileChecks, require_answers};
 
@@ -119,6 +120,7 @@ impl Backend for WitnessBackend {
         let mut alerts = self.alerts.all();
         alerts.extend(self.status.latest().alerts);
         alerts.extend(revert_troubles(&self.pair));
+        alerts.extend(version_troubles(&self.pair));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(super::clocks::troubles(&self.pair));
         NodeView { troubles: alerts, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }

@@ -323,6 +323,13 @@ impl ClusterNode {
         self.0.node.links().to(id).is_some_and(|link| link.peer_hello().is_some())
     }
 
+    /// The name and the version of each voter that is rejected as too old.
+    pub fn outdated_voters(&self) -> Vec<(String, String)> {
+        let links = self.0.node.links();
+        let others = self.0.node.voters().into_iter().filter(|(id, _)| *id != self.0.node.id());
+        others.filter_map(|(id, voter)| Some((voter.name, links.to(id)?.outdated_version()?))).collect()
+    }
+
     /// Whether a peer was lost within this time: it may be restarting.
     pub fn lost_peer_within(&self, time: Duration) -> bool {
         self.0.node.lost().is_some_and(|(_, received)| received.elapsed() < time)
