@@ -4,7 +4,6 @@
 #
 #   benches/beside_etcd.sh                     64 and 256 writers, three rounds
 #   ROUNDS=1 WRITERS="1 64 256 1024" SECONDS_EACH=3 benches/beside_etcd.sh
-#   LEVELS="4 2" benches/beside_etcd.sh        also at feature level 2
 #
 # The median of the rounds counts. The etcd client's own share of a processor stands in the last column: what the two
 # processors have left is etcd's.
@@ -13,7 +12,6 @@ cd "$(dirname "$0")/.."
 ROUNDS=${ROUNDS:-3}
 WRITERS=${WRITERS:-64 256}
 SECONDS_EACH=${SECONDS_EACH:-5}
-LEVELS=${LEVELS:-4}
 PORT=${PORT:-21370}
 
 if ! command -v etcd >/dev/null; then
@@ -67,15 +65,13 @@ while [ "$round" -lt "$ROUNDS" ]; do
         "$target/etcd_put/release/etcd_put" "$count" "$SECONDS_EACH" "$(client 1)" "$(client 2)" "$(client 3)"
     done >>"$folder/etcd.rows"
     stop_etcd
-    for level in $LEVELS; do
-        WRITERS=$(echo "$WRITERS" | tr ' ' ',') SECONDS=$SECONDS_EACH LEVELS=$level \
-            cargo bench --quiet --workspace --bench commits | grep -E '^\| +[0-9]' >>"$folder/$level.rows"
-    done
+    WRITERS=$(echo "$WRITERS" | tr ' ' ',') SECONDS=$SECONDS_EACH \
+        cargo bench --quiet --workspace --bench commits | grep -E '^\| +[0-9]' >>"$folder/ours.rows"
 done
 
-for who in etcd $LEVELS; do
+for who in etcd ours; do
     sed "s/^/$who /; s/|/ /g" "$folder/$who.rows"
-done | sort -k1,1 -k2,2n -k3,3r -k4,4n | awk -v levels="$LEVELS" '
+done | sort -k1,1 -k2,2n -k3,3r -k4,4n | awk '
     function median() { return sorted[int((held + 1) / 2)] }
     function finish() { if (held) { rate[last] = median(); low[last] = sorted[1]; high[last] = sorted[held] } held = 0 }
     {
@@ -85,20 +81,17 @@ done | sort -k1,1 -k2,2n -k3,3r -k4,4n | awk -v levels="$LEVELS" '
     }
     END {
         finish()
-        print "| writers | at the   | etcd puts/s, p50, p99 us (client CPU)        | level | ours commits/s, p50, p99 us         | ratio |"
-        print "|--------:|----------|----------------------------------------------|------:|-------------------------------------|------:|"
-        count = split(levels, level, " ")
+        print "| writers | at the   | etcd puts/s, p50, p99 us (client CPU)        | ours commits/s, p50, p99 us         | ratio |"
+        print "|--------:|----------|----------------------------------------------|-------------------------------------|------:|"
         for (row = 1; row <= rows; row++) {
             e = "etcd " order[row]
             if (!(e in rate) || order[row] in shown) continue
             shown[order[row]] = 1
             split(order[row], place, " ")
-            for (n = 1; n <= count; n++) {
-                o = level[n] " " order[row]
-                if (!(o in rate)) continue
-                printf "| %7d | %-8s | %6d [%d-%d], %d, %d (%.2f) | %5d | %6d [%d-%d], %d, %d | %5.2f |\n", place[1], place[2],
-                    rate[e], low[e], high[e], p50[e] / times[e], p99[e] / times[e], share[e] / times[e], level[n],
-                    rate[o], low[o], high[o], p50[o] / times[o], p99[o] / times[o], rate[o] / rate[e]
-            }
+            o = "ours " order[row]
+            if (!(o in rate)) continue
+            printf "| %7d | %-8s | %6d [%d-%d], %d, %d (%.2f) | %6d [%d-%d], %d, %d | %5.2f |\n", place[1], place[2],
+                rate[e], low[e], high[e], p50[e] / times[e], p99[e] / times[e], share[e] / times[e],
+                rate[o], low[o], high[o], p50[o] / times[o], p99[o] / times[o], rate[o] / rate[e]
         }
     }'

@@ -13,7 +13,7 @@ use anyhow::{Context, Result, bail};
 use futures_util::future::{BoxFuture, try_join_all};
 use lyncpin_cluster::compression::compress;
 use lyncpin_cluster::log::Identity;
-use lyncpin_cluster::node::{FEATURE_LEVEL, Node, NodeOptions};
+use lyncpin_cluster::node::{Node, NodeOptions};
 use lyncpin_cluster::peer::{Relay, Security};
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::timers::Timers;
@@ -118,7 +118,6 @@ impl FillPart {
                 folder,
                 security: Security::Loopback,
                 timers: Timers::WAN,
-                feature_level: FEATURE_LEVEL,
                 runtime: Handle::current(),
                 relay: Arc::new(NoGateway),
             }));

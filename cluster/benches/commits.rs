@@ -7,8 +7,7 @@
 //!
 //! The writers run in the voter's process, as the gateway's actors do: once at the leader and once at a follower.
 //!
-//! `WRITERS=64,256` measures only these numbers of writers; `SECONDS=5` sets the time for each row. `LEVELS=2,3`
-//! measures three voters at each of these feature levels, one after the other for each row.
+//! `WRITERS=64,256` measures only these numbers of writers; `SECONDS=5` sets the time for each row.
 
 mod voters;
 
@@ -17,7 +16,7 @@ use std::time::{Duration, Instant};
 
 use lyncpin_cluster::node::Node;
 use lyncpin_cluster::{Change, Claims, Command, CommitError, FencedStore, Incarnation, Reply};
-use voters::{Cluster, levels, list, was_voter};
+use voters::{Cluster, list, was_voter};
 
 const BODY_BYTES: usize = 300;
 const WARM: Duration = Duration::from_secs(1);
@@ -100,19 +99,17 @@ fn main() {
     }
     let writers: Vec<usize> = list("WRITERS").unwrap_or(vec![1, 64, 256, 1_024]);
     let seconds = number("SECONDS").unwrap_or(5);
-    let mut clusters: Vec<Cluster> = levels().into_iter().map(Cluster::start).collect();
+    let mut cluster = Cluster::start();
     println!("three voters, three processes, {BODY_BYTES} bytes a record, fdatasync before every acknowledgement");
-    println!("| writers | at the   | commits/s | p50 us | p99 us | failed | level |");
-    println!("|--------:|----------|----------:|-------:|-------:|-------:|------:|");
+    println!("| writers | at the   | commits/s | p50 us | p99 us | failed |");
+    println!("|--------:|----------|----------:|-------:|-------:|-------:|");
     for count in writers {
         for place in ["leader", "follower"] {
-            for cluster in &mut clusters {
-                let (level, leader) = (cluster.feature_level, cluster.leader());
-                let at = if place == "leader" { leader } else { 1 - leader };
-                let reply = cluster.voter(at).ask(&format!("write {count} {seconds}"));
-                let [rate, p50, p99, failed] = reply.split(' ').collect::<Vec<_>>()[..] else { panic!("{reply}") };
-                println!("| {count:>7} | {place:<8} | {rate:>9} | {p50:>6} | {p99:>6} | {failed:>6} | {level:>5} |");
-            }
+            let leader = cluster.leader();
+            let at = if place == "leader" { leader } else { 1 - leader };
+            let reply = cluster.voter(at).ask(&format!("write {count} {seconds}"));
+            let [rate, p50, p99, failed] = reply.split(' ').collect::<Vec<_>>()[..] else { panic!("{reply}") };
+            println!("| {count:>7} | {place:<8} | {rate:>9} | {p50:>6} | {p99:>6} | {failed:>6} |");
         }
     }
 }

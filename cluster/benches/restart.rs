@@ -4,8 +4,6 @@
 //! 100,000 records of 300 bytes (`RECORDS`, `BYTES`; a session of a pair has 2,500). First all three voters are
 //! killed with `kill -9` and restarted at once, then one follower, then the leader; each several times (`TIMES`).
 //! Time is measured from before the start of the process.
-//!
-//! `LEVELS=2,3` compares clusters at these feature levels. Their restarts alternate.
 
 mod voters;
 
@@ -15,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use lyncpin_cluster::node::Node;
 use lyncpin_cluster::{Change, Claims, Command, FencedStore, Reply};
-use voters::{Cluster, levels, was_voter};
+use voters::{Cluster, was_voter};
 
 /// Concurrent writers while the store is filled.
 const WRITERS: usize = 256;
@@ -107,34 +105,28 @@ fn main() {
         return;
     }
     let (records, bytes, times) = (number("RECORDS", 100_000), number("BYTES", 300), number("TIMES", 5));
-    let mut clusters: Vec<Cluster> = levels().into_iter().map(Cluster::start).collect();
-    for cluster in &mut clusters {
-        let leader = cluster.leader();
-        assert_eq!(cluster.voter(leader).ask(&format!("fill {records} {bytes}")), "filled");
-        let reply = cluster.voter(leader).ask(&format!("ready {records}"));
-        println!("feature level {}: {records} records of {bytes} bytes", cluster.feature_level);
-        println!("records, ms of processor, MB on the disk, MB of log: {reply}");
-    }
-    println!("| restarted  | level | until the last has its records and a quorum, ms | processor of one voter, ms |");
-    println!("|------------|------:|-------------------------------------------------|---------------------------:|");
+    let mut cluster = Cluster::start();
+    let leader = cluster.leader();
+    assert_eq!(cluster.voter(leader).ask(&format!("fill {records} {bytes}")), "filled");
+    let reply = cluster.voter(leader).ask(&format!("ready {records}"));
+    println!("{records} records of {bytes} bytes");
+    println!("records, ms of processor, MB on the disk, MB of log: {reply}");
+    println!("| restarted  | until the last has its records and a quorum, ms | processor of one voter, ms |");
+    println!("|------------|-------------------------------------------------|---------------------------:|");
     for what in ["all three", "a follower", "the leader"] {
-        let mut rows = vec![Vec::new(); clusters.len()];
+        let mut took = Vec::new();
         for _ in 0..times {
-            for (cluster, took) in clusters.iter_mut().zip(&mut rows) {
-                let leader = cluster.leader();
-                let which = match what {
-                    "all three" => vec![0, 1, 2],
-                    "a follower" => vec![1 - leader],
-                    _ => vec![leader],
-                };
-                took.push(restart(cluster, &which, records));
-            }
+            let leader = cluster.leader();
+            let which = match what {
+                "all three" => vec![0, 1, 2],
+                "a follower" => vec![1 - leader],
+                _ => vec![leader],
+            };
+            took.push(restart(&mut cluster, &which, records));
         }
-        for (cluster, mut took) in clusters.iter().zip(rows) {
-            took.sort_unstable();
-            let all: Vec<u128> = took.iter().map(|(took, _)| took.as_millis()).collect();
-            let cpu_ms = took.iter().map(|(_, cpu_ms)| *cpu_ms).max().unwrap_or_default();
-            println!("| {what:<10} | {:>5} | {} of {all:?} | {cpu_ms} |", cluster.feature_level, all[all.len() / 2]);
-        }
+        took.sort_unstable();
+        let all: Vec<u128> = took.iter().map(|(took, _)| took.as_millis()).collect();
+        let cpu_ms = took.iter().map(|(_, cpu_ms)| *cpu_ms).max().unwrap_or_default();
+        println!("| {what:<10} | {} of {all:?} | {cpu_ms} |", all[all.len() / 2]);
     }
 }

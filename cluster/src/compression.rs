@@ -11,8 +11,6 @@ use lz4_flex::block::{compress_with_dict, decompress_with_dict};
 use crate::envelope::EnvelopeError;
 use crate::record::Limit;
 
-/// The feature level from which on every node reads this form.
-pub const COMPRESSED_SINCE: u32 = 4;
 const FORM: u8 = 2;
 
 /// A body that is too long for the store stays as it is, so that the store refuses it.

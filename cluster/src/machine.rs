@@ -29,7 +29,6 @@ pub enum Command {
     /// From now on every node of the cluster understands this feature level. It never falls.
     Raise { level: u32 },
     /// Batches of several callers, one after the other. Each is applied or refused as if it were a command of its own.
-    /// Since feature level 3.
     Group { batches: Vec<Vec<Change>> },
 }
 

@@ -49,7 +49,7 @@ pub enum Change {
     /// Creates the record for the writer, or replaces claims and body of the writer's own record.
     Put { writer: Incarnation, key: Arc<str>, expected: u64, claims: Claims, body: Body },
     /// Replaces the writer's own record, like `Put`. The body is a delta to that of the expected version, and claims
-    /// are sent only if they changed. Since feature level 2.
+    /// are sent only if they changed.
     Amend { writer: Incarnation, key: Arc<str>, expected: u64, claims: Option<Claims>, body: Delta },
     /// Removes the writer's own record and its claims.
     Delete { writer: Incarnation, key: Arc<str>, expected: u64 },

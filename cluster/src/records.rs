@@ -11,9 +11,6 @@ use crate::record::{Change, Record};
 use crate::removed::Removed;
 use crate::store::{Member, Notice, Watch};
 
-/// The feature level that introduced [`Change::Amend`].
-const DELTAS_SINCE: u32 = 2;
-
 #[derive(Debug)]
 pub struct Records {
     machine: RwLock<Machine>,
@@ -98,10 +95,10 @@ impl Records {
         self.machine().read(key).cloned()
     }
 
-    /// Returns `command` in fewer bytes, if every node understands deltas.
+    /// Returns `command` in fewer bytes, with deltas.
     pub fn shortened(&self, command: Command) -> Command {
         match command {
-            Command::Batch { changes } if self.machine().feature_level() >= DELTAS_SINCE => {
+            Command::Batch { changes } => {
                 let shortened = |change: Change| match self.read(change.key()) {
                     Some(record) => change.over(&record),
                     None => change,
@@ -202,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn deltas_are_used_only_if_every_node_supports_them() {
+    fn a_change_of_a_long_record_becomes_a_delta() {
         let records = Records::new(Machine::default());
         let put = |expected, body: Vec<u8>| {
             let (writer, key) = (Incarnation(1), "k".into());
@@ -212,9 +209,6 @@ mod tests {
         records.apply(Command::Join { node: "a".into() });
         records.apply(put(0, vec![7; 3_000]));
         let next = put(1, [&[1; 10][..], &[7; 3_000]].concat());
-        records.apply(Command::Raise { level: DELTAS_SINCE - 1 });
-        assert_eq!(records.shortened(next.clone()), next);
-        records.apply(Command::Raise { level: DELTAS_SINCE });
         let Command::Batch { changes } = records.shortened(next) else { unreachable!("a batch stays one") };
         assert!(matches!(&changes[..], [Change::Amend { claims: None, .. }]), "{changes:?}");
         assert_eq!(records.apply(Command::Batch { changes }), Reply::Applied { versions: vec![2] });

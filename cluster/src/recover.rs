@@ -109,7 +109,7 @@ pub async fn recover(folder: &Path, survey: &Survey) -> Result<(u64, PathBuf), R
         std::fs::remove_dir_all(&next)?;
     }
     let fresh = Identity::fresh(&identity.cluster_id, epoch, identity.node_id)?;
-    let mut log = store_folder::create_for(&next, &fresh, survey.machine.feature_level())?;
+    let mut log = store_folder::create(&next, &fresh)?;
     let alone =
         Membership::new(vec![BTreeSet::from([identity.node_id])], BTreeMap::from([(identity.node_id, local_voter)]))
             .map_err(io::Error::other)?;

@@ -83,7 +83,6 @@ impl Plan {
             users: IDLE_USER,
             profile: Profile::Alone,
             seed,
-            raises_at_ms: None,
             ..Self::of(seed, Profile::Mixed)
         }
     }

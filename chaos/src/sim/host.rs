@@ -13,7 +13,7 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use lyncpin_cluster::log::{self, Log};
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_cluster::node::{LocalNode, failure_detector, watchdog};
+use lyncpin_cluster::node::{FEATURE_LEVEL, LocalNode, failure_detector, watchdog};
 use lyncpin_cluster::raft::{LogId, Role, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
 use lyncpin_cluster::standings::Fate;
@@ -126,8 +126,6 @@ pub struct Setting {
     pub net: Net,
     pub run_log: RunLog,
     pub timers: Timers,
-    /// The feature level of the new cluster.
-    pub feature_level: u32,
     /// Maximum delay of a disk write; 0: every write is durable at once.
     pub disk_us: u64,
     /// A node without a quorum serves alone.
@@ -355,7 +353,7 @@ struct Begin {
 impl Begin {
     async fn run(self) {
         let Self { machine, id, disk, setting, initializes, running } = self;
-        let Setting { net, run_log, timers, feature_level, disk_us, serves_alone, ended, gateways } = setting;
+        let Setting { net, run_log, timers, disk_us, serves_alone, ended, gateways } = setting;
         let mode = if disk_us == 0 { log::Mode::Inline } else { log::Mode::Turns };
         let disk = Arc::new(disk);
         let log = match Log::open(disk.clone(), None, mode) {
@@ -385,7 +383,7 @@ impl Begin {
         if is_blank && initializes {
             // Err: the others have already founded the cluster.
             let _ = replica.raft().initialize(voters()).await;
-            drop(replica.propose(Command::Raise { level: feature_level }));
+            drop(replica.propose(Command::Raise { level: FEATURE_LEVEL }));
         }
         let local = Arc::new(LocalNode::new(replica.clone(), voter(machine).name));
         let (stop_notices, left) = mpsc::channel(STOP_NOTICES_MAX);

@@ -57,7 +57,6 @@ impl Plan {
             lan_timers: false,
             pace_ms: 100,
             pbx_ms: 1..20,
-            raises_at_ms: None,
             ..Self::of(seed, Profile::Mixed)
         }
     }

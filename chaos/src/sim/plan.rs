@@ -234,8 +234,6 @@ pub struct Plan {
     pub front_us: u64,
     /// Maximum delay of a disk write.
     pub disk_us: u64,
-    /// The run begins at the feature level of the version before, and the level is raised at this time.
-    pub raises_at_ms: Option<u64>,
 }
 
 pub const DATA: [u64; 2] = [1, 2];
@@ -314,7 +312,6 @@ impl Plan {
             leaves_permille: if profile == Profile::Churn { 200 } else { 0 },
             front_us: if random.one_in(2) { random.within(1_000..20_000) } else { random.within(1..1_000) },
             disk_us: if random.one_in(2) { random.within(200..8_000) } else { 0 },
-            raises_at_ms: random.one_in(4).then(|| random.within(400..faults_until_ms)),
         }
     }
 }
@@ -359,7 +356,6 @@ impl Plan {
             leaves_permille: 0,
             front_us: 500,
             disk_us: 0,
-            raises_at_ms: None,
         }
     }
 }

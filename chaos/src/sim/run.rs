@@ -5,9 +5,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_cluster::node::{FEATURE_LEVEL, FIRST_RELEASED_LEVEL};
 use lyncpin_cluster::timers::Timers;
-use lyncpin_cluster::{Command, FencedStore, runtime};
+use lyncpin_cluster::{FencedStore, runtime};
 use lyncpin_node::client::Spread;
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::machine::directory::{Appearance, Directory};
@@ -146,7 +145,6 @@ impl World {
             net: net.clone(),
             run_log: run_log.clone(),
             timers,
-            feature_level: if plan.raises_at_ms.is_some() { FIRST_RELEASED_LEVEL } else { FEATURE_LEVEL },
             disk_us: plan.disk_us,
             serves_alone: plan.profile == Profile::Alone,
             ended,
@@ -211,9 +209,6 @@ impl World {
         }
         if plan.servers().len() > 1 {
             spawn_local(self.clone().count_moves());
-        }
-        if let Some(at_ms) = plan.raises_at_ms {
-            spawn_local(self.clone().raise_feature_level(at_ms));
         }
 
         let mut workloads = Vec::new();
@@ -314,22 +309,6 @@ impl World {
                 sleep(Duration::from_millis(RESTART_MS)).await;
                 again.machine(number).borrow_mut().start();
             });
-        }
-    }
-
-    /// Raises the feature level, as an operator does after an upgrade.
-    async fn raise_feature_level(self: Rc<Self>, at_ms: u64) {
-        sleep(Duration::from_millis(at_ms)).await;
-        loop {
-            if let Some(leader) = self.leader() {
-                let asked = self.machine(leader).borrow().ask(|running| async move {
-                    running.replica.propose(Command::Raise { level: FEATURE_LEVEL }).await.is_ok()
-                });
-                if asked.await == Some(true) {
-                    return log_line!(self.run_log, "the feature level is {FEATURE_LEVEL}");
-                }
-            }
-            sleep(Duration::from_millis(LOOK_MS)).await;
         }
     }
 

@@ -51,7 +51,6 @@ fn smaller(plan: &Plan) -> Vec<Plan> {
     push(plan.conditions.late_permille > 0, &|plan| plan.conditions.late_permille = 0);
     push(plan.users > 1, &|plan| plan.users -= 1);
     push(plan.keys > 1, &|plan| plan.keys -= 1);
-    push(plan.raises_at_ms.is_some(), &|plan| plan.raises_at_ms = None);
     for at in 0..plan.faults.len() {
         push(plan.faults[at].lasts_ms > 100, &move |plan| plan.faults[at].lasts_ms /= 2);
     }
@@ -71,7 +70,6 @@ mod tests {
             let others = [
                 less.users != plan.users,
                 less.keys != plan.keys,
-                less.raises_at_ms != plan.raises_at_ms,
                 less.conditions.twice_permille != plan.conditions.twice_permille,
                 less.conditions.lost_permille != plan.conditions.lost_permille,
                 less.conditions.late_permille != plan.conditions.late_permille,

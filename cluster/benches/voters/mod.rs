@@ -1,8 +1,5 @@
 //! Three voters for a bench, each in a process of its own. The bench starts itself again with other arguments, and
 //! exchanges lines of text with each voter.
-//!
-//! At feature level 3, changes share entries of the log, and the log is in files. At level 2, each change has an entry
-//! of its own, and the log is in sled.
 // No bench uses everything here.
 #![allow(dead_code)]
 
@@ -17,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_cluster::node::{FEATURE_LEVEL, Node, NodeOptions};
+use lyncpin_cluster::node::{Node, NodeOptions};
 use lyncpin_cluster::peer::{Relay, Security};
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::timers::Timers;
@@ -27,11 +24,6 @@ use tempfile::TempDir;
 pub fn list<T: FromStr<Err: Debug>>(name: &str) -> Option<Vec<T>> {
     let list = std::env::var(name).ok()?;
     Some(list.split(',').map(|one| one.parse().expect("numbers, with commas between them")).collect())
-}
-
-/// The feature levels to measure: those in `LEVELS`, or the highest one.
-pub fn levels() -> Vec<u32> {
-    list("LEVELS").unwrap_or(vec![FEATURE_LEVEL])
 }
 
 struct Silent;
@@ -45,8 +37,7 @@ impl Relay for Silent {
     }
 }
 
-/// `feature_level`: of the cluster that it founds.
-pub async fn node(id: u64, addresses: &[String], folder: &Path, feature_level: u32) -> Node {
+pub async fn node(id: u64, addresses: &[String], folder: &Path) -> Node {
     let voters: BTreeMap<u64, Voter> = (1..)
         .zip(addresses)
         .map(|(id, address)| {
@@ -65,7 +56,6 @@ pub async fn node(id: u64, addresses: &[String], folder: &Path, feature_level: u
         folder: folder.to_owned(),
         security: Security::Loopback,
         timers: Timers::DEFAULT,
-        feature_level,
         runtime: tokio::runtime::Handle::current(),
         relay: Arc::new(Silent),
     })
@@ -77,15 +67,14 @@ pub async fn node(id: u64, addresses: &[String], folder: &Path, feature_level: u
 /// of the bench. Returns `false` in the bench's own process.
 pub fn was_voter(answer: impl AsyncFn(&Node, &[&str]) -> String) -> bool {
     let arguments: Vec<String> = std::env::args().collect();
-    let [_, mode, id, addresses, folder, level] = &arguments[..] else { return false };
+    let [_, mode, id, addresses, folder] = &arguments[..] else { return false };
     if mode != "voter" {
         return false;
     }
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let addresses: Vec<String> = addresses.split(',').map(str::to_owned).collect();
     runtime.expect("a runtime").block_on(async {
-        let (id, level) = (id.parse().expect("an id"), level.parse().expect("a feature level"));
-        let node = node(id, &addresses, Path::new(folder), level).await;
+        let node = node(id.parse().expect("an id"), &addresses, Path::new(folder)).await;
         println!("started");
         for line in std::io::stdin().lines() {
             let line = line.expect("the parent speaks");
@@ -108,11 +97,10 @@ pub struct Remote {
 }
 
 impl Remote {
-    fn start(id: u64, addresses: &[String], folder: &Path, feature_level: u32) -> Self {
+    fn start(id: u64, addresses: &[String], folder: &Path) -> Self {
         let mut process = Process::new(std::env::current_exe().expect("this program"))
             .args(["voter", &id.to_string(), &addresses.join(",")])
             .arg(folder)
-            .arg(feature_level.to_string())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
@@ -147,7 +135,6 @@ impl Drop for Remote {
 }
 
 pub struct Cluster {
-    pub feature_level: u32,
     addresses: Vec<String>,
     folders: Vec<TempDir>,
     pub voters: Vec<Option<Remote>>,
@@ -155,12 +142,12 @@ pub struct Cluster {
 
 impl Cluster {
     /// Two data nodes and a witness. The data nodes have joined.
-    pub fn start(feature_level: u32) -> Self {
+    pub fn start() -> Self {
         let ports: Vec<TcpListener> = (0..3).map(|_| TcpListener::bind("127.0.0.1:0").expect("a port")).collect();
         let addresses = ports.iter().map(|port| port.local_addr().expect("bound").to_string()).collect();
         drop(ports);
         let folders = (0..3).map(|_| tempfile::tempdir().expect("a folder")).collect();
-        let mut cluster = Self { feature_level, addresses, folders, voters: vec![None, None, None] };
+        let mut cluster = Self { addresses, folders, voters: vec![None, None, None] };
         (0..3).for_each(|at| cluster.launch(at));
         (0..3).for_each(|at| assert_eq!(cluster.voter(at).read_line(), "started"));
         cluster.leader();
@@ -171,7 +158,7 @@ impl Cluster {
     /// Starts the process. It prints `started` when the voter runs.
     pub fn launch(&mut self, at: usize) {
         let folder = self.folders[at].path();
-        self.voters[at] = Some(Remote::start(at as u64 + 1, &self.addresses, folder, self.feature_level));
+        self.voters[at] = Some(Remote::start(at as u64 + 1, &self.addresses, folder));
     }
 
     /// Kills the process with `kill -9`.

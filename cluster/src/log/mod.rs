@@ -1,7 +1,7 @@
 //! The durable log: openraft's log storage over a [`Disk`].
 //!
 //! A voter's disk is a [`StoreDisk`](store_disk::StoreDisk): the log is in files, snapshots and identity are in sled.
-//! Below feature level 3 everything is in sled. Simulations use disks of their own.
+//! Until [`migration`] has moved it, the log of an old store is in sled, too. Simulations use disks of their own.
 //!
 //! All entries that are not purged are also kept in memory, so readers never wait for the disk.
 //! It is read only at open.

@@ -23,12 +23,6 @@ const FEATURE_LEVEL: &str = "feature-level";
 
 /// Creates a store in a folder that has none.
 pub fn create(folder: &Path, identity: &Identity) -> Result<Log, OpenError> {
-    create_for(folder, identity, FILES_SINCE)
-}
-
-/// Creates a store like [`create`], for a cluster at this feature level. Below [`FILES_SINCE`], an older version can
-/// open the store.
-pub fn create_for(folder: &Path, identity: &Identity, feature_level: u32) -> Result<Log, OpenError> {
     fs::create_dir_all(folder)?;
     // An empty mark may exist: an earlier start was interrupted, or is in progress and holds the store's lock.
     if !folder.join(MARK).exists() {
@@ -42,7 +36,7 @@ pub fn create_for(folder: &Path, identity: &Identity, feature_level: u32) -> Res
     put(&mut writes, Name::Identity, &codec::encode(identity)?);
     disk.commit(&writes)?;
     identity.write(folder)?;
-    open_log(folder, identity, disk, feature_level)
+    open_log(folder, identity, disk, FILES_SINCE)
 }
 
 /// sled releases the lock of a closed store on another thread. So a store counts as in use only after these turns of 10 ms.

@@ -1,4 +1,5 @@
-//! Limits the size of the log: takes a snapshot, then cuts. Also stores the feature level beside the store.
+//! Limits the size of the log: takes a snapshot, then cuts. Also raises a feature level that is too low, and
+//! stores the level beside the store.
 //!
 //! Every voter keeps its log in memory, where it needs up to three times its stored size. Each cut writes all records.
 //! [`Limit`] weighs these two costs. It only decides when to cut, and a cut never passes the durable snapshot.
@@ -7,9 +8,11 @@ use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
 
-use super::{Node, refuse_if_too_old};
+use super::{FEATURE_LEVEL_MIN, Node, refuse_if_too_old};
 use crate::log::store_folder;
+use crate::machine::Command;
 use crate::runtime::polls;
+use crate::store::FencedStore;
 
 const MIB: u64 = 1024 * 1024;
 /// A smaller log is never cut.
@@ -32,6 +35,11 @@ pub(super) async fn keep(node: Node) {
     loop {
         polls::pause(Duration::from_millis(POLL_INTERVAL_MS)).await;
         let level = node.replica().records().machine().feature_level();
+        if level < FEATURE_LEVEL_MIN && node.replica().is_leader() && node.replica().may_act() {
+            tracing::info!(from = level, to = FEATURE_LEVEL_MIN, "raising the feature level");
+            // Not awaited: the next poll repeats it.
+            drop(node.replica().propose(Command::Raise { level: FEATURE_LEVEL_MIN }));
+        }
         if level > kept {
             kept = level;
             // Err: the disk fails, and the log store reports it.

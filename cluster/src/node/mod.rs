@@ -33,7 +33,6 @@ use self::opening::{Discovered, Discovery, Opened};
 pub use self::status::Status;
 use crate::log::Log;
 use crate::log::identity::Identity;
-use crate::log::migration::FILES_SINCE;
 use crate::log::store_folder;
 use crate::machine::Command;
 use crate::membership;
@@ -49,8 +48,8 @@ use crate::wire::StopNotice;
 
 /// The highest feature level that this version supports. Its features may be used only when [`Node::allows`] it.
 pub const FEATURE_LEVEL: u32 = 4;
-/// The feature level of version 0.1.0.
-pub const FIRST_RELEASED_LEVEL: u32 = 2;
+/// The feature level that every accepted voter supports. Its features need no check, and a leader raises a lower level to it.
+const FEATURE_LEVEL_MIN: u32 = 4;
 const STOP_NOTICES_MAX: usize = 64;
 /// Pause between two requests to the same successor.
 const HAND_OVER_AGAIN_MS: u64 = 50;
@@ -72,8 +71,6 @@ pub struct NodeOptions {
     pub folder: PathBuf,
     pub security: Security,
     pub timers: Timers,
-    /// The feature level of a cluster that this node founds. Lower than [`FEATURE_LEVEL`] only to test older levels.
-    pub feature_level: u32,
     /// A multi-thread runtime that only consensus uses.
     pub runtime: Handle,
     pub relay: Arc<dyn Relay>,
@@ -169,8 +166,7 @@ impl Node {
             // An interrupted start created it under a new id.
             false => {
                 let damaged = opened.damaged.clone();
-                let (log, identity) =
-                    opening::replace_unused(opened, &options.folder, options.id, 0, FEATURE_LEVEL).await?;
+                let (log, identity) = opening::replace_unused(opened, &options.folder, options.id, 0).await?;
                 Opened { log, identity, is_blank: true, damaged }
             }
         };
@@ -185,14 +181,8 @@ impl Node {
         match discovery.ask(opened.damaged.is_some() || note.is_some()).await {
             Discovered::AllBlank { boot_nonces, understand } => {
                 links.close();
-                let feature_level = understand.min(options.feature_level);
-                let (log, identity) = match feature_level < FILES_SINCE {
-                    // An older version must be able to open the store.
-                    true => opening::replace_unused(opened, &options.folder, options.id, 0, feature_level).await?,
-                    false => (opened.log, opened.identity),
-                };
-                let mode = StartMode::Bootstrap { boot_nonces, feature_level };
-                Self::begin(options, configured, log, identity, Some(listener), mode).await
+                let mode = StartMode::Bootstrap { boot_nonces, feature_level: understand.min(FEATURE_LEVEL) };
+                Self::begin(options, configured, opened.log, opened.identity, Some(listener), mode).await
             }
             Discovered::Exists { epoch, feature_level } => {
                 refuse_if_too_old(feature_level)?;
@@ -200,8 +190,7 @@ impl Node {
                 listener.acceptor.stop().await;
                 let id = membership::fresh_id(options.id)?;
                 tracing::warn!(seat = options.id, id, "this node has no records and asks to join under a new id");
-                let (log, identity) =
-                    opening::replace_unused(opened, &options.folder, id, epoch, feature_level).await?;
+                let (log, identity) = opening::replace_unused(opened, &options.folder, id, epoch).await?;
                 let listener = ClusterListener::open(&options, &identity, boot_nonce).await?;
                 let links = Links::new(options.security.clone(), listener.hello.clone(), mpsc::channel(1).0);
                 let discovery = Discovery::to(&links, &options.voters, options.id);
@@ -265,7 +254,7 @@ impl Node {
             && voters.keys().next() == Some(&id)
         {
             replica.raft().initialize(voters).await.map_err(io::Error::other)?;
-            // A new cluster has no older version to return to. Not awaited: an operator can raise the level, too.
+            // A new cluster has no older version to return to. Not awaited: the leader or an operator can raise it later.
             drop(replica.propose(Command::Raise { level: feature_level }));
         }
         let node = Self(Arc::new(Inner {

@@ -99,13 +99,12 @@ fn open_now(folder: &Path, cluster_id: &str, local_number: u64) -> Result<(Log, 
     }
 }
 
-/// Replaces a store that was never used by one under another id, for a cluster at this feature level.
+/// Replaces a store that was never used by one under another id.
 pub(super) async fn replace_unused(
     opened: Opened,
     folder: &Path,
     node_id: u64,
     epoch: u64,
-    feature_level: u32,
 ) -> Result<(Log, Identity), StartError> {
     let identity = Identity::fresh(&opened.identity.cluster_id, epoch, node_id)?;
     opened.log.close().await;
@@ -113,7 +112,7 @@ pub(super) async fn replace_unused(
     for turn in 0.. {
         // sled releases the lock of a closed store on another thread.
         store_folder::discard(folder)?;
-        match store_folder::create_for(folder, &identity, feature_level) {
+        match store_folder::create(folder, &identity) {
             Ok(log) => return Ok((log, identity)),
             Err(OpenError::InUse) if turn < IN_USE_TURNS => sleep(Duration::from_millis(10)).await,
             Err(OpenError::InUse) => break,

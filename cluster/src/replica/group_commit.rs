@@ -19,8 +19,6 @@ use crate::replication::Distance;
 use crate::runtime;
 use crate::store::CommitError;
 
-/// The feature level that introduced [`Command::Group`].
-const GROUPS_SINCE: u32 = 3;
 /// An entry of this size takes no further batch. Heartbeats wait behind it on a narrow line.
 const ENTRY_BYTES: usize = 16 * 1024;
 
@@ -84,13 +82,12 @@ impl Queue {
 impl Replica {
     /// Commits a command if this node leads. A witness accepts no changes of records.
     pub async fn propose_here(&self, command: Command) -> Proposed {
-        let has_groups = self.0.records.machine().feature_level() >= GROUPS_SINCE;
         match command {
             // It hands over when a data node has all of its log. Busy writers would always add to that.
             Command::Batch { .. } if self.0.role == Role::Witness => {
                 Proposed::Elsewhere { leader: self.leader().filter(|leader| *leader != self.0.id) }
             }
-            Command::Batch { changes } if has_groups => self.write_together(changes).await,
+            Command::Batch { changes } => self.write_together(changes).await,
             command => self.write(command).await,
         }
     }

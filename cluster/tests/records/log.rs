@@ -1,6 +1,7 @@
 //! The durable log: openraft's own conformance suite, power cuts and failures.
 
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -10,9 +11,8 @@ use lyncpin_cluster::Machine;
 use lyncpin_cluster::apply::Applier;
 use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
 use lyncpin_cluster::log::memory::MemoryDisk;
-use lyncpin_cluster::log::migration::FILES_SINCE;
 use lyncpin_cluster::log::sled::SledDisk;
-use lyncpin_cluster::log::{Log, Mode};
+use lyncpin_cluster::log::{Identity, Log, Mode};
 use lyncpin_cluster::raft::{Types, Vote};
 use lyncpin_cluster::records::Records;
 use lyncpin_cluster::snapshot_store::SnapshotStore;
@@ -24,15 +24,15 @@ use openraft::type_config::TypeConfigExt;
 use tempfile::TempDir;
 
 use crate::rig::platter::Platter;
-use crate::rig::{batch, disk_in, entries, fresh, fresh_at, image, log_id, no_sync, reopened};
+use crate::rig::{batch, disk_in, entries, fresh, fresh_in_sled, image, log_id, no_sync, reopened};
 
-/// The store of a cluster at this feature level.
-struct OnDisk(u32);
+/// The store that this function creates.
+struct OnDisk(fn(&Path) -> (Identity, Log));
 
 impl StoreBuilder<Types, Log, Applier, TempDir> for OnDisk {
     async fn build(&self) -> Result<(TempDir, Log, Applier), StorageError<Types>> {
         let folder = tempfile::tempdir().unwrap();
-        let (_, log) = fresh_at(self.0, folder.path());
+        let (_, log) = self.0(folder.path());
         let applier = Applier::new(Arc::new(Records::new(Machine::default())), Arc::new(log.snapshots()));
         Ok((folder, log, applier))
     }
@@ -50,12 +50,12 @@ impl StoreBuilder<Types, Log, Applier> for InMemory {
 
 #[tokio::test]
 async fn the_log_in_files_conforms() {
-    Suite::test_all(OnDisk(FILES_SINCE)).await.unwrap();
+    Suite::test_all(OnDisk(fresh)).await.unwrap();
 }
 
 #[tokio::test]
 async fn the_log_in_sled_conforms() {
-    Suite::test_all(OnDisk(FILES_SINCE - 1)).await.unwrap();
+    Suite::test_all(OnDisk(fresh_in_sled)).await.unwrap();
 }
 
 #[tokio::test]

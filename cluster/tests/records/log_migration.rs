@@ -21,7 +21,7 @@ use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 use tempfile::TempDir;
 
 use crate::rig::platter::Platter;
-use crate::rig::{batch, copy, entries, fresh, fresh_at, image, log_id, reopened};
+use crate::rig::{batch, copy, entries, fresh, fresh_in_sled, image, log_id, reopened};
 
 #[derive(Debug, PartialEq)]
 struct Content {
@@ -57,7 +57,7 @@ async fn fill(log: &mut Log) {
 /// The stopped store of a cluster whose feature level was never raised to that of the files.
 async fn of_an_older_version() -> (TempDir, Identity, Content) {
     let folder = tempfile::tempdir().unwrap();
-    let (identity, mut log) = fresh_at(FILES_SINCE - 1, folder.path());
+    let (identity, mut log) = fresh_in_sled(folder.path());
     fill(&mut log).await;
     let content = content(log).await;
     assert_eq!((content.entries.len(), content.committed), (149, Some(log_id(1, 290))));

@@ -1,9 +1,8 @@
-//! Changes of many callers share entries of the log, once every voter supports that.
+//! Changes of many callers share entries of the log.
 
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
-use lyncpin_cluster::node::FIRST_RELEASED_LEVEL;
 use lyncpin_cluster::replica::Proposed;
 use lyncpin_cluster::{Change, Claims, Command, FencedStore, Incarnation, Refusal, Reply};
 
@@ -43,18 +42,13 @@ async fn change_at_once(lab: &Lab, own: Incarnation, other: Incarnation) -> usiz
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn callers_share_entries_when_every_voter_supports_it_and_each_gets_its_own_reply() {
+async fn callers_share_entries_and_each_gets_its_own_reply() {
     let mut lab = Lab::prepared();
-    lab.feature_level = FIRST_RELEASED_LEVEL;
     // Node 1 leads until the end, however busy the machine is.
     lab.timers.election_max_ms = 2 * PATIENCE.as_millis() as u64;
     let lab = lab.started().await;
     lab.lead(1).await;
     let other = lab.node(2).join().await.unwrap();
-    let own = lab.node(1).join().await.unwrap();
-    assert_eq!(change_at_once(&lab, own, other).await, CALLERS, "a voter of the version before reads the log");
-    let raised = lab.node(1).replica().propose(Command::Raise { level: FIRST_RELEASED_LEVEL + 1 }).await;
-    assert_eq!(raised, Ok(Reply::Raised { level: FIRST_RELEASED_LEVEL + 1 }));
     let own = lab.node(1).join().await.unwrap();
     let entries = change_at_once(&lab, own, other).await;
     assert!(entries < CALLERS, "{entries} entries");

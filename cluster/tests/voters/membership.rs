@@ -202,15 +202,11 @@ async fn a_running_or_needed_voter_is_not_removed() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_outdated_node_is_rejected_before_it_reads_a_record() {
-    let mut lab = Lab::prepared();
-    lab.feature_level = FEATURE_LEVEL - 1;
-    let mut lab = lab.started().await;
-    assert!(!lab.node(1).allows(FEATURE_LEVEL));
-    for level in [FEATURE_LEVEL, FEATURE_LEVEL + 1] {
-        let raised = lab.node(1).replica().propose(Command::Raise { level }).await.unwrap();
-        assert_eq!(raised, Reply::Raised { level });
-        assert!(lab.node(1).allows(level) && !lab.node(1).allows(level + 1));
-    }
+    let mut lab = Lab::start().await;
+    let level = FEATURE_LEVEL + 1;
+    assert!(!lab.node(1).allows(level));
+    assert_eq!(lab.node(1).replica().propose(Command::Raise { level }).await, Ok(Reply::Raised { level }));
+    assert!(lab.node(1).allows(level) && !lab.node(1).allows(level + 1));
     // As if the others ran a later release.
     let mut failed = lab.node(2).failed();
     let why = timeout(PATIENCE, failed.wait_for(Option::is_some)).await.expect("it ends").unwrap().clone();

@@ -12,7 +12,7 @@ use futures_util::future::BoxFuture;
 use lyncpin_cluster::Incarnation;
 use lyncpin_cluster::log::memory::MemoryDisk;
 use lyncpin_cluster::log::{Log, Mode};
-use lyncpin_cluster::node::{FEATURE_LEVEL, Node, NodeOptions, StartError};
+use lyncpin_cluster::node::{Node, NodeOptions, StartError};
 use lyncpin_cluster::peer::{
     Acceptor, AskError, Inbound, Link, LinkOptions, Links, Relay, Security, Service, node_name,
 };
@@ -361,7 +361,6 @@ async fn start(folder: &Path, security: &Security, more: &[(u64, &str)]) -> Resu
         folder: folder.to_owned(),
         security: security.clone(),
         timers: Timers::DEFAULT,
-        feature_level: FEATURE_LEVEL,
         runtime: tokio::runtime::Handle::current(),
         relay: Arc::new(Counting(Arc::default())),
     })

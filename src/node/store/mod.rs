@@ -25,7 +25,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 pub(crate) use lyncpin_cluster::Body;
-use lyncpin_cluster::compression::{COMPRESSED_SINCE, compress, expand};
+use lyncpin_cluster::compression::{compress, expand};
 use lyncpin_cluster::envelope;
 pub(crate) use lyncpin_cluster::replica::PROPOSAL_MS;
 pub use lyncpin_cluster::{
@@ -162,8 +162,7 @@ impl Records {
         // Copied, so that other threads do not wait for this one while it writes.
         let unknown = self.unknown().get(key).cloned().unwrap_or_default();
         let body = envelope::encode(T::KIND, value, &unknown)?;
-        let is_compressed = !T::DICTIONARY.is_empty() && self.0.store.feature_level() >= COMPRESSED_SINCE;
-        Ok(if is_compressed { compress(body, T::DICTIONARY) } else { body })
+        Ok(if T::DICTIONARY.is_empty() { body } else { compress(body, T::DICTIONARY) })
     }
 
     /// Confirms that this node still owns a record of this version, before an effect without a change. A leader does

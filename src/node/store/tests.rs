@@ -134,15 +134,13 @@ impl RecordBody for Wordy {
 }
 
 #[tokio::test]
-async fn records_are_compressed_only_when_every_node_can_read_that() {
+async fn an_uncompressed_record_is_read_and_is_compressed_by_its_next_commit() {
     let (a, b) = pair().await;
     let value = Wordy { state: "connected to the desk phone of a colleague".into() };
     let stored = || a.store().read("session/1").unwrap();
-    a.store().propose(Command::Raise { level: COMPRESSED_SINCE - 1 }).await.unwrap();
-    let first = a.commit("session/1", 0, Claims::default(), &value).await.unwrap();
-    let plain = stored().body;
-    assert_eq!(envelope::decode_partial::<Wordy>(Wordy::KIND, &plain).unwrap(), value, "as an older node reads it");
-    a.store().propose(Command::Raise { level: COMPRESSED_SINCE }).await.unwrap();
+    let plain = envelope::encode(Wordy::KIND, &value, &Unknown::default()).unwrap();
+    let (writer, key, claims) = (a.incarnation(), "session/1".into(), Claims::default());
+    let first = a.propose(Change::Put { writer, key, expected: 0, claims, body: plain.clone().into() }).await.unwrap();
     assert_eq!(b.load::<Wordy>("session/1").unwrap().unwrap().value, value);
     let second = a.commit("session/1", first, Claims::default(), &value).await.unwrap();
     assert!(stored().body.len() < plain.len() / 2, "{:?}", stored());

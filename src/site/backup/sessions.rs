@@ -101,7 +101,6 @@ fn objection(node: &Node, session: &Session, have_ended: bool, signed_in: &HashS
     None
 }
 
-/// In the form that the feature level of this pair allows.
 fn write_session(node: &Node, session: &Session) -> Commit {
     node.records.commit(&record::key(&session.id), 0, record::claims(session), session)
 }

@@ -12,7 +12,6 @@ use std::time::Duration;
 use lyncpin_cluster::log::disk::Disk;
 use lyncpin_cluster::log::files::FileDisk;
 use lyncpin_cluster::log::identity::Identity;
-use lyncpin_cluster::log::migration::FILES_SINCE;
 use lyncpin_cluster::log::sled::{SledDisk, Sync};
 use lyncpin_cluster::log::store_disk::StoreDisk;
 use lyncpin_cluster::log::store_folder;
@@ -50,14 +49,18 @@ pub fn batch(index: u64, bytes: usize) -> Entry {
 }
 
 pub fn fresh(folder: &Path) -> (Identity, Log) {
-    fresh_at(FILES_SINCE, folder)
+    let identity = Identity::fresh("c1", 0, 1).unwrap();
+    let log = store_folder::create(folder, &identity).unwrap();
+    (identity, log)
 }
 
-/// A store for a cluster at this feature level.
-pub fn fresh_at(feature_level: u32, folder: &Path) -> (Identity, Log) {
-    let identity = Identity::fresh("c1", 0, 1).unwrap();
-    let log = store_folder::create_for(folder, &identity, feature_level).unwrap();
-    (identity, log)
+/// A store whose log is in sled, because its first file could not be created.
+pub fn fresh_in_sled(folder: &Path) -> (Identity, Log) {
+    let in_the_way = folder.join("records/log-1");
+    std::fs::create_dir_all(&in_the_way).unwrap();
+    let store = fresh(folder);
+    std::fs::remove_dir(in_the_way).unwrap();
+    store
 }
 
 pub fn no_sync() -> Sync {

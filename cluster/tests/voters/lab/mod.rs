@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, join_all};
-use lyncpin_cluster::node::{FEATURE_LEVEL, Node, NodeOptions, StartError};
+use lyncpin_cluster::node::{Node, NodeOptions, StartError};
 use lyncpin_cluster::peer::{Relay, Security};
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::timers::Timers;
@@ -48,8 +48,6 @@ pub struct Lab {
     pub timers: Timers,
     /// Timers of node 1, if they differ.
     pub timers_of_first: Option<Timers>,
-    /// The feature level of the new cluster.
-    pub feature_level: u32,
 }
 
 /// A free address below the ports of outgoing connections. One of those could otherwise take the port before the
@@ -113,7 +111,6 @@ impl Lab {
             wires: BTreeMap::new(),
             timers: Timers::DEFAULT,
             timers_of_first: None,
-            feature_level: FEATURE_LEVEL,
         }
     }
 
@@ -171,7 +168,6 @@ impl Lab {
             folder: self.folders[&id].path().to_owned(),
             security: Security::Loopback,
             timers: self.timers_of_first.filter(|_| id == 1).unwrap_or(self.timers),
-            feature_level: self.feature_level,
             runtime: tokio::runtime::Handle::current(),
             relay: Arc::new(Echo(id)),
         })

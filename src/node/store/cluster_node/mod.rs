@@ -165,7 +165,6 @@ impl ClusterNode {
             folder: config.node.data_dir.clone(),
             security: security.clone(),
             timers: timers_of(config.cluster.pace),
-            feature_level: FEATURE_LEVEL,
             runtime: threads.handle.clone(),
             relay: Arc::new(PeerRequests { handlers: handlers.clone(), names, clock: clock.clone() }),
         };
