@@ -30,7 +30,7 @@ pub(crate) const LEADER_STALLS: Duration = Duration::from_secs(9);
 const FOLLOWER_STALLS: Duration = Duration::from_secs(11);
 /// A stalled follower refuses appends for this long, then accepts them for as long. It outlasts every lease.
 const REFUSAL_S: u64 = 2;
-/// A voter that answers probes and has sent none for this long has an older version.
+/// A voter that answers probes replaces its report within this time.
 const REPORT_LASTS: Duration = Duration::from_secs(10);
 /// A voter is reported as silent after this time without an answer.
 const SILENT_AFTER: Duration = Duration::from_secs(4);
@@ -52,14 +52,12 @@ pub struct Report {
     /// The voters that receive its small messages, but not its large ones.
     pub unreached: BTreeSet<u64>,
     /// The voters that receive none of its messages, although they answer the voter that shows this report.
-    #[serde(default)]
     pub silent: BTreeSet<u64>,
     /// The voters that are too far away for its pace, each with the round trip.
-    #[serde(default)]
     pub distant: BTreeMap<u64, Duration>,
 }
 
-/// A request that tests the way to another voter. Any answer proves that it has arrived, also `NotKnown`.
+/// A request that tests the way to another voter. Any answer proves that it has arrived, also a refusal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Probe {
     pub(crate) report: Report,

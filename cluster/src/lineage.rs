@@ -69,7 +69,7 @@ impl Lineage {
             || self.known_entries().any(|entry| other.excludes(entry))
     }
 
-    /// The last entry is not enough: an older version can lead again in a term of the history that it has lost.
+    /// The last entry is not enough: a reverted voter may have led again in a term of the history that it has lost.
     fn known_entries(&self) -> impl Iterator<Item = LogId> {
         self.terms.iter().copied().chain(self.last)
     }

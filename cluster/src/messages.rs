@@ -1,6 +1,6 @@
-//! Two messages of consensus in the form of every released version. openraft has changed its own form of them.
+//! The answer to an append, in the form that 0.9.0 sends and reads. openraft has changed its own form of it.
 
-use openraft::raft::{AppendError, AppendResult, VoteRequest};
+use openraft::raft::{AppendError, AppendResult};
 use serde::{Deserialize, Serialize};
 
 use crate::raft::{LogId, Types, Vote};
@@ -39,50 +39,25 @@ impl AppendAnswer {
     }
 }
 
-/// A request for a vote. If a leader has handed over, the voters grant it although that leader's lease is still valid.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Candidacy {
-    vote: Vote,
-    last_log_id: Option<LogId>,
-    /// Versions before 0.5.0 send and read only this.
-    #[serde(default)]
-    leadership_transfer: bool,
-    #[serde(default)]
-    leadership_transfer_from: Option<Vote>,
-}
-
-impl Candidacy {
-    pub fn of(request: VoteRequest<Types>) -> Self {
-        let VoteRequest { vote, last_log_id, leadership_transfer_from } = request;
-        Self { vote, last_log_id, leadership_transfer: leadership_transfer_from.is_some(), leadership_transfer_from }
-    }
-
-    /// `own`: the vote of the receiver. If the sender names no leader, it is the one of the term before.
-    pub fn into_request(self, own: Vote) -> VoteRequest<Types> {
-        let is_own_leader =
-            self.leadership_transfer && own.leader_id.term.checked_add(1) == Some(self.vote.leader_id.term);
-        let leadership_transfer_from = self.leadership_transfer_from.or(is_own_leader.then_some(own));
-        VoteRequest { vote: self.vote, last_log_id: self.last_log_id, leadership_transfer_from }
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use openraft::raft::VoteRequest;
     use serde_json::{Value, json};
 
     use super::*;
     use crate::wire::{decode, encode};
 
+    /// Votes are sent in openraft's own form.
     #[test]
     fn a_hand_over_is_understood_between_versions() {
         let (leader, candidate) = (Vote::new_committed(5, 1), Vote::new(6, 2));
-        let request = VoteRequest { leadership_transfer_from: Some(leader), ..VoteRequest::new(candidate, None) };
-        let sent: Value = decode(&encode(&Candidacy::of(request.clone()))).unwrap();
-        assert_eq!(sent["leadership_transfer"], true);
+        let request: VoteRequest<Types> =
+            VoteRequest { leadership_transfer_from: Some(leader), ..VoteRequest::new(candidate, None) };
+        let mut message = json!({ "vote": candidate, "last_log_id": null, "leadership_transfer_from": leader });
+        assert_eq!(decode::<Value>(&encode(&request)).unwrap(), message);
 
-        let older = encode(&json!({ "vote": candidate, "last_log_id": null, "leadership_transfer": true }));
-        let received = |own| decode::<Candidacy>(&older).unwrap().into_request(own);
-        assert_eq!(received(leader), request);
-        assert_eq!(received(Vote::new_committed(6, 1)), VoteRequest::new(candidate, None), "a later leader");
+        // 0.9.0 adds this member.
+        message["leadership_transfer"] = true.into();
+        assert_eq!(decode::<VoteRequest<Types>>(&encode(&message)).unwrap(), request);
     }
 }

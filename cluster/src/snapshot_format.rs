@@ -34,7 +34,7 @@ struct Head {
     #[serde(rename = "living")]
     live: Vec<(Incarnation, Arc<str>)>,
     records: u64,
-    /// Older versions skip it. A backup has none.
+    /// A backup has none, and neither has the snapshot of an old store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     lineage: Option<Arc<Lineage>>,
 }

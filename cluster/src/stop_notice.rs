@@ -42,7 +42,7 @@ pub(crate) async fn send(links: &Links, others: impl Iterator<Item = u64>, stop_
     let stop_notice = wire::encode(&stop_notice);
     let sending = others.filter_map(|id| links.to(id)).map(|link| {
         let stop_notice = &stop_notice;
-        // Err: that voter has stopped, too, or its release has no farewells. It waits for the lease to expire.
+        // Err: that voter has stopped, too, or cannot be reached. It waits for the lease to expire.
         async move { drop(link.ask(Kind::StopNotice, stop_notice, DELIVERY_TIMEOUT).await) }
     });
     join_all(sending).await;

@@ -29,7 +29,7 @@ tests:
         values: '100000000x2000'
       - series: 'lyncpin_store_log_bytes{job="lyncpin", instance="n1"}'
         values: '100000000x2000'
-      - series: 'lyncpin_build_info{job="lyncpin", instance="n1", version="0.1.0"}'
+      - series: 'lyncpin_build_info{job="lyncpin", instance="n1", version="0.9.0"}'
         values: '1x2000'
       - series: 'up{job="lyncpin", instance="n2"}'
         values: '1x2000'
@@ -55,7 +55,7 @@ tests:
         values: '100000000x2000'
       - series: 'lyncpin_store_log_bytes{job="lyncpin", instance="n2"}'
         values: '100000000x2000'
-      - series: 'lyncpin_build_info{job="lyncpin", instance="n2", version="0.1.0"}'
+      - series: 'lyncpin_build_info{job="lyncpin", instance="n2", version="0.9.0"}'
         values: '1x2000'
     alert_rule_test:
       - eval_time: 2h
@@ -324,9 +324,9 @@ tests:
   - name: versions differ
     interval: 5m
     input_series:
-      - series: 'lyncpin_build_info{job="lyncpin", instance="n1", version="0.1.0"}'
+      - series: 'lyncpin_build_info{job="lyncpin", instance="n1", version="0.9.0"}'
         values: '1x400'
-      - series: 'lyncpin_build_info{job="lyncpin", instance="n2", version="0.2.0"}'
+      - series: 'lyncpin_build_info{job="lyncpin", instance="n2", version="0.10.0"}'
         values: '1x400'
     alert_rule_test:
       - eval_time: 30h

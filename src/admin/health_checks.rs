@@ -10,8 +10,8 @@ use crate::Backend;
 
 /// With this query, `/livez` names the pair.
 pub const PAIR_QUERY: &str = "pair";
-/// The answer without that query. Versions before 0.5.0 always send it.
-pub const ALIVE: &str = "ok\n";
+/// The answer without that query.
+const ALIVE: &str = "ok\n";
 
 /// The last check or the first use of this value, and the time between the last two checks.
 static LAST: LazyLock<Mutex<(Instant, Option<Duration>)>> = LazyLock::new(|| Mutex::new((Instant::now(), None)));

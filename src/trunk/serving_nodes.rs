@@ -1,4 +1,4 @@
-//! Which nodes handle calls. A node of an older version, or without `[trunk]`, inherits the calls of a lost node like
+//! Which nodes handle calls. A node without `[trunk]` inherits the calls of a lost node like
 //! all its records, and can do nothing with them. Another node then takes them.
 
 use std::collections::BTreeSet;

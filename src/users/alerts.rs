@@ -124,7 +124,7 @@ mod tests {
         for (one, other) in [
             (service(40, "a", false), service(40, "a", false)),
             (service(41, "a", true), service(40, "b", false)),
-            // From an older version.
+            // The other node is starting.
             (service(41, "a", false), ServiceView::default()),
         ] {
             assert_eq!(reported(one.clone(), other.clone()), None, "{one:?} {other:?}");

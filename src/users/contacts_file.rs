@@ -58,7 +58,7 @@ impl OwnContacts {
         }
     }
 
-    /// Whether the stored people come from this file. Version 0.5 noted only the node that had it.
+    /// Whether the stored people come from this file. An old head names only the node that had it.
     fn is_source_of(&self, head: &Head, node: &str) -> bool {
         let is_same = |own: u64| head.files.values().next().map_or(head.node == node, |stored| *stored == own);
         self.text_digest.is_some_and(is_same)

@@ -63,7 +63,7 @@ impl LocalFile {
     /// Whether this file replaces the list of all nodes. An old file at a start does not.
     fn is_newer(&self, head: Option<&Head>, node: &str, read: FileRead) -> bool {
         let Some(head) = head else { return true };
-        // Version 0.1.0 did not read names. They are added to the same entries.
+        // A stored list may lack the names. They are added to the same entries.
         let adds_names = self.digest != self.entries_digest && head.digest == self.entries_digest;
         // A new machine has no copy by which it could hold back a file that loses most users.
         let is_unconfirmed = matches!(read, FileRead::AtStart { modified_ms: Some(_) })

@@ -192,7 +192,6 @@ def tick_the_front_desk(site: NewSite, page: CheckedPage) -> None:
     page.shows("#guide-step-desk[data-done]")
     [user] = site.admin("GET", "users?like=5102")["users"]
     until("she has the rights", lambda: [one["user"] for one in site.admin("GET", "front-desk")] == [user["user"]])
-    # Version 0.8.0 starts with this setting, too.
     assert site.stored("phone_page")["callers_shown_to"] == [user["user"].removeprefix("sip:")]
 
     # The form still finds her when she has another address.

@@ -322,11 +322,10 @@ install_previous() {
     on "$1" dpkg --install /root/lyncpin_OLD.deb >"$work/apt.log" 2>&1 || fail "the old package cannot be installed"
 }
 
-# The package of an earlier release has no file for needrestart.
 dpkg-deb --raw-extract "$package" "$work/old"
 cp "$work/old/usr/bin/lyncpin" "$work/lyncpin"
 cp "${previous:-$work/lyncpin}" "$work/old/usr/bin/lyncpin"
-rm -r "$work"/old/{etc,DEBIAN/conffiles,DEBIAN/md5sums}
+rm "$work/old/DEBIAN/md5sums"
 sed -i '/^Version/s/$/~old/' "$work/old/DEBIAN/control"
 dpkg-deb -Znone --build "$work/old" "$work/lyncpin_OLD.deb" >/dev/null
 ssh-keygen -q -t ed25519 -N '' -f "$work/key"

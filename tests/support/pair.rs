@@ -109,8 +109,7 @@ impl Pair {
         beside: Beside,
     ) -> Self {
         let phones = Phones::start(users).await;
-        // Version 0.1.0 does not support the last column.
-        let mut csv = format!("sip,line,device{}\n", if beside.program.is_some() { "" } else { ",system" });
+        let mut csv = "sip,line,device,system\n".to_owned();
         for n in 0..users {
             csv += &accounts::row(FIRST + n, &other.map_or_else(|| device(n), |(_, device)| device(FIRST + n)));
         }

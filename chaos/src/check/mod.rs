@@ -32,7 +32,7 @@ pub(crate) mod watched;
 #[cfg(test)]
 pub(crate) mod golden;
 
-pub(crate) use recovery::{EXAMPLE_BALANCER, PAIR_ADDRESS, SILENT_EXITS};
+pub(crate) use recovery::{EXAMPLE_BALANCER, PAIR_ADDRESS};
 pub use recovery::{Recovery, recoveries};
 use serde::{Deserialize, Serialize};
 

@@ -12,8 +12,6 @@ use crate::history::{Done, FaultSeen, History, Phase};
 
 /// A pause that ends within this time after the fault still counts for it.
 const AFTER_US: u64 = 5_000_000;
-/// An option of the run: the version before the upgrade has no stop notices.
-pub(crate) const SILENT_EXITS: &str = "previous version";
 /// A value of the run's option `balancer`.
 pub(crate) const EXAMPLE_BALANCER: &str = "HAProxy, as in the example";
 pub(crate) const PAIR_ADDRESS: &str = "none, the pair has its own address";
@@ -94,13 +92,9 @@ fn backoff_ms(before: &[FaultSeen], reset: &FaultSeen) -> u64 {
     resets.fold(backoff.first_ms, |last_ms, _| backoff.after_ms(last_ms))
 }
 
-/// The goal of a fault that follows these. While a voter runs a version without stop notices, a killed node is noticed
-/// only by its silence, as after a power cut.
+/// The goal of a fault that follows these.
 fn goal_ms(history: &History, before: &[FaultSeen], fault: &FaultSeen) -> Option<u64> {
     let kind = fault.kind;
-    let count = |kinds: &[Kind]| before.iter().filter(|fault| kinds.contains(&fault.kind)).count();
-    let is_upgraded = count(&[Kind::Upgrade, Kind::UpgradeCut]) >= VOTERS + count(&[Kind::RollBack]);
-    let is_silent = history.run.options.contains_key(SILENT_EXITS) && !is_upgraded;
     let is_example = history.run.options.get("balancer").is_some_and(|name| name == EXAMPLE_BALANCER);
     let has_address = history.run.options.get("balancer").is_some_and(|name| name == PAIR_ADDRESS);
     match kind {
@@ -108,7 +102,6 @@ fn goal_ms(history: &History, before: &[FaultSeen], fault: &FaultSeen) -> Option
         Kind::Pause if has_address => Some(2_000),
         // Clients connect again.
         Kind::PlannedRestart | Kind::Upgrade if has_address => Some(300),
-        Kind::Kill | Kind::UpgradeCut if is_silent => Kind::PowerCutOne.goal_ms(),
         Kind::Pause if is_example => Some(EXAMPLE_CHECKS_MS),
         Kind::Reset => kind.goal_ms().map(|goal_ms| goal_ms + backoff_ms(before, fault)),
         _ => kind.goal_ms(),
@@ -174,7 +167,7 @@ pub fn check(history: &History) -> Checked {
 
 #[cfg(test)]
 mod tests {
-    use super::{SILENT_EXITS, check, recoveries};
+    use super::{check, recoveries};
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
     use crate::history::Phase;
@@ -206,17 +199,6 @@ mod tests {
             &early.wait_ms(200).asked_ok("10001").wait_ms(5).asked_ok("10001"),
             "the limit of this run is 150 ms",
         );
-    }
-
-    #[test]
-    fn the_goal_of_a_kill_fits_the_versions_that_run() {
-        let goal_ms = |upgrades: u32, has_silent_exits: bool| {
-            let upgraded = (1..=upgrades).fold(Golden::default(), |golden, node| golden.fault(Kind::Upgrade, &[node]));
-            let mut history = upgraded.kill(1).history();
-            history.run.options.extend(has_silent_exits.then(|| (SILENT_EXITS.to_owned(), String::new())));
-            recoveries(&history).last().and_then(|kill| kill.goal_ms)
-        };
-        assert_eq!([goal_ms(2, true), goal_ms(3, true), goal_ms(2, false)], [Some(600), Some(150), Some(150)]);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! `chaos goals`: the goals for speed in one table, beside a released version. The builds take turns in each round.
+//! `chaos goals`: the goals for speed in one table, beside the previous release. The builds take turns in each round.
 //! Clients, phone system and all voters share the machine's cores and its disk.
 
 mod asterisk;
@@ -29,10 +29,7 @@ use self::place::Build;
 use self::table::Table;
 use crate::live::shell;
 
-/// The version that the goals refer to.
-const RELEASED: &str = "3028f06";
-
-/// Measure the goals for speed beside a released version, and print them as a table.
+/// Measure the goals for speed beside the previous release, and print them as a table.
 #[derive(Args, Clone, Debug)]
 #[command(
     after_help = "Exit status: 0 when everything was measured, also if a goal is missed; 1 when a measurement failed."
@@ -44,7 +41,7 @@ pub struct Goals {
     /// The build to measure [default: `lyncpin` beside this program]
     #[arg(long, env = "LYNCPIN", value_name = "FILE")]
     program: Option<PathBuf>,
-    /// The build to compare it with, or `none` [default: 3028f06, which `.ci/released` builds]
+    /// The build to compare it with, or `none` [default: the previous release, which `.ci/released` builds]
     #[arg(long, env = "BESIDE", value_name = "FILE")]
     beside: Option<PathBuf>,
     /// Users of `failover`, `capacity`, `asterisk`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
@@ -220,9 +217,9 @@ impl Goals {
             Some(beside) if beside.as_os_str() == "none" => {}
             Some(beside) => programs.push(beside.clone()),
             None => {
-                let built = Command::new(".ci/released").arg(RELEASED).stderr(Stdio::inherit()).output();
+                let built = Command::new(".ci/released").stderr(Stdio::inherit()).output();
                 let built = built.context("run this in the project's folder, or name a build with --beside")?;
-                ensure!(built.status.success(), "{RELEASED} was not built; name a build with --beside");
+                ensure!(built.status.success(), "the previous release was not built; name a build with --beside");
                 programs.push(String::from_utf8_lossy(&built.stdout).trim().into());
             }
         }

@@ -113,7 +113,6 @@ impl Conductor {
         let slack = live.slack.unwrap_or(Live::SLACK);
         let mut options = options_of(&plan, conductor.site.balancer.name(), has_world);
         options.insert(PRODUCT.to_owned(), build);
-        options.extend(upgrade::silent_exits(&conductor.site));
         let run = Run {
             seed,
             scenario: name.to_owned(),

@@ -107,7 +107,6 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
         }
         if addresses.has_names { name_servers::with_names(text) } else { text }
     };
-    // The previous version does not have this key.
     let without_quorum = if addresses.serves_alone { "without_quorum = \"serve_alone\"" } else { "" };
     let balancers = addresses.proxy.map(|proxy| format!("balancers = [\"{proxy}\"]\n")).unwrap_or_default();
     let settings = Settings {

@@ -35,7 +35,7 @@ fn written(file: &Path) -> io::Result<usize> {
     Ok(fs::read(file)?.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1))
 }
 
-/// Damages the file of the store that has the newest records: the log's, or in an older version the largest one. Removes
+/// Damages the file of the store that has the newest records: the log's, or else the largest one. Removes
 /// half of what was written to it, or flips one bit of that.
 pub fn damage(store: &Path, kind: Kind, rng: &mut Rng) -> Result<String, LiveError> {
     let mut files = Vec::new();

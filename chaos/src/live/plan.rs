@@ -66,7 +66,7 @@ scenarios! {
     "restarts", "the owner is killed again and again", [(Restarts, Owner)];
     "switchover", "a planned stop every few seconds", [(Switchover, Owner), (Switchover, Owner), (Switchover, Owner)];
     "early-stop", "the standby is restarted, and the owner is stopped while that still starts", [(EarlyStop, Owner)];
-    "upgrade", "witness and nodes of the version before (--previous) are upgraded one at a time, the feature level is raised, and the owner is killed and moves its log", [
+    "upgrade", "witness and nodes of the version before (--previous) are upgraded one at a time, the feature level is raised, and the owner is killed", [
         (Upgrade, Next), (Upgrade, Next), (Upgrade, Next), (RaiseLevel, NoNode), (Kill, Owner)];
     "rollback", "an upgrade is interrupted, the owner of the mixed pair is killed, and all go back to the version before", [
         (Upgrade, Next), (UpgradeCut, Next), (Kill, Owner), (RollBack, Next), (RollBack, Next)];

@@ -148,9 +148,6 @@ impl Site {
         let address = has_network.then_some(network::ASTERISK.into());
         let asterisk = if options.has_branch { Some(Arc::new(Exchange::start(&folder, address)?)) } else { None };
         let presence = if options.has_presence { Some(Arc::new(PresenceLab::start(has_network).await?)) } else { None };
-        if let Some(lab) = presence.as_ref().filter(|_| products.previous.is_some()) {
-            lab.pool.accept_any_instance();
-        }
         let trunk = if options.has_trunk {
             Some(Arc::new(super::trunk::start(has_network, options.has_one_trunk_address).await?))
         } else {

@@ -9,7 +9,6 @@ use super::observer::{self, Observers};
 use super::process::Version;
 use super::site::Site;
 use super::{LiveError, network};
-use crate::check::SILENT_EXITS;
 
 /// Duration of a package installation. It is long enough for observers to see that the voter is down.
 const INSTALLS: Duration = Duration::from_millis(1_500);
@@ -35,13 +34,6 @@ fn order(leader: Option<u32>) -> Vec<u32> {
 pub fn next(site: &Site, to: Version) -> Option<u32> {
     let leader = site.observers.as_ref().and_then(|observers| observer::leader(&observers.looks()));
     order(leader).into_iter().find(|node| site.voters.get(node).is_some_and(|voter| voter.version != to))
-}
-
-/// The option of a run whose previous version has no stop notices. Such a version has no command that sends them.
-pub fn silent_exits(site: &Site) -> Option<(String, String)> {
-    let previous = site.products.of(Version::Previous).ok()?;
-    let help = Command::new(&previous.program).args(["exit-watch", "--help"]).output().ok()?;
-    (!help.status.success()).then(|| (SILENT_EXITS.to_owned(), "it sends and accepts no stop notice".to_owned()))
 }
 
 /// A command of `lyncpin ctl` for one voter, with the program that runs there.

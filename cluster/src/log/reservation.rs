@@ -9,7 +9,7 @@
 //! ```
 //!
 //! An orderly stop stores the exact vote. After a crash, `replica/votes.rs` recovers it or continues from the ceiling.
-//! The ceiling is stored in the vote's place and form. So a version without reservations continues from it, too.
+//! The ceiling is stored in the vote's place and form. So a stored vote without a reservation is read the same way.
 
 use std::collections::BTreeSet;
 
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn an_older_version_reads_the_ceiling_as_its_vote() {
+    fn the_ceiling_is_stored_in_the_form_of_a_vote() {
         let vote = Vote::new_committed(5, 1);
         let reserved = codec::encode(&StoredVote::new(vote, Some(&BTreeSet::from([1, 2, 3])))).unwrap();
         assert_eq!(codec::decode::<Vote>(&reserved).unwrap(), Vote::new(21, NO_CANDIDATE));

@@ -49,7 +49,7 @@ pub(super) async fn announce_address(node: Node) {
             continue;
         };
         if node.may_act() && crate::membership::voters_of(node.replica()).contains(&node.id()) {
-            // Repeated after an error, and while the leader has an older version, which ignores it.
+            // Repeated after an error.
             let _ = node.add(node.id(), Voter { address: address.to_owned(), ..listed }).await;
         }
     }

@@ -56,8 +56,7 @@ impl Acceptor {
         self.address
     }
 
-    /// Closes the listener and every connection. Call it last: releases up to 0.1 take a refused connection as proof
-    /// that the process has ended.
+    /// Closes the listener and every connection.
     pub async fn stop(self) {
         self.stop.send_replace(true);
         // Err: the task has panicked, so it has ended, too.

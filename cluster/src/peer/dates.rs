@@ -36,8 +36,7 @@ pub(super) fn validity(certificate: &CertificateDer<'_>) -> Option<RangeInclusiv
 pub enum TlsFailure {
     #[error("its certificate has expired")]
     Expired,
-    /// TLS has one alert for both. Only an older version rejects a certificate that is not valid yet.
-    #[error("it rejects this machine's certificate as expired or not yet valid")]
+    #[error("it rejects this machine's certificate as expired")]
     OwnExpired,
     #[error("{0}")]
     Other(Box<str>),

@@ -23,7 +23,7 @@ use super::security::Security;
 use crate::health::{PROBE_TIMEOUT, Probe};
 use crate::machine::Command;
 use crate::membership::node_number;
-use crate::messages::{AppendAnswer, Candidacy};
+use crate::messages::AppendAnswer;
 use crate::raft::{APPEND_TIMEOUT, Snapshot, Types, Vote, Voter};
 use crate::replica::{PROPOSAL_MS, Peers, Proposed};
 use crate::snapshot_transfer::SnapshotTransfer;
@@ -268,11 +268,7 @@ impl Peers for Links {
     fn compare(&self, voter: u64, standing: Standing) -> BoxFuture<'static, Option<Standing>> {
         let link = self.to(voter);
         Box::pin(async move {
-            match link?.ask(Kind::Standing, &wire::encode(&standing), COMPARE_TIMEOUT).await {
-                Ok(body) => wire::decode(&body).ok(),
-                Err(AskError::Refused { .. }) => Some(Standing::default()),
-                Err(_) => None,
-            }
+            wire::decode(&link?.ask(Kind::Standing, &wire::encode(&standing), COMPARE_TIMEOUT).await.ok()?).ok()
         })
     }
 
@@ -347,7 +343,7 @@ impl RaftNetworkV2<Types> for Network {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.ask(Kind::Vote, &Candidacy::of(request), option.hard_ttl()).await
+        self.ask(Kind::Vote, &request, option.hard_ttl()).await
     }
 
     async fn pre_vote(

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use openraft::async_runtime::WatchReceiver;
 use openraft::errors::RaftError;
 use tokio::io::AsyncWrite;
 use tokio::sync::{Semaphore, mpsc};
@@ -14,7 +13,6 @@ use tokio::task::JoinSet;
 
 use super::network::Links;
 use crate::membership::{self, Change};
-use crate::messages::Candidacy;
 use crate::raft::{SnapshotMeta, Types, Vote};
 use crate::replica::Replica;
 use crate::snapshot_format::{SnapshotDecoder, SnapshotImage};
@@ -182,10 +180,7 @@ async fn execute(service: &Service, from: u64, frame: Frame) -> Result<Vec<u8>, 
         Some(Kind::Standing) => wire::encode(&replica.answer_standing(from, &wire::decode(body)?)),
         Some(Kind::Status) => service.relay.status().await,
         _ if replica.refuses(from) => return Err(RequestError::Foreign),
-        Some(Kind::Vote) => {
-            let own = replica.raft().metrics().borrow_watched().vote;
-            wire::encode(&replica.answer_vote(wire::decode::<Candidacy>(body)?.into_request(own)).await?)
-        }
+        Some(Kind::Vote) => wire::encode(&replica.answer_vote(wire::decode(body)?).await?),
         Some(Kind::PreVote) => wire::encode(&replica.answer_pre_vote(wire::decode(body)?).await?),
         Some(Kind::TransferLeader) => {
             wire::encode(&replica.raft().handle_transfer_leader(wire::decode(body)?).await.map_err(RaftError::Fatal)?)

@@ -10,7 +10,6 @@
 //!   when it accepts the append. An early answer is sent only after that.
 //!
 //! The leader counts its lease from the sending, the follower from the arrival. Neither includes a sync.
-//! The answers are those of every released version, so an older leader understands them.
 
 use std::time::Duration;
 

@@ -80,7 +80,7 @@ impl Replica {
         own.lost = older.filter(|older| is_spare && !older.catches_up).map(|older| older.lost);
         let was_told = own.lost.is_some();
         let answer = self.0.peers.compare(voter, own).await;
-        // It stays if it runs an older version, or if its clone has lost the entry.
+        // It stays if its clone has lost the entry.
         let stays = was_told && answer.as_ref().is_some_and(|answer| !answer.is_out);
         if (stays || !is_spare)
             && !mutant(Mutant::RevertIgnored)

@@ -17,7 +17,7 @@ pub trait Peers: Send + Sync + 'static {
     /// Whether the probe has reached this voter.
     fn probe(&self, voter: u64, probe: Probe) -> BoxFuture<'static, bool>;
 
-    /// Sends this voter's standing, and returns the other's. `None`: no answer. An older version has an empty one.
+    /// Sends this voter's standing, and returns the other's. `None`: no answer.
     fn compare(&self, voter: u64, standing: Standing) -> BoxFuture<'static, Option<Standing>>;
 }
 

@@ -218,7 +218,7 @@ impl Replica {
     }
 }
 
-/// Every version stores this command and then refuses it, because no node has the incarnation 0.
+/// Every voter stores this command and then refuses it, because no node has the incarnation 0.
 fn empty_command() -> Command {
     let body = Vec::new().into();
     let change =

@@ -45,7 +45,7 @@ pub(super) async fn recover(
 ) -> Option<Vote> {
     let FoundVote { at_least, at_most, nodes } = log.found_vote()?;
     let (within, promised_until) = (timers.lease() * RECOVERY_LEASES, Instant::now() + timers.lease());
-    // Every released version refuses this pre-vote, and returns its own vote. With an older log, a witness would campaign.
+    // Every voter refuses this pre-vote, and returns its own vote. With an older log, a witness would campaign.
     let newest = LogId::new(Vote::new(u64::MAX, NO_CANDIDATE).leader_id, 0);
     let mut requests = Vec::new();
     for (other, voter) in nodes.iter().filter(|(other, _)| *other != id) {

@@ -123,7 +123,7 @@ impl SignIn {
         Self { domain: Some(domain), ..Self::new(id, name, now_ms) }
     }
 
-    /// No account can have the resulting name. So an older node, which does not know the role, finds none for it.
+    /// No account can have the resulting name.
     pub fn of_provider(id: String, name: &str, role: Role, now_ms: u64) -> Self {
         Self { provided_role: Some(role), ..Self::new(id, format!("sso:{name}"), now_ms) }
     }
@@ -256,7 +256,7 @@ impl AccountBook {
     }
 
     /// Moves accounts of the phone page out of this book, which must fit into one record, into further books by their
-    /// `part`. `stored`: the first record before the change. Its accounts stay there, because older versions read only it.
+    /// `part`. `stored`: the first record before the change. Its accounts stay there.
     pub fn split<P: Ord>(&mut self, stored: &Self, part: impl Fn(&str) -> P) -> BTreeMap<P, Self> {
         let must_stay = |account: &Account| account.role != Role::User || stored.account(&account.name).is_some();
         let mut room = ACCOUNTS_MAX.saturating_sub(self.accounts.iter().filter(|account| must_stay(account)).count());
@@ -281,7 +281,7 @@ impl AccountBook {
             self.people.extend(book.people);
         }
         self.accounts.sort_by(|one, other| one.name.cmp(&other.name));
-        // An older node may have added a name that a further record has.
+        // A stored name may be in the first record and in a further one.
         self.accounts.dedup_by(|later, first| later.name == first.name);
         self
     }

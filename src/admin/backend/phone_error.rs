@@ -27,7 +27,7 @@ impl From<NotDone> for PhoneError {
 
 impl PhoneError {
     /// See [`PhoneProblem::from_text`].
-    pub fn from_released_form(reason: NotDone) -> Self {
+    pub fn from_text(reason: NotDone) -> Self {
         Self { code: PhoneProblem::from_text(&reason.to_string()), reason }
     }
 }

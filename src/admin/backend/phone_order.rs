@@ -74,7 +74,7 @@ pub struct DialKey {
 pub enum OrderError {
     #[error(transparent)]
     Problem(#[from] PhoneError),
-    /// The released form of [`Self::Problem`], without a code.
+    /// A [`Self::Problem`] without a code.
     #[error(transparent)]
     NotDone(#[from] NotDone),
     /// Definite for this copy. Also if the deadline is a time of a node that no longer carries commands out.
@@ -89,19 +89,9 @@ impl From<OrderError> for PhoneError {
     fn from(error: OrderError) -> Self {
         match error {
             OrderError::Problem(error) => error,
-            OrderError::NotDone(reason) => Self::from_released_form(reason),
+            OrderError::NotDone(reason) => Self::from_text(reason),
             OrderError::Late => PhoneProblem::Late.failed(),
             OrderError::Unanswered => PhoneProblem::NodeSilent.failed(),
-        }
-    }
-}
-
-impl OrderError {
-    /// Returns this error without its code, for a node that has no codes.
-    pub fn in_released_form(self) -> Self {
-        match self {
-            Self::Problem(error) => Self::NotDone(error.reason),
-            other => other,
         }
     }
 }

@@ -101,7 +101,7 @@ pub async fn request_one<T: DeserializeOwned>(
             | PeerRequest::Rehearsal(RehearsalStep::ReachFrontEnds | RehearsalStep::MoveUsers { .. })
     );
     let time_max = if is_command { COMMAND_TIME_MAX } else { READ_TIMEOUT };
-    // Without the line break, an older version does not report that the request is unknown.
+    // Without the line break, a node does not report that a request is unknown.
     let message = format!("{}\n", serde_json::json!({ "admin": request })).into_bytes();
     let answer = tokio::select! {
         answer = pair.send_within(to, message, time_max) => answer,

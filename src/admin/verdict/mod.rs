@@ -1,6 +1,6 @@
 //! Derives the [`Verdict`] from the reports of the nodes. The page, `lyncpin ctl` and mail all show this one result.
 //!
-//! It is a pure function of the views, so `lyncpin ctl` can also judge nodes of an older version.
+//! It is a pure function of the views, so `lyncpin ctl` can judge them, too.
 //! The findings are sorted by their level. The gravest one gives the verdict its level and its headline.
 
 mod machines;

@@ -100,7 +100,7 @@ fn all_links(nodes: &[SeenNode]) -> impl Iterator<Item = &LinkView> {
     services(nodes).flat_map(|(_, service)| links(service))
 }
 
-/// Whether any link to the phone system of `link` is up. An older node reports only the names of those that are down.
+/// Whether any link to the phone system of `link` is up. Until its first report of them, a node names only those that are down.
 fn reaches(service: &ServiceView, link: &LinkView) -> bool {
     let is_up = |link: &LinkView| !service.links_down.contains(&link.name);
     match &service.link_states {
@@ -117,7 +117,7 @@ fn is_cut_off(service: &ServiceView) -> bool {
 pub fn missing_links(nodes: &[SeenNode]) -> Vec<Finding> {
     let mut found = Vec::new();
     for (node, service) in services(nodes) {
-        // An older node does not report which links it has.
+        // A node that is starting does not report which links it has.
         let Some(own_links) = &service.link_states else { continue };
         for LinkView { name, system, .. } in all_links(nodes) {
             if own_links.iter().any(|own| own.system == *system) {

@@ -32,7 +32,7 @@ fn problems(cluster: &ClusterView) -> Vec<String> {
 }
 
 #[test]
-fn a_healthy_pair_is_well_also_with_an_older_node() {
+fn a_healthy_pair_is_well_also_before_a_node_has_reported_its_links() {
     for cluster in [pair(), pair_with(&[2], |service| service.link_states = None)] {
         let verdict = Site(&cluster).verdict();
         assert_eq!((verdict.level, verdict.headline.as_str()), (Level::Ok, "All is well"));

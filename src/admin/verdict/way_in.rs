@@ -42,7 +42,6 @@ pub(super) fn holder_sentence(site: Site<'_>) -> String {
 
 /// The summary's sentence about a pair without a known obstacle. It promises only the ways that clients have proven.
 pub(super) fn promise(site: Site<'_>) -> String {
-    // A node before version 0.7.0 lists no ways.
     let reports = ways(site).map(|(_, way_in)| way_in).filter(|way_in| way_in.is_untested);
     let Some(report) = reports.max_by_key(|way_in| way_in.ways.len()) else {
         return "The pair survives the loss of any one machine.".to_owned();

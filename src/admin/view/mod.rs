@@ -34,15 +34,15 @@ use self::trunk::TrunkView;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NodeView {
     pub name: String,
-    /// The host name of its machine. `None`: its version does not report it.
+    /// The host name of its machine. `None`: it cannot be read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub host: Option<String>,
     pub version: String,
-    /// The commit from which the program was built. `None`: a version before 0.3.0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub commit: Option<String>,
+    /// The commit from which the program was built.
+    #[serde(default)]
+    #[schema(required)]
+    pub commit: String,
     /// The highest feature level that this version supports. Used once every node supports it.
     pub feature_level_max: u32,
     pub uptime_s: u64,
@@ -102,7 +102,7 @@ pub struct ServiceView {
     #[serde(default)]
     #[schema(required)]
     pub links_down: Vec<String>,
-    /// All its links, about a second ago. `None`: the node is starting, or its version does not report them.
+    /// All its links, about a second ago. `None`: the node is starting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub link_states: Option<Vec<LinkView>>,
@@ -117,7 +117,7 @@ pub struct ServiceView {
     #[serde(default)]
     #[schema(required)]
     pub last_takeover: Option<TakeoverView>,
-    /// `None`: the node is starting, or its version does not report them.
+    /// `None`: the node is starting.
     #[serde(default)]
     #[schema(required)]
     pub users: Option<UsersView>,
@@ -163,7 +163,7 @@ pub struct WayInView {
     #[serde(default)]
     #[schema(required)]
     pub is_untested: bool,
-    /// The configured ways between clients and nodes. Empty with fewer than three machines, and before version 0.7.0.
+    /// The configured ways between clients and nodes. Empty with fewer than three machines.
     #[serde(default)]
     #[schema(required)]
     pub ways: Vec<WayView>,
@@ -345,7 +345,7 @@ pub struct SessionView {
     /// The node that serves it.
     pub node: String,
     pub client: String,
-    /// When the user signed in, in milliseconds since 1970. `None`: version 0.1.0 did not store it.
+    /// When the user signed in, in milliseconds since 1970. `None`: the session's record has no time.
     #[serde(default)]
     #[schema(required)]
     pub since_ms: Option<u64>,

@@ -88,7 +88,7 @@ impl PhoneProblem {
         self.text().replace("{}", detail)
     }
 
-    /// Only for the released forms that have no code: the answer of an older node, and the stored result of a dial.
+    /// Only for the forms that have no code: [`OrderError::NotDone`](crate::OrderError::NotDone), and the stored result of a dial.
     pub(crate) fn from_text(text: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|problem| match problem.text().split_once("{}") {
             Some((before, after)) => text.starts_with(before) && text.ends_with(after),

@@ -23,7 +23,7 @@ use super::letter;
 use super::mailer::{REJECTED_PAUSE, RETRY};
 use super::smtp::MailError;
 
-/// Not the roster of the alerts, in which a node of version 0.8 may be the chosen one.
+/// Messages have a roster of their own, beside that of the alerts.
 const ROSTER: Roster<{ RecordType::MessageMailSeat as u8 }> = Roster { prefix: RecordType::MessageMailSeat.prefix() };
 /// The pause for a mail that the server has deferred with a 4xx reply.
 const DEFERRED_PAUSE: Duration = Duration::from_secs(60);

@@ -81,7 +81,6 @@ async fn execute(node: &Arc<Node>, from: String, peer_message: PeerMessage, text
             }
             PeerReply::Taken
         }
-        PeerMessage::Prepare { sessions } => successor::prepare(node, sessions).await,
         PeerMessage::Take { session, version } => successor::take(node, &[Offer { session, version }]).await,
         PeerMessage::TakeAll { offers } => take_with_flows(node, &from, &offers, &text).await,
         PeerMessage::Supersede { endpoint, by, began: started_at } => {
@@ -109,7 +108,7 @@ fn send(node: &Node, flow: FlowId, text: Bytes) -> PeerReply {
 }
 
 async fn take_with_flows(node: &Arc<Node>, from: &str, offers: &[Offer], flows: &[u8]) -> PeerReply {
-    // Err: the sender has an older version.
+    // Err: the sessions move without their connections, and open new ones.
     let flows: Vec<KeptFlow> = serde_json::from_slice(flows).unwrap_or_default();
     for flow in &flows {
         flow.adopt(node, from);

@@ -180,7 +180,7 @@ mod tests {
         }
     }
 
-    /// Nodes of an older release read and write the same records.
+    /// Nodes of the previous release read and write the same records.
     #[test]
     fn a_seat_keeps_its_stored_form() {
         assert_eq!(serde_json::to_string(&Seat::<41> { incarnation: 7 }).unwrap(), r#"{"incarnation":7}"#);

@@ -76,8 +76,7 @@ kinds! {
 /// Further records of [`RecordType::ContactBucket`], with the contacts that administrators have entered.
 pub const ENTERED_CONTACTS: &str = "site/contacts/";
 
-/// The second record of [`RecordType::SiteTokens`], for the scope `read`. Version 0.5 cannot decode that scope, and never
-/// loads this key.
+/// The second record of [`RecordType::SiteTokens`], for the scope `read`.
 pub const READ_TOKENS_KEY: &str = "site/tokens/read";
 
 impl RecordBody for Tokens {

@@ -28,8 +28,8 @@ pub trait PeerHandler: Send + Sync + 'static {
     fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>;
 }
 
-/// Whether this error of another node means that its version does not know the request. Released versions report that
-/// only by the text of their JSON library.
+/// Whether this error of another node means that its version does not know the request. A node reports that only
+/// by the text of its JSON library.
 pub fn is_unknown_request(error: &str) -> bool {
     error.contains("unknown variant")
 }

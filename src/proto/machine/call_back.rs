@@ -5,9 +5,6 @@
 //!                                           ▲                                   │
 //!                                           └──────────────Reopen───────────────┘
 //! ```
-//!
-//! Version 0.6 reads the same record. It could not decode a further variant of [`Owner`]. Version 0.8 shows a [`Message`]
-//! as a missed call, and preserves its member like every unknown one.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,7 +2,7 @@
 //! The phone page sets it. Without it, a service may wait for its link for `info_timeout_ms`.
 //!
 //! The value is a time of the node that holds the request, in milliseconds. Between two nodes it is the time that is
-//! left, as `+4200`, because their clocks may differ. Version 0.1.0 ignores the header.
+//! left, as `+4200`, because their clocks may differ.
 
 use std::borrow::Cow;
 

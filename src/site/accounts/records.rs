@@ -224,7 +224,7 @@ mod tests {
         other.change(Box::new(|book| book.change("user4999", Some(Role::Viewer), None, true))).await.unwrap();
         let all = one.load().unwrap();
         assert_eq!((all.accounts().len(), all.account("user4998")), (4_999, None));
-        // An older version reads only this record.
+        // The accounts of the admin page are all in this record.
         let first = one.records.load::<AccountBook>(KEY).unwrap().unwrap().value;
         assert_eq!((first.accounts().len(), first.account("user4999")), (201, all.account("user4999")));
     }

@@ -62,7 +62,7 @@ impl UsedKeys {
         let used = self.all.iter().find(|used| used.key.id == key.id && used.is_kept(now_ms))?;
         Some(match &used.result {
             _ if used.key != key => Err(PhoneProblem::KeyReused.refused()),
-            Some(result) => result.clone().map(|()| used.pbx_id.clone()).map_err(PhoneError::from_released_form),
+            Some(result) => result.clone().map(|()| used.pbx_id.clone()).map_err(PhoneError::from_text),
             None => Err(PhoneProblem::MaybeDialled.failed()),
         })
     }

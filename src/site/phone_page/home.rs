@@ -133,7 +133,7 @@ impl PhonePage {
                 if let Some((_, node)) = &older {
                     self.home.set_location(Location::Unknown);
                     self.mirror(node).await;
-                    info!(node, "this node runs its own phone page: the other one has none, or an older version");
+                    info!(node, "this node runs its own phone page: the other one has none");
                 }
                 self.home.set_location(Location::Here);
                 std::future::pending::<()>().await;

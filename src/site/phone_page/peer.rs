@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::{OrderError, PhoneOrder};
+use lyncpin_admin::PhoneOrder;
 use lyncpin_node::store::peers::is_unknown_request;
 use lyncpin_proto::machine::directory::Appearance;
 use serde::de::DeserializeOwned;
@@ -31,8 +31,7 @@ pub(super) enum Request {
     Order {
         user: String,
         order: PhoneOrder,
-        /// The sender understands [`OrderError::Problem`].
-        #[serde(default)]
+        /// Always true. Without it, 0.9.0 answers without the codes of its errors.
         knows_codes: bool,
     },
     /// Answered with whether the phone of this entry is free now.
@@ -48,7 +47,7 @@ struct Envelope {
 /// Why a request to the other node has no result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum PeerError {
-    /// Definite: the node's phone page is off, or it runs version 0.1.0.
+    /// Definite: the node's phone page is off, or its version lacks the request.
     NotSupported,
     /// Definite: the node is not the home node, or has no quorum.
     NotNow,
@@ -75,10 +74,7 @@ pub fn answer(phones: Option<Arc<PhonePage>>, message: &[u8]) -> BoxFuture<'stat
             Request::Changes { since, may_wait } => encoded(phones.changes(since, may_wait).await),
             Request::Views { users } => encoded(Ok(phones.views(&users))),
             Request::TakeForLync { phone } => encoded(Ok(shared_phone::take_for_lync(&phones, phone).await)),
-            Request::Order { user, order, knows_codes } => {
-                let result = phones.order_here(&user, order).await;
-                encoded(Ok(if knows_codes { result } else { result.map_err(OrderError::in_released_form) }))
-            }
+            Request::Order { user, order, .. } => encoded(Ok(phones.order_here(&user, order).await)),
         }
     });
     Box::pin(async { answering.await.unwrap_or_default() })
@@ -92,7 +88,7 @@ impl PhonePage {
             Request::Changes { .. } | Request::Views { .. } => READ_TIMEOUT,
         };
         let mut message = serde_json::to_vec(&Envelope { phone_page: request }).map_err(|_| PeerError::NotNow)?;
-        // Without the line break, version 0.1.0 does not report that the request is unknown.
+        // Without the line break, a node does not report that a request is unknown.
         message.push(b'\n');
         match pair.send_within(node, message, time_max).await {
             Ok(reply) => serde_json::from_slice(&reply).unwrap_or(Err(PeerError::Unanswered)),

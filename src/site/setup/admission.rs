@@ -19,7 +19,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 pub struct JoinRequest {
     pub token: String,
     pub address: IpAddr,
-    /// It accepts connections on its voter port during this request. Older versions do not.
+    /// Always true: it accepts connections on its voter port during this request. 0.9.0 tests the port only with this.
     #[serde(default)]
     pub is_listening: bool,
     /// PEM.

@@ -92,9 +92,7 @@ impl Setup {
         let answering = pair.answering_numbers().await;
         let mut others = pair.machines();
         let number = choose_number(role, request.address, &others, &answering).map_err(NotDone::refused)?;
-        if request.is_listening {
-            check_reachable(SocketAddr::new(request.address, VOTER_PORT)).await.map_err(NotDone::refused)?;
-        }
+        check_reachable(SocketAddr::new(request.address, VOTER_PORT)).await.map_err(NotDone::refused)?;
         if let (MachineRole::Node, Some(address)) = (role, self.config.pair_address.ip) {
             let placement = Placement { address, own: pair.own_address(), peer: Some(request.address) };
             if let Some(reason) = reason_against_peer(&self.config.node.address_socket, placement).await {

@@ -1,7 +1,7 @@
 //! Tests whether the other machines reach each other now. The status shows a cut between them only after some seconds.
 
 use lyncpin_admin::TroubleView;
-use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
+use lyncpin_admin::feature::peers::{PeerRequest, request_all};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::alert_name::AlertName;
 
@@ -11,8 +11,6 @@ pub async fn find_cut(pair: &ClusterNode) -> Option<TroubleView> {
         let says = match answer {
             Ok(silent) if silent.is_empty() => continue,
             Ok(silent) => format!("there is no connection from {node} to {}", silent.join(" and ")),
-            // An older node reports a cut only in the status.
-            Err(RequestError::Unsupported { .. }) => continue,
             Err(_) => format!("{node} does not answer"),
         };
         let remedy = "check the network between the machines".to_owned();

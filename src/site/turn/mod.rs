@@ -40,7 +40,7 @@ pub(crate) use self::record::{pass_on, take_for_settings};
 pub const BALANCER_DELAY: Duration = Duration::from_secs(3);
 /// The longest time that a request can name.
 pub const HOLD_MAX: Duration = Duration::from_secs(24 * 3_600);
-/// The length of a turn that only a restart ends. It is a time, a century, because a node of 0.7.0 ends every turn by time.
+/// The length of a turn that only a restart ends. It is stored as a time, a century.
 const UNTIL_RESTART_S: u64 = 100 * 365 * 24 * 3_600;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -132,7 +132,7 @@ fn a_call_outlives_its_node() {
     });
 }
 
-/// This happens in a pair of which one node still runs a version without the trunk.
+/// This happens in a pair of which one node has no `[trunk]` yet.
 #[test]
 fn a_node_that_handles_no_calls_does_not_keep_them() {
     test(async {

@@ -74,7 +74,7 @@ fn optional_field(record: &StringRecord, at: usize) -> Option<String> {
     if text.is_empty() { None } else { Some(text.to_owned()) }
 }
 
-/// The system is the last field and only present if set: version 0.1.0 has no such field.
+/// The system is the last field and only present if set, so that the digests of stored lists stay valid.
 fn fields<'a>(entry: &AppearanceRef<'a>) -> impl Iterator<Item = &'a str> + Clone {
     let licensed = if entry.licensed { "true" } else { "false" };
     let always: [&str; COLUMNS] = [entry.sip, entry.line, entry.device, entry.partition.unwrap_or_default(), licensed];

@@ -23,7 +23,7 @@ use super::spreadsheet::is_error_value;
 use crate::identity::Description;
 use crate::view::ImportColumnView;
 
-/// Replaces the phone of a skipped row. Earlier versions skip such a row too, if it waits for an answer.
+/// Replaces the phone of a skipped row.
 const NO_VALUE: &str = "#N/A";
 
 /// The content of a file of users.

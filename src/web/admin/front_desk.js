@@ -34,7 +34,7 @@ export function guide_form(next) {
 }
 
 /**
- * The named settings of one table, in that order. A node of an older version may lack some.
+ * The named settings of one table, in that order.
  * @param {SectionForm} form
  * @param {Field[]} schema
  * @param {string} key

@@ -29,7 +29,7 @@ function mark(state) {
   );
 }
 
-/** @typedef {{ name: string, service?: Api.ServiceView | null, links?: Api.LinkView[] }} Column `links`: missing if the node does not report them */
+/** @typedef {{ name: string, service?: Api.ServiceView | null, links?: Api.LinkView[] }} Column `links`: missing while the node starts */
 
 /** @param {Api.LinkView} link */
 const state_of = (link) => (link.is_silent ? "silent" : link.state);
@@ -48,13 +48,12 @@ function details(link) {
 }
 
 /**
- * One link at one node. An older node reports only the names of its links that are down.
+ * One link at one node.
  * @param {Column} column
  * @param {string} name
  */
 function cell({ service, links }, name) {
-  if (!service || service.is_starting) return [el("span.quiet", {}, service ? "starting" : "no answer")];
-  if (!links) return [service.links_down.includes(name) ? mark("down") : el("span.quiet", {}, "no fault reported")];
+  if (!service || service.is_starting || !links) return [el("span.quiet", {}, service ? "starting" : "no answer")];
   const link = links.find((link) => link.name === name);
   return link ? details(link) : [mark("not configured")];
 }

@@ -41,10 +41,8 @@ export async function read() {
   if (!view) return;
   open_questions.show(view);
   update_button();
-  // During an upgrade, a node of 0.6.0 may respond.
-  const { answered = [] } = view;
-  by("answered").hidden = answered.length === 0;
-  fill(by("answered-rows"), answered.map(answered_row));
+  by("answered").hidden = view.answered.length === 0;
+  fill(by("answered-rows"), view.answered.map(answered_row));
 }
 
 /** @param {() => void} after a change */

@@ -17,7 +17,7 @@ function show(is_due) {
 export async function read() {
   if (is_read) return;
   is_read = true;
-  // Err: the node has an older version, or is just replacing its gateway.
+  // Err: the node is just replacing its gateway.
   const state = await fetch_json("/api/v1/recovery-key").catch(() => null);
   if (state) show(state.is_due);
 }

@@ -93,7 +93,7 @@ const service_row = ({ link, node, service, done, refused, unanswered, last_refu
 
 async function show_services() {
   if (document.hidden || !by("view-systems").offsetParent) return;
-  // Err: the node is starting, or has an older version.
+  // Err: the node is starting.
   const all = await fetch_json("/api/v1/services").catch(() => []);
   by("services-part").hidden = all.length === 0;
   fill(by("services"), all.map(service_row));

@@ -61,7 +61,7 @@ function draw({ name, address, state, queued, delivered, late, dropped, failures
 }
 
 export async function refresh() {
-  // The header shows a lost connection, and an older node lacks the route.
+  // The header shows a lost connection.
   const receivers = await fetch_json("/api/v1/webhooks").catch(() => null);
   if (!receivers) return;
   fill(

@@ -3,7 +3,7 @@
 import { by, fill, set_text } from "./dom.js";
 import * as icons from "./icons.js";
 import { sentence } from "./labels.js";
-import { NO_DESK, can, execute, show_busy, shown } from "./phone_actions.js";
+import { can, execute, show_busy, shown } from "./phone_actions.js";
 import * as call_backs from "./phone_call_backs.js";
 import * as calls from "./phone_calls.js";
 import { offer_choice, offer_taking } from "./phone_choice.js";
@@ -157,8 +157,7 @@ const follower = {
     else void show(phone);
   },
   async on_people(now) {
-    // A node of an older version has no front desk.
-    shown.people = { ...now, front_desk: now.front_desk ?? NO_DESK };
+    shown.people = now;
     await notifications.accepted();
     redraw(() => {
       show_lists();

@@ -7,7 +7,7 @@ import { explain } from "./phone_language.js";
 import { redraw, reveal } from "./phone_layout.js";
 
 /** @type {Api.FrontDeskView} */
-export const NO_DESK = { park_number: null, own_mailbox_number: null, parked: [], queues: [] };
+const NO_DESK = { park_number: null, own_mailbox_number: null, parked: [], queues: [] };
 
 /** What the page shows at present. @type {{ phone: Api.PhoneView | null, people: Api.PeopleView }} */
 export const shown = { phone: null, people: { favourites: [], colleagues: [], has_more: false, front_desk: NO_DESK } };

@@ -41,10 +41,9 @@ function ringing_row([id, people]) {
 /** @param {Api.ColleagueView[]} people */
 function show_ringing(people) {
   for (const id of ringing.keys()) ringing.set(id, []);
-  for (const person of people.filter(({ state, ringing_call }) => state === "ringing" && ringing_call !== null)) {
-    // Version 0.5 does not name the call.
-    const id = person.ringing_call ?? person.id;
-    ringing.set(id, [...(ringing.get(id) ?? []), person]);
+  for (const person of people) {
+    const id = person.ringing_call;
+    if (person.state === "ringing" && id) ringing.set(id, [...(ringing.get(id) ?? []), person]);
   }
   for (const [id, at_phones] of ringing) if (!at_phones.length) ringing.delete(id);
   update(by("ringing"), [...ringing].map(ringing_row));

@@ -20,8 +20,7 @@ export const is_plain = (text) => PLAIN.test(text);
 export async function read(text, source = "person") {
   const nothing = { target: null, choices: [], has_several: false, keys: null };
   try {
-    // A node of 0.6.0 sends no choices.
-    return { ...nothing, ...(await send("POST", `/api/v1/phone/number?source=${source}`, { text })) };
+    return await send("POST", `/api/v1/phone/number?source=${source}`, { text });
   } catch {
     const number = PLAIN.exec(text)?.[1].trim();
     if (!number) return nothing;

@@ -6,7 +6,7 @@ import { explain, t } from "./phone_language.js";
 
 /** Offers the dialog, unless the person has signed in with a domain account. */
 export async function offer_password() {
-  // Err: the node does not answer, or has an older version.
+  // Err: the node does not answer.
   const me = await fetch_json("/api/v1/phone/me").catch(() => null);
   by("password-part").hidden = me?.proof !== "password";
   by("password-name").value = me?.name ?? "";

@@ -58,7 +58,7 @@ export function renew_if_due() {
   has_visit_due = false;
   checked_connection = connection();
   next_check_ms = now_ms() + CHECK_MS_MAX;
-  // Err: the node or the provider does not answer, or the node has an older version.
+  // Err: the node or the provider does not answer.
   check().catch(() => {});
 }
 

@@ -130,10 +130,10 @@ export function error_text(error, consequence) {
 }
 
 /**
- * "0.3.0+9a6791d", as `--version` prints it. Older nodes report no commit.
+ * "0.9.0+3028f06", as `--version` prints it.
  * @param {Api.NodeView} node
  */
-export const build_version = ({ version, commit }) => (commit ? `${version}+${commit}` : version);
+export const build_version = ({ version, commit }) => `${version}+${commit}`;
 
 /**
  * "a", "a and b", "a, b and c".

@@ -27,7 +27,7 @@ async function send(method, route, body) {
 }
 
 /**
- * A node that does not answer, or has an older version, offers only passwords.
+ * A node that does not answer offers only passwords.
  * @param {Route} route
  * @returns {Promise<Api.WaysView>}
  */

@@ -255,7 +255,7 @@ pub fn well() -> Value {
         json!({
             "id": id, "name": format!("node{id}"), "role": role, "address": format!("10.0.0.{id}:7400"), "lag": 0,
             "says": {
-                "name": format!("node{id}"), "version": "0.1.0", "feature_level_max": 1, "uptime_s": 7200,
+                "name": format!("node{id}"), "version": "0.9.0", "commit": "3028f06", "feature_level_max": 1, "uptime_s": 7200,
                 "voter": voter(id, role), "service": service,
             },
         })
@@ -337,7 +337,7 @@ pub fn well() -> Value {
             happened(6, "session", false, "", "signed in with Lync 2013, link cm1"),
             happened(5, "refusal", true, "", "the sign-in was refused"),
             happened(4, "link", true, "", "cm2 is down: the connection was refused"),
-            happened(3, "node", false, "", "started, version 0.2.0"),
+            happened(3, "node", false, "", "started, version 0.9.0"),
         ] },
         "test": {
             "link": "", "system": null, "address": "csta://10.0.0.9:1234", "logged_in_ms": 12, "trouble": null,

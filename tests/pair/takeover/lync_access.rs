@@ -36,7 +36,7 @@ fn a_shared_phone_signs_nobody_out_but_a_missing_row_does() {
         ctl(&pair, &["account", "add", "anna", "--role", "user", "--user", "user10001@contoso.com"]).await;
         sign_in(anna).await;
         sign_in(bert).await;
-        let user_agent = Some("Lyncpin-phone-page/0.7.0".to_owned());
+        let user_agent = Some("Lyncpin-phone-page/0.9.0".to_owned());
         let imitation = pair.user(UserOptions { user_agent, epid: "1a2b".to_owned(), ..account(0) });
         sign_in(&imitation).await;
         assert!(insist(anna, async || anna.make_call("tel:+12065550100").await).await.is_done());

@@ -1,5 +1,4 @@
-//! Compatibility with version 0.1.0 in both directions: this version reads all its stores and messages, and writes
-//! every member that it needs.
+//! This version reads the stores and the backup of version 0.1.0, and writes every member of their sessions again.
 //!
 //! `tests/released/stores.tar.xz` has the stores of a pair and its witness that lost power while ten users called
 //! each other, one of these stores after a recovery, and a backup.
@@ -8,14 +7,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use lyncpin_admin::{ClusterView, NodeView};
 use lyncpin_cluster::backup;
 use lyncpin_cluster::envelope::{self, Unknown};
 use lyncpin_cluster::log::store_folder;
 use lyncpin_cluster::machine::Machine;
 use lyncpin_cluster::node::FEATURE_LEVEL;
 use lyncpin_cluster::recover::survey;
-use lyncpin_node::actor::router::relay::PeerMessage;
 use lyncpin_node::store::RecordBody;
 use lyncpin_proto::machine::session::Session;
 use serde_json::Value;
@@ -24,7 +21,7 @@ use tempfile::TempDir;
 use crate::support::programs::{Program, require};
 
 const USERS: usize = 10;
-/// Members of a session's record that neither this version nor 0.1.0 needs.
+/// Members of a session's record that are no longer needed.
 const RETIRED: [&str; 1] = ["/outbox/repeats"];
 /// Prefix of the keys of sessions' records.
 const SESSIONS: &str = "session/";
@@ -64,7 +61,7 @@ fn nothing_is_lost(old: &Value, new: &Value, what: &str) {
     assert_eq!(found, Vec::<String>::new(), "{what}");
 }
 
-/// Every session can be read completely. After this version has written it, 0.1.0 can read it, too.
+/// Every session can be read completely, and loses nothing when it is written again.
 fn has_all_sessions(machine: &Machine, what: &str) {
     let mut calls = 0;
     for record in machine.scan(SESSIONS) {
@@ -112,37 +109,5 @@ async fn the_logs_of_0_1_0_move_into_files_whole_once_the_feature_level_is_raise
         let survey = survey(&path).await.unwrap_or_else(|why| panic!("{store}: {why}"));
         has_all_sessions(&survey.machine, store);
         assert!(path.join("records/log-1").is_file(), "{store}");
-    }
-}
-
-#[test]
-fn a_node_of_0_1_0_and_one_of_this_version_understand_each_others_status() {
-    let output: Value = serde_json::from_slice(&fs::read(released("status.json")).expect("there")).expect("JSON");
-    let cluster: ClusterView = serde_json::from_value(output["cluster"].clone()).expect("the pair's status is read");
-    nothing_is_lost(&output["cluster"], &serde_json::to_value(&cluster).expect("JSON"), "cluster");
-    let node: NodeView = serde_json::from_value(output["node"].clone()).expect("a node's status is read");
-    nothing_is_lost(&output["node"], &serde_json::to_value(&node).expect("JSON"), "node");
-}
-
-/// Messages between nodes, as 0.1.0 writes them.
-const PEER_MESSAGES: [&str; 6] = [
-    r#"{"Message":{"flow":7,"peer":"192.0.2.10:5061","secure":true}}"#,
-    r#"{"Outgoing":{"flow":7}}"#,
-    r#"{"ToHop":{"host":"fe01.contoso.com","port":5061,"secure":true}}"#,
-    r#"{"SignIn":{"flow":9,"peer":"192.0.2.10:5061","secure":false}}"#,
-    r#"{"Take":{"session":"5f7a2c19","version":12}}"#,
-    r#"{"Supersede":{"endpoint":"sip:a@b;epid=1","by":"5f7a2c19","began":1700000000000}}"#,
-];
-
-#[test]
-fn a_node_of_0_1_0_and_one_of_this_version_understand_each_others_relay_messages() {
-    for line in PEER_MESSAGES {
-        let (message, text) =
-            PeerMessage::read(format!("{line}\nOPTIONS").as_bytes()).unwrap_or_else(|why| panic!("{line}: {why}"));
-        assert_eq!(text, "OPTIONS");
-        let written = message.with(&text).expect("JSON");
-        let end = written.iter().position(|byte| *byte == b'\n').expect("a line");
-        let json = |text: &[u8]| serde_json::from_slice::<Value>(text).expect("JSON");
-        nothing_is_lost(&json(line.as_bytes()), &json(&written[..end]), line);
     }
 }

@@ -105,7 +105,7 @@ mod tests {
 
     #[test]
     fn a_message_keeps_its_figures() {
-        let kept = "node2 took 1200 sessions in 412 ms at 2026-03-01 12:30:00, version 0.1.0; 10.0.0.9:5038 is down";
+        let kept = "node2 took 1200 sessions in 412 ms at 2026-03-01 12:30:00, version 0.9.0; 10.0.0.9:5038 is down";
         assert_eq!(masked_message(kept), kept);
         assert_eq!(masked_message("anna has \"5101\" at SEP5102 too"), "anna has \"xx01\" at SEPxx02 too");
     }

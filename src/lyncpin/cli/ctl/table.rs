@@ -35,12 +35,9 @@ pub fn printable(text: &str) -> String {
     text.replace(char::is_control, "\u{fffd}")
 }
 
-/// `0.3.0+9a6791d`, as `--version` prints it.
+/// `0.9.0+3028f06`, as `--version` prints it.
 fn version(node: &NodeView) -> String {
-    match &node.commit {
-        Some(commit) => format!("{}+{commit}", node.version),
-        None => node.version.clone(),
-    }
+    format!("{}+{}", node.version, node.commit)
 }
 
 pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterView>) -> io::Result<()> {

@@ -18,8 +18,8 @@ pub(super) enum Stage {
     LacksKey,
 }
 
-/// A file that exists while a restore may be repeated. Its first line is empty, or the id of the missing key. Since
-/// 0.7.0, a second line has the checksum of an interrupted restore's backup.
+/// A file that exists while a restore may be repeated. Its first line is empty, or the id of the missing key. A second
+/// line may have the checksum of an interrupted restore's backup.
 pub(super) struct RestoreMark(PathBuf);
 
 impl RestoreMark {

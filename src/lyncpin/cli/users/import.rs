@@ -72,7 +72,7 @@ impl ImportOptions {
         let mut response = send(true)?;
         if !as_json {
             preview(out, noun, &read(response.clone())?)?;
-            // Contacts raise no questions, and neither does an older node.
+            // Contacts raise no questions.
             let questions: QuestionsView = read(response.clone()).unwrap_or_default();
             if self.dry_run || questions.unanswered_count > 0 {
                 preview_questions(out, &questions)?;

@@ -52,10 +52,6 @@ pub(super) fn list(out: &mut impl Write, view: &QuestionsView) -> io::Result<()>
 
 /// Prints each group with its first `shown_max` questions.
 pub(super) fn print_groups(out: &mut impl Write, view: &QuestionsView, shown_max: usize) -> io::Result<()> {
-    // A node of 0.6.0 has no groups.
-    if view.groups.is_empty() {
-        return print_questions(out, view.questions.iter(), view.questions_count);
-    }
     for group in &view.groups {
         writeln!(out, "\n{} (kind {}, group {})", group.title, group.kind, group.id)?;
         let members = view.questions.iter().filter(|question| question.group == group.id);

@@ -26,7 +26,7 @@ fn link(name: &str, state: &str) -> LinkView {
 }
 
 fn alone(service: Option<ServiceView>) -> Scrape {
-    let node = NodeView { name: "node1".into(), version: "0.1.0".into(), service, ..NodeView::default() };
+    let node = NodeView { name: "node1".into(), version: "0.9.0".into(), service, ..NodeView::default() };
     let counters = Vec::new();
     let figures = Figures::default();
     Scrape { node, cluster: None, links: Vec::new(), backend: None, counters, figures, is_ready: true }
@@ -110,5 +110,5 @@ fn a_witness_does_not_count_as_a_node_that_serves() {
     // LyncpinNobodyServes never fired.
     let text = alone(None).text(API.metrics());
     assert!(!text.contains("lyncpin_ready") && !text.contains("lyncpin_sessions"), "{text}");
-    assert!(text.contains("lyncpin_build_info{version=\"0.1.0\"} 1\n"), "{text}");
+    assert!(text.contains("lyncpin_build_info{version=\"0.9.0\"} 1\n"), "{text}");
 }

@@ -21,7 +21,7 @@ use crate::actor::record;
 use crate::actor::router::relay::RelayError;
 use crate::store::part_of;
 
-/// Begins every question. A node before 0.7.0 answers it with an error.
+/// Begins every question.
 pub(crate) const BEGIN: &[u8] = b"{\"follow\":";
 /// An answer waits this long for the phone system.
 const ANSWER_DELAY_MAX: Duration = Duration::from_millis(500);
@@ -43,13 +43,10 @@ pub(super) struct Answer {
     /// The phones of its own users that it must follow first.
     pub unmonitored: usize,
     /// In a report: the sessions whose phones have calls.
-    #[serde(default)]
     pub with_calls: Vec<SessionId>,
-    /// The names of the node's steady links. A node before 0.9.0 names none.
-    #[serde(default)]
+    /// The names of the node's steady links.
     pub steady_links: Vec<String>,
     /// The same for the links that it has given up.
-    #[serde(default)]
     pub lost_links: Vec<String>,
 }
 
@@ -217,7 +214,7 @@ mod tests {
     use crate::store::peers::is_unknown_request;
 
     #[test]
-    fn an_older_version_reports_that_it_does_not_know_the_question() {
+    fn a_question_is_told_apart_from_the_messages_of_sessions() {
         let question = Question { follow: vec![SessionId::new("1")], only_reports: false };
         let message = serde_json::to_string(&question).unwrap() + "\n";
         assert!(message.as_bytes().starts_with(BEGIN));

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::actor::node::Node;
 use crate::actor::peers::remote_flow;
 
-/// A list of these follows `TakeAll`, in the place of a SIP message. Versions before 0.6.0 ignore it.
+/// A list of these follows `TakeAll`, in the place of a SIP message.
 #[derive(Serialize, Deserialize)]
 pub(in crate::actor) struct KeptFlow {
     pub session: SessionId,

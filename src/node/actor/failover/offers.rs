@@ -230,23 +230,17 @@ enum OfferError {
 
 /// Offers the sessions that have stopped. Those that stop meanwhile form the next group.
 async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut offered: mpsc::Receiver<Offered>) {
-    // Calls are offered singly, as every version with a trunk expects them.
-    let mut has_groups = family == Family::Sessions;
     let mut group = Vec::new();
     while offered.recv_many(&mut group, IN_FLIGHT_MAX).await > 0 {
         let (offers, flows, callers): (Vec<Offer>, Vec<FlowId>, Vec<_>) = group.drain(..).collect();
-        let mut answers = Vec::new();
-        if has_groups {
-            match offer_all(node, successor, &offers, flows).await {
-                Ok(taking) => answers = offers.iter().map(|_| Ok(taking)).collect(),
-                Err(error) if error.is_unknown_request() => has_groups = false,
-                // The offers are repeated singly. If the group was taken nevertheless, they are refused.
-                Err(_) => {}
-            }
-        }
-        if answers.is_empty() {
-            answers = offer_singly(node, successor, offers).await;
-        }
+        // 0.9.0 accepts calls only singly.
+        let taking =
+            if family == Family::Sessions { offer_all(node, successor, &offers, flows).await.ok() } else { None };
+        let answers = match taking {
+            Some(taking) => offers.iter().map(|_| Ok(taking)).collect(),
+            // If a group has failed and was taken nevertheless, its single offers are refused.
+            None => offer_singly(node, successor, offers).await,
+        };
 
         for (caller, answer) in callers.into_iter().zip(answers) {
             // Err: the switchover was dropped.

@@ -1,42 +1,17 @@
-//! The receiving side of a [`switchover`](super::switchover): prepares sessions, then takes their records.
+//! The receiving side of a [`switchover`](super::switchover): takes the records of the sessions.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_proto::id::SessionId;
-use tokio::time::{Instant, timeout_at};
 use tracing::info;
 
-use super::following::SessionPhone;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
 use crate::actor::router::relay::{Offer, Taking};
 use crate::actor::{record, router};
 
-/// A node before 0.7.0 moves its sessions after the answer, or after two seconds without one.
-const PREPARE_TIMEOUT: Duration = Duration::from_millis(1_800);
-
 pub(super) fn has_room(node: &Node) -> bool {
     !node.is_draining() && node.may_act() && !node.is_full()
-}
-
-/// Follows the phones of sessions that a node before 0.7.0 still serves. Returns when the phone systems have answered.
-pub async fn prepare(node: &Node, sessions: Vec<SessionId>) -> Taking {
-    if !has_room(node) {
-        return Taking::NotNow;
-    }
-    let mut pending = Vec::new();
-    for session in &sessions {
-        if let Ok(phone) = SessionPhone::find(node, session) {
-            pending.extend(phone.prepare(session));
-        }
-    }
-    let deadline = Instant::now() + PREPARE_TIMEOUT;
-    for mut settled in pending {
-        let _ = timeout_at(deadline, settled.recv()).await;
-    }
-    Taking::Taken
 }
 
 /// Takes sessions or calls that have stopped at the other node, with one entry of the log, and starts them.

@@ -27,11 +27,10 @@ use tracing::{info, warn};
 
 use super::following::{self, Answer, Following, Question, SessionPhone};
 use super::handover;
-use super::offers::{IN_FLIGHT_MAX, Offers, Paused};
+use super::offers::{Offers, Paused};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
 use crate::actor::node::last_takeover::Takeover;
-use crate::actor::router::relay::{PeerMessage, send_to_successor};
 
 /// A move has stalled if the successor has followed no further phone for this long.
 pub(super) const STALLED_AFTER: Duration = Duration::from_secs(15);
@@ -48,9 +47,6 @@ const REFUSED_MAX: usize = 16;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The pause after a question that has let no session move.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
-/// A successor before 0.7.0 gets groups of this size while it needs longer than [`OLDER_QUICK`] to prepare one.
-const OLDER_GROUP: usize = 8;
-const OLDER_QUICK: Duration = Duration::from_millis(20);
 
 /// The result for all sessions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -258,10 +254,6 @@ impl Switchover {
                     self.note_backlog(unmonitored);
                     phones.ok_or(Obstacle::NoRoom)?
                 }
-                Err(error) if error.is_unknown_request() => {
-                    self.choose_for_older_version(remaining, ready, is_wanted).await;
-                    return Ok(());
-                }
                 Err(_) if self.is_stalled() => return Err(Obstacle::NoAnswer),
                 // The question is repeated after a pause.
                 Err(_) => Vec::new(),
@@ -307,29 +299,6 @@ impl Switchover {
         refused
     }
 
-    /// A version before 0.7.0 confirms no phone, and takes its snapshots after the move. But its answer waits for the
-    /// phone system, so one small group at a time keeps the queue there short.
-    async fn choose_for_older_version(
-        &self,
-        remaining: &mut Remaining,
-        ready: mpsc::Sender<SessionId>,
-        is_wanted: &impl Fn() -> bool,
-    ) {
-        let mut size = OLDER_GROUP;
-        while remaining.count() > 0 && is_wanted() {
-            let group = Vec::from_iter(remaining.asked.keys().chain(&remaining.unasked).take(size).cloned());
-            let asked_at = Instant::now();
-            // Err: version 0.1.0, whose sessions start their own monitors.
-            let _ =
-                send_to_successor(&self.node, &self.successor, PeerMessage::Prepare { sessions: group.clone() }).await;
-            size = if asked_at.elapsed() < OLDER_QUICK { IN_FLIGHT_MAX } else { OLDER_GROUP };
-
-            for session in group {
-                remaining.pass_on(session, &ready).await;
-            }
-        }
-    }
-
     /// Moves these sessions with all others of their phones, which frees the monitors. Then waits for the new ones.
     async fn break_before_make(
         &mut self,
@@ -372,8 +341,6 @@ impl Switchover {
                     self.note_backlog(unmonitored);
                     phones.unwrap_or_default()
                 }
-                // A version before 0.7.0 confirms no phone, so there is nothing to wait for.
-                Err(error) if error.is_unknown_request() => return moved.clear(),
                 Err(_) => Vec::new(),
             };
 

@@ -19,7 +19,6 @@ use crate::actor::node::flows::FlowHandle;
 use crate::actor::node::gates::PeerSendError;
 use crate::actor::router;
 use crate::actor::tasks;
-use crate::store::peers::is_unknown_request;
 
 /// How long the answer to a relayed sign-in is awaited. A node that cannot commit is fenced sooner.
 const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -37,10 +36,8 @@ pub enum PeerMessage {
     SignIn { flow: u64, peer: SocketAddr, secure: bool },
     /// A session has stopped at the sender. The receiver takes it over if its record has this version.
     Take { session: SessionId, version: u64 },
-    /// Offers several sessions, each like `Take`. Version 0.1.0 does not understand it.
+    /// Offers several sessions, each like `Take`.
     TakeAll { offers: Vec<Offer> },
-    /// These sessions are offered soon. Used only if one of the two nodes has a version before 0.7.0.
-    Prepare { sessions: Vec<SessionId> },
     /// A session of the sender has signed in. The receiver ends an older session of the same endpoint.
     Supersede { endpoint: String, by: SessionId, began: Moment },
     /// This flow of the sender has closed. Messages from it were relayed to the receiver.
@@ -100,13 +97,6 @@ pub(crate) enum RelayError {
     MalformedReply(#[from] serde_json::Error),
 }
 
-impl RelayError {
-    /// Whether the other node's version does not know the message.
-    pub(crate) fn is_unknown_request(&self) -> bool {
-        matches!(self, Self::Send(error) if is_unknown_request(&error.to_string()))
-    }
-}
-
 /// A connection of this node has closed. Sessions here and at the other nodes check what they sent over it.
 pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
     if node.flows.closed(flow) {
@@ -120,7 +110,7 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
     let node = node.clone();
     tasks::spawn("closed flow sent to the other nodes", async move {
         for name in peers.other_data_nodes() {
-            // Err: an older release. Its sessions notice it with their next message.
+            // Err: the node does not answer. Its sessions notice it with their next message.
             let _ = send(&node, &name, peer_message.clone()).await;
         }
     });

@@ -15,7 +15,7 @@ use crate::clock::{Clock, wall_ms};
 use crate::store::Records;
 use crate::store::pair_clock::{Compared, Date, Differences, PairClock};
 
-/// The whole message. An older version answers it with an error.
+/// The whole message.
 pub(super) const QUESTION: &[u8] = b"clocks?";
 
 /// The clock of a voter that starts. From now on it decides whether the other voters' certificates have expired.
@@ -63,7 +63,7 @@ impl ClusterNode {
         let (node, clock) = (self.0.node.clone(), self.0.clock.clone());
         let reading = async move {
             let first = read_others(&node, &clock, Compared::is_decisive).await;
-            // A quorum has just answered. So the other voter is an older version, or was busy.
+            // A quorum has just answered. So the other voter was busy.
             if first.is_empty() { read_others(&node, &clock, Compared::is_decisive).await } else { first }
         };
         let others = self.0.threads.handle.spawn(reading).await.unwrap_or_default();

@@ -230,7 +230,7 @@ impl Typed<'_> {
         }
     }
 
-    /// Such a program cannot be asked, and relies on the choice that version 0.6 made. So this must not change.
+    /// Such a program cannot be asked, and relies on this choice. So it must not change.
     fn by_unknown_program(&self) -> Vec<Tel> {
         let (site, digits) = (self.site, self.tel.number.as_str());
         if self.is_short() || site.plan.outside_line().is_empty() {

@@ -28,7 +28,7 @@ impl Session {
             remote_cseq: RemoteCSeq::starting_at(0),
             session_expires_s: None,
             timer_supported: false,
-            // A watch ignores this. So only an older release, which has no watches, ends it.
+            // A watch ignores this.
             expires_at: now,
             user_agent: USER_AGENT.to_owned(),
             invite_branch: None,

@@ -172,7 +172,7 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Respo
         check_user(&account)?;
         let added = account.clone();
         store.change(Box::new(move |book| book.add(account.clone()))).await?;
-        // A former account of this name may have been removed at a node of an older version.
+        // A former account of this name may still be stored as a holder.
         release_local(&*backend, &added, Release::IfHolder).await;
         let warning = unknown_user(&state, added.user).await.unwrap_or_default();
         Ok::<_, PhoneError>(Done::new(format!("{name} may sign in as {role}{warning}")))

@@ -67,7 +67,7 @@ pub struct RehearsalView {
     pub failure: Option<String>,
 }
 
-/// Version 0.6.0 has stored one proof for all ways. It is not read, because it does not show which way had worked.
+/// An old record has `proven`, one proof for all ways. It is not read, because it does not show which way had worked.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Stored {
@@ -510,7 +510,7 @@ mod tests {
             let says = Some(NodeView { version: version.to_owned(), service, ..NodeView::default() });
             SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: Some(0), says }
         };
-        let nodes = (1..).zip(["0.5.0", "0.4.0"]).map(node).collect();
+        let nodes = (1..).zip(["0.10.0", "0.9.0"]).map(node).collect();
         let cluster = ClusterView { nodes, spare_failures: 1, ..ClusterView::default() };
         assert_eq!(roles(&cluster), Err(RehearsalRefusal::Versions));
     }

@@ -49,7 +49,7 @@ struct DialRequest {
 #[derive(Serialize, ToSchema)]
 struct DialledView {
     done: String,
-    /// The same as in the first events of this call. Null: a node of an older version has dialled.
+    /// The same as in the first events of this call. Null: it is not known.
     #[schema(required)]
     pbx_id: Option<String>,
 }

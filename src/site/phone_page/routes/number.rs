@@ -43,7 +43,6 @@ impl From<NumberSource> for Source {
     }
 }
 
-/// These are not in the body, because a node of 0.6.0 refuses unknown members there.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Parameters {

@@ -94,7 +94,7 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
             stored.next_account = None;
         });
     };
-    // Err: the password has changed all the same. Only a node of an older version asks for it again.
+    // Err: the password has changed all the same.
     let _ = state.change(owner.user.clone(), Box::new(settle)).await;
     Ok(())
 }

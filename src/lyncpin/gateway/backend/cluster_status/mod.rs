@@ -44,7 +44,7 @@ pub(super) fn node_view(
         name: name.to_owned(),
         host: HOST_NAME.clone(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        commit: Some(env!("LYNCPIN_COMMIT").to_owned()),
+        commit: env!("LYNCPIN_COMMIT").to_owned(),
         feature_level_max: FEATURE_LEVEL,
         uptime_s: started_at.elapsed().as_secs(),
         voter: pair.map(ClusterNode::status),
