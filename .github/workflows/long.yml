@@ -32,7 +32,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The upgrades build the released versions.
+          # The upgrades build the previous release.
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
