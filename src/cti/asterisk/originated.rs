@@ -36,9 +36,7 @@ impl<'a> Purpose<'a> {
             Self::Other
         } else if let Some(replaced) = id.strip_prefix(REPLACEMENT) {
             let replaced = replaced.trim_suffix(END);
-            // Release 0.3.0 has repeated the prefix for each replacement.
-            let is_second = replaced.ends_with(END) && !replaced.starts_with(REPLACEMENT);
-            Self::Replaces(if is_second { id.trim_suffix(END) } else { replaced })
+            Self::Replaces(if replaced.ends_with(END) { id.trim_suffix(END) } else { replaced })
         } else if let Some(held) = id.strip_prefix(HOLD) {
             Self::Holds(held.trim_suffix(END))
         } else if id.starts_with(JOIN) {
@@ -65,10 +63,7 @@ fn mark_of(interrupted: &str) -> String {
 
 /// A further replacement adds only one character, because Asterisk cuts an id after 149.
 pub fn replacement_id(replaced: &str) -> String {
-    match replaced.strip_prefix(REPLACEMENT) {
-        Some(first) if !first.starts_with(REPLACEMENT) => format!("{replaced}{END}"),
-        _ => format!("{REPLACEMENT}{replaced}{END}"),
-    }
+    format!("{REPLACEMENT}{}{END}", replaced.trim_prefix(REPLACEMENT))
 }
 
 pub fn hold_id(held: &str) -> String {
@@ -97,7 +92,7 @@ pub fn second_half(id: &str) -> String {
 
 /// The id of the first channel in a chain of replacements.
 pub fn original(id: &str) -> &str {
-    id.trim_start_matches(REPLACEMENT).trim_end_matches(END)
+    id.trim_prefix(REPLACEMENT).trim_end_matches(END)
 }
 
 #[cfg(test)]
@@ -106,7 +101,7 @@ mod tests {
 
     #[test]
     fn each_replacement_names_the_channel_before_it() {
-        for first in ["1767.42", "lyncpin-a1", "lyncpin-for-lyncpin-for-1767.42~~"] {
+        for first in ["1767.42", "lyncpin-a1"] {
             let mut replaced = first.to_owned();
             for _ in 0..5 {
                 let id = replacement_id(&replaced);

@@ -18,6 +18,7 @@ pub(super) struct Mishaps {
     pub delay: Duration,
     /// Connections up to this number carry nothing, and stay open.
     pub silent_flows: u64,
+    pub accepts_any_instance: bool,
 }
 
 impl Mishaps {
@@ -63,5 +64,10 @@ impl PoolLab {
     /// work.
     pub fn silence_connections(&self) {
         self.inside().mishaps.silent_flows = self.shared.0.opened.load(Ordering::Relaxed);
+    }
+
+    /// Skips the check of `+sip.instance`, for upgrades from gateways that do not derive it from the epid.
+    pub fn accept_any_instance(&self) {
+        self.inside().mishaps.accepts_any_instance = true;
     }
 }

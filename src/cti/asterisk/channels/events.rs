@@ -52,7 +52,6 @@ impl Channels {
             "ParkedCall" | "ParkedCallSwap" => |channels, _, block, now| channels.set_parking_space(block, now),
             "OriginateResponse" => Self::originated,
             "SoftHangupRequest" => |channels, id, _, _| channels.note_ending(id),
-            "MusicOnHoldStart" => |channels, _, block, _| channels.note_if_parked(block),
             _ => return None,
         };
         let ids = [id, block.get("DestUniqueid"), block.get("TransfereeUniqueid")];
@@ -334,7 +333,6 @@ impl Channels {
 
     fn entered(&mut self, id: &str, block: &Block, now: Moment) {
         self.describe(id, block, now);
-        self.unpark(id, now);
         self.set_bridge(id, Some((block.get("BridgeUniqueid"), BridgeKind::from_block(block))));
         let Some(channel) = self.all.get_mut(id) else { return };
         channel.moved_at = Some(now);

@@ -65,7 +65,6 @@ impl Channels {
                 name => Some((name, list.bridges.get(name).copied().unwrap_or_default())),
             };
             self.set_bridge(id, bridge);
-            self.note_if_parked(block);
             if let Some(channel) = self.all.get_mut(id) {
                 list.read(channel, block, now);
             }

@@ -75,7 +75,7 @@ impl Channels {
     fn connected_with<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Channel> {
         let bridged = self.bridged_with(channel).filter(|other| !matches!(other.purpose(), Some(Purpose::Holds(_))));
         let answered = self.called_by(channel).filter(|called| called.dial_is(DialState::Answered));
-        bridged.chain(answered).chain(self.caller_of(channel)).chain(self.held_with(channel))
+        bridged.chain(answered).chain(self.caller_of(channel))
     }
 
     /// The channel that the other party is bridged with. In an answered call from the client, that may be the Local

@@ -2,7 +2,6 @@
 
 mod events;
 mod first_list;
-mod former_hold;
 mod graph;
 pub mod presentation;
 
@@ -46,8 +45,6 @@ pub struct Channels {
     dials: HashMap<ChannelId, Vec<ChannelId>>,
     /// By device, oldest first.
     of_device: HashMap<Arc<str>, Vec<ChannelId>>,
-    /// See [`former_hold`].
-    parked: BTreeSet<ChannelId>,
     pub parking_lots: super::parking_lots::ParkingLots,
     /// Set while the first list of channels is read.
     list: Option<FirstList>,
@@ -115,10 +112,7 @@ impl Channels {
 
     /// Whether its party has put the call on hold, at the phone or in the client.
     pub fn is_holding(&self, channel: &Channel) -> bool {
-        channel.is_held
-            || channel.is_hold_channel()
-            || self.hold_of(channel).is_some()
-            || self.parked_by(channel).is_some()
+        channel.is_held || channel.is_hold_channel() || self.hold_of(channel).is_some()
     }
 
     /// Whether the device has a call on hold.
@@ -153,7 +147,6 @@ impl Channels {
         for called in self.dials.get(id).cloned().unwrap_or_default() {
             self.set_caller(&called, None);
         }
-        self.parked.remove(id);
         let channel = self.all.remove(id)?;
         self.locals.remove(&channel.name);
         if let Some(device) = channel.device() {

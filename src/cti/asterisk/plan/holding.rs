@@ -79,15 +79,6 @@ impl Planner<'_> {
 
     /// Ends the hold that Asterisk makes for this channel, if there is one.
     pub(super) fn release(&self, device_channel: &Channel) -> Vec<Step> {
-        if let Some(parked) = self.channels.parked_by(device_channel) {
-            let parted = [device_channel, parked].map(|channel| set_on(&channel.id, "LYNCPIN_HELD", ""));
-            let together = Goal::Together(device_channel.id.clone(), parked.id.clone());
-            return vec![
-                Step::Try(parted.into()),
-                Step::Send(vec![bridge(parked, device_channel)]),
-                Step::Until(together),
-            ];
-        }
         let Some(hold) = self.channels.hold_of(device_channel) else { return Vec::new() };
         vec![
             Step::Try(vec![hang_up(&hold.id, NORMAL_CLEARING), mute(&device_channel.id, false)]),

@@ -212,21 +212,6 @@ fn only_the_node_that_serves_a_phone_unmutes_it_after_a_hold() {
 }
 
 #[test]
-fn a_call_that_the_previous_release_holds_is_resumed() {
-    let mut site = answered_call();
-    ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));
-    site.receive(&["5101", "5102"].map(|device| event("BridgeLeave", device, "6", "BridgeUniqueid: b1\n")).concat());
-    site.receive("Event: MusicOnHoldStart\nUniqueid: 5102.1\nContext: lyncpin\nExten: hold\n\n");
-    site.ask(1, &Service::RetrieveCall { call: ConnectionId::new("5101.1", "5101") });
-    assert_eq!(site.take_commands(), ["Setvar", "Setvar", "Bridge"]);
-    enter_bridge(&mut site, "5102");
-    assert_eq!(
-        site.receive(&event("BridgeEnter", "5101", "6", "BridgeUniqueid: b1\n")),
-        [answer(1, Outcome::RetrieveCall)]
-    );
-}
-
-#[test]
 fn other_channel_drivers_and_voicemail_contexts_do_not_count_for_a_phone() {
     let mut site = Site::new(NOW);
     site.ask(1, &monitor("5101"));

@@ -1,5 +1,4 @@
-//! Events recorded from an Asterisk 22 with four phones and an outside line, in `tests/samples/asterisk/`. The commands
-//! came from a node of the previous release. So this is also what a node reports during an upgrade.
+//! Events recorded from an Asterisk 22 with four phones and an outside line, in `tests/samples/asterisk/`.
 //!
 //! ```text
 //! <<< 276      events from Asterisk, 276 ms after the beginning (lines end with CR LF on the wire)
