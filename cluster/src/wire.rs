@@ -114,7 +114,7 @@ pub struct StopNotice {
     pub incarnation: Option<Incarnation>,
 }
 
-/// Identifies the sender, and the voter that it wants to reach.
+/// Identifies the sender, and the voter that it wants to reach. The defaults let an outdated voter receive its refusal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
     pub protocol: u16,

@@ -66,7 +66,7 @@ impl PoolLab {
         self.inside().mishaps.silent_flows = self.shared.0.opened.load(Ordering::Relaxed);
     }
 
-    /// Skips the check of `+sip.instance`, for upgrades from gateways that do not derive it from the epid.
+    /// Skips the check of `+sip.instance`.
     pub fn accept_any_instance(&self) {
         self.inside().mishaps.accepts_any_instance = true;
     }

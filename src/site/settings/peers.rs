@@ -38,7 +38,6 @@ pub struct Report {
     /// The addresses that have a SIP connection to it.
     pub front_ends: Vec<IpAddr>,
     /// The addresses from which people use its phone page.
-    #[serde(default)]
     pub page_visitors: Vec<IpAddr>,
     pub links_up: Vec<String>,
 }

@@ -45,8 +45,6 @@ impl Site {
         }
         let (phones, pool) =
             (PbxLab::start(options).await.unwrap(), PoolLab::start(PoolOptions::default()).await.unwrap());
-        // The last release can then be tried in place of this one.
-        pool.accept_any_instance();
         let link = match system {
             System::Centre(_) => format!(
                 "address = \"icws://lyncpin@{centre}\"\npassword_file = \"password\"\naccounts_file = \"accounts.csv\""

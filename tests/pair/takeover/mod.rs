@@ -12,6 +12,7 @@ mod late_commit;
 mod lost_commit;
 mod lost_server;
 mod lync_access;
+mod outdated;
 mod prepare_stop;
 mod presence;
 mod questions;
