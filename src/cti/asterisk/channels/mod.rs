@@ -5,7 +5,7 @@ mod first_list;
 mod graph;
 pub mod presentation;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 pub use self::events::Change;

@@ -10,7 +10,7 @@ use lyncpin_proto::csta::{ConnectionId, DeviceRef, Failure, LocalState};
 use super::answering::{notify, second_call};
 use super::calls::end;
 use super::{Goal, Planned, Planner, Step, Steps, fallback, is_plain, setting};
-use crate::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, mute, read_on, set_on};
+use crate::asterisk::actions::{NORMAL_CLEARING, hang_up, mute, read_on};
 use crate::asterisk::block::Action;
 use crate::asterisk::channel::{Channel, ChannelId, Stage};
 use crate::asterisk::channels::{BridgeKind, End};
