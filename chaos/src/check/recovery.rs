@@ -17,7 +17,6 @@ pub(crate) const EXAMPLE_BALANCER: &str = "HAProxy, as in the example";
 pub(crate) const PAIR_ADDRESS: &str = "none, the pair has its own address";
 /// The example leaves a frozen node after `inter`, two times `timeout check`, and `fastinter` between them.
 const EXAMPLE_CHECKS_MS: u64 = 500 + 2 * 500 + 100;
-const VOTERS: usize = 3;
 
 /// The effect of one fault on the users that send requests without pauses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_cluster::runtime;
 use lyncpin_cluster::timers::Timers;
-use lyncpin_cluster::{FencedStore, runtime};
 use lyncpin_node::client::Spread;
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::machine::directory::{Appearance, Directory};

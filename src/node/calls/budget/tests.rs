@@ -81,7 +81,11 @@ async fn the_longest_lists_lose_their_oldest_calls() {
     assert_eq!([listed(&feed, 1), listed(&feed, 2)], [8, 120]);
     assert!((200..400).contains(&listed(&feed, 3)));
 
-    feed.shorten(&plan_for(&feed, full / 12).unwrap()).await.unwrap();
+    // A compressed journal shrinks less than its list does, so a deep cut takes the next checks, too.
+    for _ in 0..3 {
+        let Some(plan) = plan_for(&feed, full / 12) else { break };
+        feed.shorten(&plan).await.unwrap();
+    }
     assert!(used_bytes(&feed) <= full / 12);
     assert_eq!(listed(&feed, 1), 8);
     let short = listed(&feed, 3);
