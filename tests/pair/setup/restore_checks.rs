@@ -17,7 +17,7 @@ async fn back_up(site: &Machine, name: &str) -> String {
     path
 }
 
-/// A copy without the list of the nodes, as versions before 0.7.0 have written it.
+/// A copy without the list of the nodes, which an old backup lacks.
 fn without_nodes(path: &str) -> String {
     let snapshot = backup::read(&fs::read(path).unwrap()).unwrap();
     let level = snapshot.feature_level();

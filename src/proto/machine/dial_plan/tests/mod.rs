@@ -476,7 +476,7 @@ fn keys_carrier_codes_and_italian_zeros_do_not_hide_a_written_number() {
             assert_eq!(office.offered(text, source), offered, "{source:?}: {text}");
         }
     }
-    assert_eq!(munich.offered("030 555012#", Source::Program), "030555012#", "as in version 0.6");
+    assert_eq!(munich.offered("030 555012#", Source::Program), "030555012#");
     for text in ["0039 (0)346 1234567", "0 0039 (0)346 1234567", "tel:0039%20(0)346%201234567"] {
         for source in [Source::Person, Source::Link] {
             assert!(munich.offered(text, source).ends_with(" 000393461234567?"), "{source:?}: {text}");
