@@ -1,3 +1,5 @@
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
 use lyncpin_proto::config::{CallRecords, examine};
 use lyncpin_proto::machine::call_journal::OpenCall;
 use tokio::time::Instant;
@@ -25,6 +27,11 @@ fn journal_key(phone: u64) -> Arc<str> {
     format!("{JOURNALS}{phone:016x}").into()
 }
 
+/// Compression does not shorten it, so that a journal's size follows the number of its calls.
+fn random_name(call: u64) -> String {
+    (0..12).map(|part| format!("{:016x}", BuildHasherDefault::<DefaultHasher>::new().hash_one((call, part)))).collect()
+}
+
 /// Ends further calls at a phone that also has a running one. Their times of beginning count from 0.
 async fn add_calls(feed: &CallFeed, phone: u64, count: usize) {
     for some in vec![(); count].chunks(17) {
@@ -35,6 +42,7 @@ async fn add_calls(feed: &CallFeed, phone: u64, count: usize) {
                 journal.recent.push(PhoneCall {
                     id: journal.ended.to_string(),
                     users: vec![USER.to_owned()],
+                    name: random_name(journal.ended),
                     started_ms: journal.ended,
                     ended_ms: Some(feed.clock.now().0),
                     ..PhoneCall::default()
@@ -81,11 +89,7 @@ async fn the_longest_lists_lose_their_oldest_calls() {
     assert_eq!([listed(&feed, 1), listed(&feed, 2)], [8, 120]);
     assert!((200..400).contains(&listed(&feed, 3)));
 
-    // A compressed journal shrinks less than its list does, so a deep cut takes the next checks, too.
-    for _ in 0..3 {
-        let Some(plan) = plan_for(&feed, full / 12) else { break };
-        feed.shorten(&plan).await.unwrap();
-    }
+    feed.shorten(&plan_for(&feed, full / 12).unwrap()).await.unwrap();
     assert!(used_bytes(&feed) <= full / 12);
     assert_eq!(listed(&feed, 1), 8);
     let short = listed(&feed, 3);
