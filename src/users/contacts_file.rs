@@ -4,6 +4,7 @@
 //! also replaces them.
 
 use lyncpin_node::store::site::Edit;
+use lyncpin_proto::config::Encoding;
 use lyncpin_proto::machine::phone_book::Contact;
 
 use super::files::Loss;
@@ -20,6 +21,8 @@ pub struct OwnContacts {
     is_changed: bool,
     /// The digest of the file's text. `None`: not known.
     text_digest: Option<u64>,
+    /// An unchanged file has another text if its stated encoding is new.
+    has_stated_encoding: bool,
     /// It was read after the last comparison with the stored people. So nodes with different dial plans do not take turns.
     is_fresh: bool,
 }
@@ -31,11 +34,11 @@ impl OwnContacts {
         // Err: never, because texts always become JSON.
         let digest = stable_hash(&serde_json::to_string(&people).unwrap_or_default());
         let is_changed = previous.is_some_and(|previous| previous.is_changed || previous.digest != digest);
-        Self { people, digest, modified_ms, is_changed, text_digest: None, is_fresh: true }
+        Self { people, digest, modified_ms, is_changed, text_digest: None, has_stated_encoding: false, is_fresh: true }
     }
 
-    pub(crate) fn of_text(self, digest: u64) -> Self {
-        Self { text_digest: Some(digest), ..self }
+    pub(crate) fn of_text(self, digest: u64, stated: Option<Encoding>) -> Self {
+        Self { text_digest: Some(digest), has_stated_encoding: stated.is_some(), ..self }
     }
 
     pub fn len(&self) -> usize {
@@ -61,7 +64,7 @@ impl OwnContacts {
     /// Whether the stored people come from this file. An old head names only the node that had it.
     fn is_source_of(&self, head: &Head, node: &str) -> bool {
         let is_same = |own: u64| head.files.values().next().map_or(head.node == node, |stored| *stored == own);
-        self.text_digest.is_some_and(is_same)
+        self.text_digest.is_some_and(is_same) || (self.has_stated_encoding && head.node == node)
     }
 }
 

@@ -69,7 +69,8 @@ impl Contacts {
                 let people = loaded.people.len();
                 let warnings = loaded.warnings.len();
                 info!(people, unusable = warnings, "contacts file read; check-config lists unusable numbers");
-                Some(OwnContacts::new(loaded.people, modified_ms, local_file.used.as_ref()).of_text(text_digest))
+                let read = OwnContacts::new(loaded.people, modified_ms, local_file.used.as_ref());
+                Some(read.of_text(text_digest, self.list.config.users.contacts_encoding))
             }
             (Some(Err(problems)), _) => return Err(self.reject(problems)),
         };

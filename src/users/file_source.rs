@@ -105,11 +105,14 @@ impl UserList {
     }
 
     /// Whether this node's file was in use, and now gives the same entries with other details. After an upgrade, an
-    /// unchanged file does so if the new version reads more of its columns.
+    /// unchanged file does so if the new version reads more of its columns. With a stated encoding, the entries may differ too.
     fn is_read_again(&self, file: &LocalFile, head: &Head) -> bool {
         let was_in_use = head.files.get(self.node()) == Some(&head.digest);
         if !was_in_use || head.digest == file.digest || head.former.contains(&file.digest) {
             return false;
+        }
+        if self.config.users.file_encoding.is_some() {
+            return true;
         }
         let stored_entries = self
             .records()

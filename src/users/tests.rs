@@ -375,6 +375,19 @@ fn contacts(names: &[&str], modified_ms: u64, previous: Option<&OwnContacts>) ->
 }
 
 #[tokio::test]
+async fn an_unchanged_users_file_is_published_again_in_a_stated_encoding() {
+    let store = MemoryStore::new();
+    publish(&node(&store, "node1", &["anna 5101"], 100).await).await;
+    let other = node(&store, "node2", &["anna 5101"], 100).await;
+    let mut config = Config::default();
+    config.users.file_encoding = "windows-1252".parse().ok();
+    let records = Records::join(Arc::new(store.clone()), "node1").await.unwrap();
+    let (file, read) = (user_list(&["anna 5101", "jörg 5102"]), FileRead::AtStart { modified_ms: Some(100) });
+    publish(&UserList::open(records, &config, "node1".to_owned(), true, file, read).await).await;
+    assert_eq!(served(&other).await, ["anna 5101", "jörg 5102"]);
+}
+
+#[tokio::test]
 async fn the_contacts_file_that_was_changed_last_is_used_by_both_nodes() {
     let store = MemoryStore::new();
     let a = node(&store, "node1", &[], 1).await;
@@ -399,7 +412,7 @@ async fn the_contacts_follow_a_new_dial_plan_although_their_file_is_the_same() {
     let a = node(&store, "node1", &[], 1).await;
     let b = node(&store, "node2", &[], 1).await;
     // Each name stands for what a dial plan makes of the file.
-    let at_start = |name: &str, text_digest: u64| contacts(&[name], 100, None).of_text(text_digest);
+    let at_start = |name: &str, text_digest: u64| contacts(&[name], 100, None).of_text(text_digest, None);
     assert!(a.publish_contacts(&mut contacts(&["Former version"], 100, None)).await.unwrap());
     assert!(!b.publish_contacts(&mut at_start("Other file", 2)).await.unwrap());
     let mut munich = at_start("Munich", 1);

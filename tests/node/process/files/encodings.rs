@@ -43,12 +43,13 @@ fn contacts_are_imported_only_with_their_encoding() {
 
 #[test]
 fn files_in_a_code_page_keep_their_last_good_lists_until_it_is_stated() {
-    let settings = "[users]\nfile = \"users.csv\"\ncontacts_file = \"contacts.csv\"\n";
-    let (users, contacts) = (USERS.replace("Łukasz Wąsik", "£ukasz W¹sik"), CONTACTS.replace("Łucja Żak", "£ucja"));
-    let mut node = start(settings, &[("users.csv", users.as_bytes()), ("contacts.csv", contacts.as_bytes())]);
+    let keys = |label: &str| format!("file_encoding = \"{label}\"\ncontacts_encoding = \"{label}\"\n");
+    let settings = format!("[users]\nfile = \"users.csv\"\ncontacts_file = \"contacts.csv\"\n{}", keys("windows-1252"));
+    let mut node = start(&settings, &[("users.csv", &in_1250(USERS)), ("contacts.csv", &in_1250(CONTACTS))]);
     assert_reply(node.ctl(&["reload"]), true, &["2 users, 1 contact and"]);
-    fs::write(node.path("users.csv"), in_1250(USERS)).unwrap();
-    fs::write(node.path("contacts.csv"), in_1250(CONTACTS)).unwrap();
+    // The files keep their content and their time.
+    let config = fs::read_to_string(node.path("node.toml")).unwrap();
+    fs::write(node.path("node.toml"), config.replace(&keys("windows-1252"), "")).unwrap();
     node.restart();
     until_it_serves(&node);
     let named = ["line 3 is not valid UTF-8", "file_encoding = ", "line 2 is not valid UTF-8", "contacts_encoding = "];
@@ -57,9 +58,7 @@ fn files_in_a_code_page_keep_their_last_good_lists_until_it_is_stated() {
     assert_eq!(listed(&node, "", &["name"]), ["Eve", "£ukasz W¹sik"]);
     assert!(node.get("/api/v1/directory?search=ucja").contains("£ucja"));
 
-    let stated = "[users]\nfile_encoding = \"windows-1250\"\ncontacts_encoding = \"windows-1250\"\n";
-    let config = fs::read_to_string(node.path("node.toml")).unwrap();
-    fs::write(node.path("node.toml"), config.replace("[users]\n", stated)).unwrap();
+    fs::write(node.path("node.toml"), config.replace("windows-1252", "windows-1250")).unwrap();
     node.restart();
     until_it_serves(&node);
     node.until("the contact is corrected", || node.get("/api/v1/directory?search=5550100").contains("Łucja Żak"));
