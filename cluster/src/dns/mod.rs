@@ -1,8 +1,7 @@
 //! Name lookups for all outgoing connections. One working name server is enough, and none is needed for a name that
 //! was found before.
 //!
-//! The system's resolver is asked first, so the hosts file, `nsswitch.conf` and the order of addresses apply as for any
-//! other program. But it waits 5 s for a silent name server. So if it is slow or fails, the servers are asked directly.
+//! The hosts file and `resolv.conf` apply. The system's resolver is not used, because it waits 5 s for a silent server.
 //!
 //! A lookup runs on a thread of its own and is shared by all callers. A caller that gives up does not cancel it, and the
 //! next caller gets its answer.
@@ -19,7 +18,7 @@ use hickory_resolver::net::NetError;
 use parking_lot::Mutex;
 use tokio::net::lookup_host;
 use tokio::runtime::{Builder, Runtime};
-use tokio::sync::{oneshot, watch};
+use tokio::sync::watch;
 use tokio::time::timeout;
 
 pub use self::servers::{SrvRecord, lookup_srv};
@@ -32,8 +31,6 @@ const FIRST_TIMEOUT: Duration = Duration::from_secs(4);
 const STALE_AFTER: Duration = Duration::from_secs(1);
 /// How long the answer of a finished lookup is given to further callers.
 const REUSE: Duration = Duration::from_secs(1);
-/// Each resolver has this much time before the next one is asked, too.
-const HEAD_START: Duration = Duration::from_millis(200);
 /// While a name has only its last good addresses, [`stale_names`] repeats its lookup this often.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 /// Beyond this number, the name that was not looked up for the longest time is dropped.
@@ -169,41 +166,16 @@ impl Lookup {
 
 fn start(host: String) -> watch::Receiver<Option<Answer>> {
     let (sender, answer) = watch::channel(None);
-    let not_started = |error: io::Error| Some(Err(DnsError::NotStarted(Arc::new(error))));
+    let not_started = |error: io::Error| DnsError::NotStarted(Arc::new(error));
     let thread = std::thread::Builder::new().name("dns".to_owned()).spawn(move || {
-        match runtime() {
-            Ok(runtime) => runtime.block_on(resolve(&host, &sender)),
-            Err(error) => drop(sender.send_replace(not_started(error))),
-        }
+        let found =
+            runtime().map_err(not_started).and_then(|runtime| runtime.block_on(servers::lookup_addresses(&host)));
+        sender.send_replace(Some(found));
         std::thread::sleep(REUSE);
     });
     match thread {
         Ok(_) => answer,
-        Err(error) => watch::channel(not_started(error)).1,
-    }
-}
-
-/// Publishes addresses as soon as a resolver has found them, and an error when all have failed.
-async fn resolve(host: &str, answer: &watch::Sender<Option<Answer>>) {
-    let (system_is_done, system_done) = oneshot::channel::<()>();
-    let system = async {
-        let found: Vec<SocketAddr> = lookup_host((host, 0)).await.into_iter().flatten().collect();
-        if !found.is_empty() {
-            answer.send_replace(Some(Ok(found)));
-        }
-        drop(system_is_done);
-    };
-    let direct = async {
-        // Err: the system's resolver is slow.
-        let _ = timeout(HEAD_START, system_done).await;
-        if answer.borrow().is_none() {
-            let found = servers::lookup_addresses(host).await?;
-            answer.send_modify(|answer| _ = answer.get_or_insert(Ok(found)));
-        }
-        Ok(())
-    };
-    if let ((), Err(error)) = tokio::join!(system, direct) {
-        answer.send_modify(|answer| _ = answer.get_or_insert(Err(error)));
+        Err(error) => watch::channel(Some(Err(not_started(error)))).1,
     }
 }
 

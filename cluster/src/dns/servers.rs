@@ -1,23 +1,25 @@
-//! Asks the name servers directly, in their order, without waiting for a silent one.
+//! Asks the name servers in their order, without waiting for a silent one.
+//!
+//! Each server gets a resolver of its own. The library's pool of servers takes the fastest answer instead of the first
+//! server's, gives up at one server's refusal, and cannot show whether all servers deny a name.
 
-use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use hickory_resolver::Resolver;
-use hickory_resolver::config::{LookupIpStrategy, NameServerConfig, ResolverConfig};
+use hickory_resolver::TokioResolver;
+use hickory_resolver::config::{LookupIpStrategy, NameServerConfig, ResolverConfig, ResolverOpts};
 use hickory_resolver::net::NetError;
-use hickory_resolver::net::runtime::{RuntimeProvider, TokioRuntimeProvider};
+use hickory_resolver::net::runtime::TokioRuntimeProvider;
 use hickory_resolver::proto::rr::RData;
-use hickory_resolver::system_conf::parse_resolv_conf;
-use tokio::net::UdpSocket;
+use hickory_resolver::system_conf::read_system_conf;
 use tokio::time::{sleep, timeout};
 
-use super::{Answer, DnsError, HEAD_START};
+use super::{Answer, DnsError};
 
 const PORT: u16 = 53;
+/// Each server has this much time before the next one is asked, too.
+const HEAD_START: Duration = Duration::from_millis(200);
 /// Time for each server, with all search domains.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The most name servers that are used from the system's list, as in resolv.conf(5).
@@ -60,19 +62,27 @@ pub(super) async fn lookup_addresses(host: &str) -> Answer {
 
 /// The first positive answer. Earlier servers have a head start, because a later one may be a public one that has
 /// other records.
-async fn first_answer<T, F>(given: &[SocketAddr], ask: impl Fn(Resolver<OneServer>) -> F) -> Result<T, DnsError>
+async fn first_answer<T, F>(given: &[SocketAddr], ask: impl Fn(TokioResolver) -> F) -> Result<T, DnsError>
 where
     F: Future<Output = Result<T, NetError>>,
 {
-    // Err: resolv.conf(5) has defaults for a missing file.
-    let resolv_conf = String::from_utf8_lossy(&std::fs::read("/etc/resolv.conf").unwrap_or_default()).into_owned();
-    let servers = if given.is_empty() { system_servers(&resolv_conf) } else { given.to_vec() };
-    let (ask, resolv_conf) = (&ask, resolv_conf.as_str());
+    // Err: the file is missing or names no server.
+    let (system, options) = read_system_conf().unwrap_or_else(|_| {
+        (
+            ResolverConfig::from_parts(None, vec![], vec![NameServerConfig::udp_and_tcp(Ipv4Addr::LOCALHOST.into())]),
+            ResolverOpts::default(),
+        )
+    });
+    let of_system =
+        system.name_servers().iter().take(SYSTEM_SERVERS_MAX).map(|server| SocketAddr::new(server.ip, PORT));
+    let servers = if given.is_empty() { of_system.collect() } else { given.to_vec() };
+    let (ask, system, options) = (&ask, &system, &options);
     let mut questions = FuturesUnordered::new();
     for (place, server) in (0..).zip(servers) {
         questions.push(async move {
             sleep(HEAD_START * place).await;
-            let answer = timeout(RESPONSE_TIMEOUT, async { ask(resolver(server, resolv_conf)?).await }).await;
+            let answer =
+                timeout(RESPONSE_TIMEOUT, async { ask(resolver(server, system, options.clone())?).await }).await;
             (server, answer.unwrap_or(Err(NetError::Timeout)))
         });
     }
@@ -93,9 +103,8 @@ where
 }
 
 /// A resolver without a cache that asks only this server, with the system's search domains.
-fn resolver(server: SocketAddr, resolv_conf: &str) -> Result<Resolver<OneServer>, NetError> {
-    let (system, mut options) = parse_resolv_conf(resolv_conf).unwrap_or_default();
-    let (domain, search, _) = system.into_parts();
+fn resolver(server: SocketAddr, system: &ResolverConfig, mut options: ResolverOpts) -> Result<TokioResolver, NetError> {
+    let (domain, search, _) = system.clone().into_parts();
     // The domain of the host's name is searched only if the file names none.
     let domain = if search.is_empty() { domain } else { None };
     let mut name_server = NameServerConfig::udp_and_tcp(server.ip());
@@ -107,71 +116,14 @@ fn resolver(server: SocketAddr, resolv_conf: &str) -> Result<Resolver<OneServer>
     // Some firewalls drop questions for IPv6 addresses.
     options.ip_strategy = LookupIpStrategy::Ipv4thenIpv6;
     let config = ResolverConfig::from_parts(domain, search, vec![name_server]);
-    let sockets = OneServer { server, runtime: TokioRuntimeProvider::default() };
-    Resolver::builder_with_config(config, sockets).with_options(options).build()
-}
-
-/// The library drops the interface of `fe80::53%eth0` when it reads this file.
-fn system_servers(resolv_conf: &str) -> Vec<SocketAddr> {
-    let named = resolv_conf.lines().filter_map(|line| line.strip_prefix("nameserver")?.split_whitespace().next());
-    let numeric = named.filter(|text| text.split('%').next().is_some_and(|address| address.parse::<IpAddr>().is_ok()));
-    let addresses = numeric.filter_map(|text| (text, PORT).to_socket_addrs().ok()?.next());
-    let mut servers: Vec<SocketAddr> = addresses.take(SYSTEM_SERVERS_MAX).collect();
-    if servers.is_empty() {
-        servers.push((Ipv4Addr::LOCALHOST, PORT).into());
-    }
-    servers
-}
-
-/// Sockets that are connected to one server. So a link-local address keeps its interface, and a closed port is noticed
-/// at once.
-#[derive(Clone)]
-struct OneServer {
-    server: SocketAddr,
-    runtime: TokioRuntimeProvider,
-}
-
-impl RuntimeProvider for OneServer {
-    type Handle = <TokioRuntimeProvider as RuntimeProvider>::Handle;
-    type Timer = <TokioRuntimeProvider as RuntimeProvider>::Timer;
-    type Udp = UdpSocket;
-    type Tcp = <TokioRuntimeProvider as RuntimeProvider>::Tcp;
-
-    fn create_handle(&self) -> Self::Handle {
-        self.runtime.create_handle()
-    }
-
-    fn connect_tcp(
-        &self,
-        _: SocketAddr,
-        local: Option<SocketAddr>,
-        timeout: Option<Duration>,
-    ) -> BoxFuture<'static, io::Result<Self::Tcp>> {
-        self.runtime.connect_tcp(self.server, local, timeout)
-    }
-
-    fn bind_udp(&self, local: SocketAddr, _: SocketAddr) -> BoxFuture<'static, io::Result<UdpSocket>> {
-        let server = self.server;
-        Box::pin(async move {
-            let socket = UdpSocket::bind(local).await?;
-            socket.connect(server).await?;
-            Ok(socket)
-        })
-    }
+    TokioResolver::builder_with_config(config, TokioRuntimeProvider::default()).with_options(options).build()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use tokio::net::UdpSocket;
 
-    #[test]
-    fn the_systems_servers_are_those_of_resolv_conf() {
-        let text = "# nameserver 192.0.2.9\nsearch contoso.com\nnameserver 192.0.2.1 # dc1\nnameserver dc2\n\
-                    nameserver\t2001:db8::1\nnameserver fe80::53%lo\nnameserver 192.0.2.4\n";
-        let expected = ["192.0.2.1:53", "[2001:db8::1]:53", "[fe80::53%1]:53"].map(|text| text.parse().unwrap());
-        assert_eq!(system_servers(text), expected);
-        assert_eq!(system_servers(""), ["127.0.0.1:53".parse().unwrap()]);
-    }
+    use super::*;
 
     /// Answers each question with one SRV record whose target is this letter, or else with NXDOMAIN.
     async fn name_server(target: Option<u8>) -> SocketAddr {
