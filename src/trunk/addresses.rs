@@ -12,7 +12,7 @@ use lyncpin_proto::machine::effect::NextHop;
 pub(super) fn whose<'a>(peers: &'a [TrunkPeer], from: &Peer) -> Option<&'a TrunkPeer> {
     let rank = |peer: &TrunkPeer| {
         let networks = peer.sources().into_iter().filter(|network| network.contains(from.address.ip()));
-        let prefix_bits = networks.map(|network| network.prefix_bits).max()?;
+        let prefix_bits = networks.map(|network| network.prefix_bits()).max()?;
         let is_named = from.names.iter().any(|name| name.eq_ignore_ascii_case(&peer.address.host));
         (from.secure || !peer.address.secure).then_some((is_named, prefix_bits))
     };

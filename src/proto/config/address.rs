@@ -5,6 +5,8 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use ipnet::IpNet;
+
 use super::phone_system::{Facts, PhoneSystem};
 
 /// The text does not have the form that its key requires. The report names that form.
@@ -187,32 +189,35 @@ impl fmt::Display for HepAddress {
 /// An address or CIDR network. An IPv4 network also holds its IPv4-mapped IPv6 addresses, which is how a dual-stack
 /// socket shows IPv4 peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Network {
-    pub address: IpAddr,
-    pub prefix_bits: u8,
-}
+pub struct Network(IpNet);
 
 impl Network {
     pub fn contains(&self, address: IpAddr) -> bool {
-        let (ours, theirs) = (bits(self.address), bits(address.to_canonical()));
-        ours.1 == theirs.1 && mask(ours.0, ours.1, self.prefix_bits) == mask(theirs.0, theirs.1, self.prefix_bits)
+        self.0.contains(&address.to_canonical())
+    }
+
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.0.contains(&other.0) || other.0.contains(&self.0)
+    }
+
+    pub fn prefix_bits(&self) -> u8 {
+        self.0.prefix_len()
     }
 
     pub fn is_everything(&self) -> bool {
-        self.prefix_bits == 0
+        self.prefix_bits() == 0
     }
 }
 
 impl From<IpAddr> for Network {
     fn from(address: IpAddr) -> Self {
-        let address = address.to_canonical();
-        Self { address, prefix_bits: bits(address).1 }
+        Self(address.to_canonical().into())
     }
 }
 
 impl Default for Network {
     fn default() -> Self {
-        Self { address: IpAddr::from([127, 0, 0, 1]), prefix_bits: 32 }
+        IpAddr::from([127, 0, 0, 1]).into()
     }
 }
 
@@ -221,38 +226,15 @@ impl FromStr for Network {
 
     /// Bits after the prefix must be zero: `10.0.0.5/8` is a mistake for `10.0.0.5` or for `10.0.0.0/8`.
     fn from_str(text: &str) -> Result<Self, Invalid> {
-        let (address, prefix) = text.split_once('/').map_or((text, None), |(address, prefix)| (address, Some(prefix)));
-        let address: IpAddr = address.parse().map_err(|_| Invalid)?;
-        let (value, width) = bits(address);
-        let prefix_bits = match prefix {
-            None => width,
-            Some(digits) if digits.bytes().all(|b| b.is_ascii_digit()) => digits.parse().map_err(|_| Invalid)?,
-            Some(_) => return Err(Invalid),
-        };
-        let is_network = prefix_bits <= width && mask(value, width, prefix_bits) == value;
-        if is_network { Ok(Self { address, prefix_bits }) } else { Err(Invalid) }
+        let network: IpNet = text.parse::<IpAddr>().map(IpNet::from).or_else(|_| text.parse()).map_err(|_| Invalid)?;
+        if network.trunc() == network { Ok(Self(network)) } else { Err(Invalid) }
     }
 }
 
 impl fmt::Display for Network {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match bits(self.address).1 == self.prefix_bits {
-            true => write!(f, "{}", self.address),
-            false => write!(f, "{}/{}", self.address, self.prefix_bits),
-        }
+        if self.0.prefix_len() == self.0.max_prefix_len() { self.0.addr().fmt(f) } else { self.0.fmt(f) }
     }
-}
-
-fn bits(address: IpAddr) -> (u128, u8) {
-    match address {
-        IpAddr::V4(v4) => (u128::from(v4.to_bits()), 32),
-        IpAddr::V6(v6) => (v6.to_bits(), 128),
-    }
-}
-
-fn mask(value: u128, width: u8, prefix_bits: u8) -> u128 {
-    let dropped = u32::from(width - prefix_bits.min(width));
-    value.checked_shr(dropped).and_then(|kept| kept.checked_shl(dropped)).unwrap_or(0)
 }
 
 /// A host name (RFC 1123 §2.1) or an IP address, as written in SIP URIs and certificates.

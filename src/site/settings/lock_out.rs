@@ -182,7 +182,7 @@ fn trusts(networks: &[Network], address: IpAddr) -> bool {
 
 /// Whether the two lists have an address in common.
 fn overlap(old: &[Network], new: &[Network]) -> bool {
-    old.iter().any(|network| trusts(new, network.address)) || new.iter().any(|network| trusts(old, network.address))
+    old.iter().any(|old| new.iter().any(|new| old.overlaps(new)))
 }
 
 fn no_listener_stays(old: &[ListenAddress], new: &[ListenAddress]) -> bool {
