@@ -237,7 +237,7 @@ fn request(
 ) -> Result<Request<Full<Bytes>>, HttpError> {
     let head = Request::builder().method(method).uri(target).header(HOST, host);
     let head = head.header(USER_AGENT, concat!("Lyncpin/", env!("CARGO_PKG_VERSION")));
-    let head = headers.iter().fold(head, |head, (name, value)| head.header(*name, *value));
+    let head = headers.iter().fold(head, |head, (name, value)| head.header(*name, value.as_bytes()));
     head.body(Full::from(body)).map_err(HttpError::Malformed)
 }
 

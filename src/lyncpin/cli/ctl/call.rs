@@ -194,15 +194,16 @@ impl Call {
         self.as_operator(self.agent.post(format!("{}{path}", self.base)))
     }
 
-    /// Adds the headers of a request that changes something: the operator's name, and the token.
+    /// Adds the headers of a request that changes something: the operator's name, and the token. They are passed as
+    /// bytes, because a header that is made from text must be ASCII.
     fn as_operator<B>(&self, request: RequestBuilder<B>) -> RequestBuilder<B> {
         let operator = std::env::var("USER").unwrap_or_else(|_| "lyncpin ctl".to_owned());
-        self.with_token(request.header(OPERATOR_HEADER, &operator))
+        self.with_token(request.header(OPERATOR_HEADER, operator.as_bytes()))
     }
 
     fn with_token<B>(&self, request: RequestBuilder<B>) -> RequestBuilder<B> {
         match &self.token {
-            Some(token) => request.header("authorization", format!("Bearer {token}")),
+            Some(token) => request.header("authorization", format!("Bearer {token}").as_bytes()),
             None => request,
         }
     }

@@ -91,7 +91,7 @@ mod tests {
 
     fn read(name: &'static str, value: &str) -> Result<PhoneOrder, HeaderError> {
         let mut headers = HeaderMap::new();
-        headers.insert(name, value.parse().unwrap());
+        headers.insert(name, value.as_bytes().try_into().unwrap());
         read_order(PhoneAction::Command(PhoneCommand::SeeMissed), &headers)
     }
 
