@@ -7,6 +7,7 @@ mod history;
 mod misread;
 mod model;
 mod older;
+mod stored;
 mod stories;
 mod unreadable;
 
@@ -85,6 +86,12 @@ impl People {
 
     /// An empty table stands for no file.
     async fn read_file(&self, table: &str) {
+        self.take_file(table).await;
+        self.review().await.unwrap();
+    }
+
+    /// Reads the users file without a review.
+    async fn take_file(&self, table: &str) {
         let file = tempfile::NamedTempFile::with_suffix(".csv").unwrap();
         std::fs::write(&file, table).unwrap();
         let mut config = Config::default();
@@ -99,7 +106,6 @@ impl People {
         };
         let users = files::load_after(&config, &Default::default(), &previous).unwrap().users;
         self.list.take_file(users, FileRead::WhileRunning).await;
-        self.review().await.unwrap();
     }
 
     /// The column `title` has the id of each account.
