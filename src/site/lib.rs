@@ -12,12 +12,15 @@
 //! | [`phone_page`] | the routes of the phone page, a client for each person, and tokens for programs |
 //! | [`backup`] | backup and restore |
 //!
+//! `migration` converts the records of older releases. [`people`] runs it, and [`backup`] passes old backups through it.
+//!
 //! This crate may use `lyncpin-users` and the crates below it.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
 pub mod accounts;
 pub mod backup;
+mod migration;
 pub mod node_status;
 pub mod page_certificate;
 pub mod pair_address;

@@ -1,8 +1,7 @@
 //! Keeps the rows of a change that is held back out of the list until their question is answered.
 //!
 //! The rows of an import exist only in their question. The users file and Active Directory are stored as they were read,
-//! so their question masks the new rows, and supplies the person's former ones. An older version ignores the questions,
-//! finds the sources complete, and asks by its own rule.
+//! so their question masks the new rows, and supplies the person's former ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,33 +12,17 @@ use lyncpin_node::store::{RecordBody, Records};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
-use serde::{Deserialize, Serialize};
 
 use crate::entered::BATCH;
-use crate::files::ImportedRow;
 use crate::identity::Question;
 use crate::{UserList, UserRefused};
 
 pub const QUESTIONS: &str = RecordType::Question.prefix();
-pub const HELD_ROWS: &str = RecordType::HeldRows.prefix();
 /// Questions in one commit. Each has the rows of several entries.
 const QUESTIONS_BATCH: usize = 16;
 
 impl RecordBody for Question {
     const KIND: u8 = RecordType::Question as u8;
-}
-
-/// Some rows of an import that version 0.7 has held back as a whole, or all of them. The first answer imports them.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct HeldRows {
-    pub rows: Vec<ImportedRow>,
-    /// The number of all rows. An import that was stored only in part must not replace the list.
-    pub count: usize,
-    pub replaces: bool,
-}
-
-impl RecordBody for HeldRows {
-    const KIND: u8 = RecordType::HeldRows as u8;
 }
 
 /// The effect of the open questions on the users file and Active Directory.
@@ -97,20 +80,4 @@ pub async fn remove_questions(list: &UserList, former: &[Question], next: &[Ques
 
 fn by_key(questions: &[Question]) -> BTreeMap<Arc<str>, &Question> {
     questions.iter().map(|question| (key(question), question)).collect()
-}
-
-/// All rows of the import that is held back.
-pub fn held_import(records: &Records) -> Option<HeldRows> {
-    let mut parts = records.load_all::<HeldRows>(HELD_ROWS).flatten();
-    let mut all = parts.next()?.value;
-    for part in parts {
-        all.rows.extend(part.value.rows);
-    }
-    (all.rows.len() == all.count).then_some(all)
-}
-
-/// Removes the import that version 0.7 has held back.
-pub async fn remove_held_import(list: &UserList) -> Result<(), UserRefused> {
-    let keys: Vec<Arc<str>> = list.records().store().scan(HELD_ROWS).into_iter().map(|record| record.key).collect();
-    list.edit_many(&keys, BATCH, |_, _: Option<&HeldRows>| Edit::Remove).await
 }

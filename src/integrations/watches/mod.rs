@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::record;
 use lyncpin_node::supervision::spec::ChildSpec;
 
 use self::scheduler::{WatchScheduler, watched_systems};
@@ -38,10 +37,9 @@ impl WatchedCalls {
             () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
             never = feed.enforce_budget() => match never {},
             () = feed.follow() => {}
-            never = feed.keep_seat() => match never {},
             never = feed.check_calls(&self.node.links) => match never {},
             never = feed.write_reports() => match never {},
-            never = feed.keep_up(record::has_call) => match never {},
+            never = feed.keep_up() => match never {},
         }
     }
 }

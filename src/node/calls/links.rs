@@ -1,7 +1,6 @@
 //! The links whose drivers see whole calls, and which calls each of them has.
 
 use std::collections::{BTreeMap, HashMap};
-use std::time::Duration;
 
 use lyncpin_proto::config::Config;
 use lyncpin_proto::id::Moment;
@@ -9,13 +8,7 @@ use lyncpin_proto::machine::call_journal::{OpenCall, Source};
 use parking_lot::Mutex;
 
 use super::CallFeed;
-use crate::runtime::polls;
-use crate::store::job::Roster;
-use crate::store::kinds::RecordType;
 
-/// Versions 0.5 and 0.6 let their links write the journals only while every node has a seat.
-const ROSTER: Roster<{ RecordType::CallFollowerSeat as u8 }> = Roster { prefix: RecordType::CallFollowerSeat.prefix() };
-const SEAT_INTERVAL: Duration = Duration::from_millis(250);
 /// If the end of a call is not in its journal by then, the upkeep has ended it there.
 const ENDED_MS: u64 = 60_000;
 
@@ -66,6 +59,13 @@ impl Links {
         }
         has_ended
     }
+
+    /// Forgets the calls that have ended long enough ago.
+    pub fn forget_ended(&self, now: Moment) {
+        for link in self.by_name.lock().values_mut() {
+            link.ended.retain(|_, at| now.ms_from(*at) < ENDED_MS);
+        }
+    }
 }
 
 impl CallFeed {
@@ -98,21 +98,6 @@ impl CallFeed {
         } else {
             calls.open.remove(id);
             calls.ended.insert(id.to_owned(), self.clock.now());
-        }
-    }
-
-    /// Keeps this node's seat, and forgets ended calls.
-    pub async fn keep_seat(&self) -> ! {
-        if self.links.systems.is_empty() {
-            std::future::pending::<!>().await;
-        }
-        loop {
-            ROSTER.stand(&self.records, true).await;
-            let now = self.clock.now();
-            for link in self.links.by_name.lock().values_mut() {
-                link.ended.retain(|_, at| now.ms_from(*at) < ENDED_MS);
-            }
-            polls::pause(SEAT_INTERVAL).await;
         }
     }
 }

@@ -1,11 +1,11 @@
-//! Ends calls that no session or link follows any more, and deletes old ones. One node does it, but each
+//! Ends calls that no link follows any more, and deletes old ones. One node does it, but each
 //! node looks at its own links.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_journal::Journal;
 use tokio::time::sleep;
 use tracing::debug;
@@ -13,35 +13,33 @@ use tracing::debug;
 use super::writer::{AT_ONCE, KeyedUpdate, Update};
 use super::{CallFeed, JOURNALS};
 use crate::runtime;
-use crate::store::{Records, job};
+use crate::store::job;
 
 const CHECK_EVERY: Duration = Duration::from_secs(4);
-/// Time for another session to find a call at the phone system.
+/// Time for another link to find a call at the phone system.
 const ABANDONED_AFTER_MS: u64 = 7_500;
 const TIDY_EVERY_MS: u64 = 3_600_000;
-
-/// Whether the record of a session has the call with this id.
-type HasCall = fn(&Records, &SessionId, &str) -> bool;
 
 /// The state that the clean-up of the journals keeps between its rounds.
 #[derive(Default)]
 struct Upkeep {
-    /// Since when no session has had a call, by its id.
+    /// Since when no link has had a call, by its id.
     unseen: BTreeMap<String, Moment>,
 }
 
 impl CallFeed {
-    pub async fn keep_up(self: &Arc<Self>, has_call: HasCall) -> ! {
+    pub async fn keep_up(self: &Arc<Self>) -> ! {
         let mut upkeep = Upkeep::default();
         let mut tidy_at = Moment::default();
         loop {
             sleep(CHECK_EVERY).await;
+            self.links.forget_ended(self.clock.now());
             let is_worker = job::is_worker(&self.records);
             let is_tidying = is_worker && self.clock.now() >= tidy_at;
 
             let feed = self.clone();
             let looking = runtime::run_blocking(move || {
-                let mut updates = upkeep.abandoned(&feed, is_worker.then_some(has_call));
+                let mut updates = upkeep.abandoned(&feed, is_worker);
                 if is_worker {
                     updates.extend(feed.outdated(feed.clock.now()).into_iter().map(|key| (key, Update::Tidy)));
                 }
@@ -80,20 +78,15 @@ impl CallFeed {
 }
 
 impl Upkeep {
-    /// `has_call`: `None` if another node looks at the sessions.
-    fn abandoned(&mut self, feed: &CallFeed, has_call: Option<HasCall>) -> Vec<KeyedUpdate> {
+    fn abandoned(&mut self, feed: &CallFeed, is_worker: bool) -> Vec<KeyedUpdate> {
         let now = feed.clock.now();
         let unseen = std::mem::take(&mut self.unseen);
         let mut updates = Vec::new();
         for (key, open) in feed.open_calls() {
-            let is_gone = match (&open.source, has_call) {
-                (Some(source), _) => feed.links.show_end_of(&open, source),
-                (None, _) if feed.monitored.has(&open.call.key) => false,
-                // Version 0.6 has written the entry, or has deleted its stored call.
-                (None, Some(has_call)) => {
-                    !open.seen_by.iter().any(|(session, call)| has_call(&feed.records, session, call))
-                }
-                (None, None) => false,
+            let is_gone = match &open.source {
+                Some(source) => feed.links.show_end_of(&open, source),
+                // Only its stored call could end this entry.
+                None => is_worker && !feed.monitored.has(&open.call.key),
             };
             if !is_gone {
                 continue;

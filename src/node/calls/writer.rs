@@ -115,12 +115,6 @@ impl CallFeed {
         self.push(journal, Update::Merge(call))
     }
 
-    /// The line with which version 0.5 has settled the missed call with this key. Empty: the site's lists are masked.
-    pub fn settled_by(&self, key: &str) -> Option<String> {
-        let mut journal = self.records.load::<Journal>(&journal_key(journal_of_call(key))).ok()??.value;
-        Some(journal.recent.pop()?.answered_by)
-    }
-
     fn push(&self, journal: u64, update: Update) -> bool {
         let mut updates = self.queue.updates.lock();
         let has_room = updates.len() < QUEUED_MAX;
@@ -241,7 +235,7 @@ impl CallFeed {
                 }
                 Update::Merge(call) => events.extend(journal.merge(call, now)),
                 Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
-                // Version 0.6 deletes a stored call without removing its key here.
+                // A key without its stored call would keep this journal permanently.
                 Update::Tidy => {
                     journal
                         .call_keys

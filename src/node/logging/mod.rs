@@ -32,7 +32,10 @@ const CRATES: [(&str, &str); 9] = [
     ("lab", "lab"),
     ("node", "actor calls client history logging store supervision trace transport"),
     ("presence", "presence"),
-    ("site", "accounts backup page_certificate pair_address people phone_check phone_page settings setup sign_on"),
+    (
+        "site",
+        "accounts backup migration page_certificate pair_address people phone_check phone_page settings setup sign_on",
+    ),
     ("trunk", "trunk"),
     ("users", "users"),
 ];

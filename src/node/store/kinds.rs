@@ -57,6 +57,7 @@ kinds! {
     MailLedger = 77 at "site/mail/reported",
     CallJournal = 80 at "site/calls/phones/",
     QueuedEvent = 81 at "site/calls/outbox/",
+    // Version 0.9.0 writes these seats, but reads none. The migration removes them.
     CallFollowerSeat = 82 at "site/calls/followers/",
     SiteTokens = 83 at "site/tokens/all",
     DialKeys = 84 at "site/dialled/",
@@ -71,6 +72,9 @@ kinds! {
     EarlierCalls = 95 at "site/calls/earlier/",
     TestedSetting = 96 at "site/acceptance/setting",
     MessageMailSeat = 100 at "site/mail/senders/",
+    // A restore at version 0.9.0 skips all of `site/calls/` silently, and reports other unknown records as unreadable.
+    MigrationMark = 101 at "site/calls/migration/done",
+    MigrationSeat = 102 at "site/calls/migration/worker/",
 }
 
 /// Further records of [`RecordType::ContactBucket`], with the contacts that administrators have entered.

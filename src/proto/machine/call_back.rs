@@ -34,7 +34,7 @@ pub struct CallBack {
     /// The person whose removal deletes that name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settler: Option<PersonId>,
-    /// `None`: it is open, or an older version has settled it.
+    /// `None`: it is open, or the time is not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settled_ms: Option<u64>,
     /// When a person last pressed Reopen.

@@ -29,7 +29,7 @@ impl Address {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PersonId {
     pub first_address: Address,
-    /// Rises with each person who begins at that address. Data of older versions belongs to generation 0.
+    /// Rises with each person who begins at that address. An address without a record has generation 0.
     pub generation: u64,
 }
 

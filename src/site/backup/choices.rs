@@ -7,26 +7,32 @@ use lyncpin_node::actor::personal_phone::{PREFIX, key};
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, Records, part_of};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, older_calls};
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 
 use super::people::SavedPeople;
 use super::tokens::{self, IsRevoked};
+use crate::migration::has_missed_calls;
 
 /// Records in one change.
 const BATCH: usize = 64;
 
+/// Also returns the restored records whose missed calls need the migration, each with its present address.
 pub(super) async fn restore(
     records: &Records,
     saved: Vec<Record>,
     people: &SavedPeople,
     is_revoked: &IsRevoked,
-) -> Result<Tally, EditError<!>> {
-    let mut tally = Tally::default();
+) -> Result<(Tally, Vec<(Address, Record)>), EditError<!>> {
+    let (mut tally, mut with_calls) = (Tally::default(), Vec::new());
     for some in saved.chunks(BATCH) {
         let mut phones: BTreeMap<Arc<str>, PersonalPhone> = BTreeMap::new();
         for record in some {
-            phones.extend(with_present_key(record, people, &mut tally));
+            let Some((key, phone)) = with_present_key(record, people, &mut tally) else { continue };
+            if has_missed_calls(record) {
+                with_calls.push((Address::of(key.trim_start_matches(PREFIX)), record.clone()));
+            }
+            phones.insert(key, phone);
         }
 
         let keys: Vec<Arc<str>> = phones.keys().cloned().collect();
@@ -50,7 +56,7 @@ pub(super) async fn restore(
             }
         }
     }
-    Ok(tally)
+    Ok((tally, with_calls))
 }
 
 /// A saved record, with the key of its person's present address. `None`: it is skipped.
@@ -61,7 +67,13 @@ fn with_present_key(record: &Record, people: &SavedPeople, tally: &mut Tally) ->
         return None;
     };
     let address = Address::of(user);
+    let has_calls = has_missed_calls(record);
+    let person = phone.person.clone();
     phone.name_people(&address, |address| Some(people.person_at(address)));
+    // A record that has only missed calls counts as empty, and so names no person.
+    if has_calls {
+        phone.person = person.or_else(|| Some(people.person_at(&address)));
+    }
 
     let present = phone.person.as_ref().and_then(|person| people.address_of(person));
     if let Some(present) = &present
@@ -69,7 +81,7 @@ fn with_present_key(record: &Record, people: &SavedPeople, tally: &mut Tally) ->
     {
         return Some((key(present.as_str()).into(), phone));
     }
-    if !phone.has_belongings() {
+    if !phone.has_belongings() && !has_calls {
         return None;
     }
     if present.is_some() {
@@ -110,7 +122,6 @@ fn merged(
         return if phone == *present { Err(Skip::Changed) } else { Ok(phone) };
     }
     phone.chosen = phone.chosen.or_else(|| saved.chosen.clone());
-    older_calls::restore(&mut phone, saved);
     phone.marks.holder_since_ms = phone.marks.holder_since_ms.max(saved.marks.holder_since_ms);
     phone.add_contacts(&saved.contacts);
     if phone.favourites.is_empty() {

@@ -12,10 +12,11 @@ use lyncpin_node::store::{Record, removals};
 use lyncpin_proto::machine::alone::RecordKind;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_users::UserList;
-use lyncpin_users::waiting::{HELD_ROWS, QUESTIONS};
+use lyncpin_users::waiting::QUESTIONS;
 
 use super::store_mark;
 use crate::accounts;
+use crate::migration::held_import;
 use crate::page_certificate;
 use crate::people::register;
 use crate::phone_page::{dialling, tokens};
@@ -112,7 +113,7 @@ impl Contents {
             key if key.starts_with(accounts::records::KEY) => self.accounts.push(record),
             key if key.starts_with(register::PREFIX) => self.people.push(record),
             key if key.starts_with(ENTERED_CONTACTS) => self.contacts.push(record),
-            key if key.starts_with(QUESTIONS) || key.starts_with(HELD_ROWS) => self.questions.push(record),
+            key if key.starts_with(QUESTIONS) || key.starts_with(held_import::PREFIX) => self.questions.push(record),
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(CALL_BACKS) => self.call_backs.push(record),

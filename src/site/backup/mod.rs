@@ -34,6 +34,7 @@ mod store_mark;
 mod tokens;
 
 use std::error::Error;
+use std::mem::DropGuard;
 use std::sync::Arc;
 
 use lyncpin_admin::AccountBook;
@@ -226,23 +227,38 @@ impl Backups {
         };
         self.people.catch_up().await?;
         let register = self.people.register.clone();
-        let people = SavedPeople::new(register, &contents.people, of_records.map(Address::of), returning, also_removed);
+        let people = SavedPeople::new(
+            register,
+            &contents.people,
+            of_records.map(Address::of),
+            returning,
+            also_removed,
+            self.node.clock.now().0,
+        );
         let people = people.without_forgotten(&is_revoked);
 
+        // Also after an interruption, because the questions and closed pages of an old backup wait for it.
+        let migrate = DropGuard::new(&self.people, |people| {
+            people.migration.request();
+            people.request_review();
+        });
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         people.restore().await.map_err(interrupted)?;
         questions::restore(&self.users.list, &self.people.register, &contents.questions).await.map_err(interrupted)?;
         let accounts = accounts::restore(&self.accounts, &book, &people, &is_removed).await?;
         // Before the people's records, whose older missed calls would be converted a second time.
-        let call_backs = call_backs::restore(&self.node, contents.call_backs, &people).await.map_err(interrupted)?;
+        let mut call_backs =
+            call_backs::restore(&self.node, contents.call_backs, &people).await.map_err(interrupted)?;
         // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
-        let choices = choices::restore(records, contents.choices, &people, &is_revoked).await.map_err(interrupted)?;
+        let (choices, with_calls) =
+            choices::restore(records, contents.choices, &people, &is_revoked).await.map_err(interrupted)?;
+        call_backs.restored += self.people.restore_missed_calls(with_calls).await.map_err(interrupted)?;
         let tokens = tokens::restore(records, contents.tokens, &is_revoked).await.map_err(interrupted)?;
         let contacts = self.users.restore_contacts(contents.contacts, is_removed.clone()).await?;
         let users = self.users.list.restore(saved_users, is_removed).await.map_err(interrupted)?;
         self.users.list.rebuild().await;
         self.users.use_list();
-        self.people.request_review();
+        drop(migrate);
         let certificate = match &contents.certificate {
             Some(record) => self.certificate.restore(record).await?,
             None => Tally::default(),

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_node::store::Record;
 use lyncpin_node::store::site::{Edit, EditError};
-use lyncpin_node::store::{Record, part_of};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::restore::Skip;
 
 use super::tokens::IsRevoked;
+use crate::migration::ConvertedRecord;
 use crate::people::binding::right_of;
 use crate::people::machine::{AddressRecord, Holder, State};
 use crate::people::register::{Register, key};
@@ -19,7 +20,7 @@ const BATCH: usize = 256;
 /// The register as the backup has it.
 pub(super) struct SavedPeople {
     register: Register,
-    address_records: BTreeMap<Arc<str>, AddressRecord>,
+    address_records: BTreeMap<Arc<str>, ConvertedRecord>,
     /// For each address with an entry in the backup: whether that person is in the list after the restore.
     returning: BTreeMap<Address, bool>,
     /// Removals after the backup are undone.
@@ -27,29 +28,32 @@ pub(super) struct SavedPeople {
 }
 
 impl SavedPeople {
-    /// `named`: the addresses that the backup's other records name. Backups of older versions have no register.
+    /// `named`: the addresses that the backup's other records name. The register may lack them.
     pub fn new(
         register: Register,
         saved: &[Record],
         named: impl Iterator<Item = Address>,
         returning: BTreeMap<Address, bool>,
         also_removed: bool,
+        now_ms: u64,
     ) -> Self {
-        let mut address_records: BTreeMap<Arc<str>, AddressRecord> = BTreeMap::new();
+        let mut address_records: BTreeMap<Arc<str>, ConvertedRecord> = BTreeMap::new();
         for record in saved {
-            if let Ok(address_record) = part_of::<AddressRecord, AddressRecord>(record) {
+            if let Some(address_record) = ConvertedRecord::from_backup(record, now_ms) {
                 address_records.insert(record.key.clone(), address_record);
             }
         }
         for address in named {
-            address_records.entry(key(&address)).or_insert_with(|| AddressRecord::first(address, State::Restored));
+            address_records
+                .entry(key(&address))
+                .or_insert_with(|| AddressRecord::first(address, State::Restored).into());
         }
         Self { register, address_records, returning, also_removed }
     }
 
     /// Leaves out the accounts of single sign-on that an administrator has made the site forget since.
     pub fn without_forgotten(mut self, is_revoked: &IsRevoked) -> Self {
-        for record in self.address_records.values_mut() {
+        for ConvertedRecord { record, .. } in self.address_records.values_mut() {
             let subjects = record.holder.subject.iter().chain(&record.barred_subjects);
             let forgotten: Vec<String> = subjects.filter(|subject| is_revoked(&right_of(subject))).cloned().collect();
             for subject in &forgotten {
@@ -61,7 +65,7 @@ impl SavedPeople {
 
     /// The person who had this address at the time of the backup.
     pub fn person_at(&self, address: &Address) -> PersonId {
-        let saved = self.address_records.get(&key(address)).cloned();
+        let saved = self.address_records.get(&key(address)).map(|saved| saved.record.clone());
         saved.unwrap_or_else(|| AddressRecord::first(address.clone(), State::Restored)).holder.id
     }
 
@@ -90,16 +94,17 @@ impl SavedPeople {
         if present.state == State::Vacant {
             return self.returning.get(address) == Some(&true);
         }
-        let Some(saved) = self.address_records.get(&key(address)) else { return false };
+        let Some(ConvertedRecord { record: saved, .. }) = self.address_records.get(&key(address)) else { return false };
         self.also_removed && self.address_of(&saved.holder.id).is_none() && is_listed_again(&saved.holder, &present)
     }
 
     /// Removals and renames at this site stay. An invitation is not restored, because it may have been used since.
-    fn decide(&self, saved: &AddressRecord, present: Option<&AddressRecord>) -> Edit<AddressRecord> {
+    fn decide(&self, converted: &ConvertedRecord, present: Option<&ConvertedRecord>) -> Edit<ConvertedRecord> {
+        let saved = &converted.record;
         if self.is_left_out(&saved.address) {
             return Edit::Keep;
         }
-        if let Some(present) = present {
+        if let Some(ConvertedRecord { record: present, .. }) = present {
             // The address has had a removal or a rename at this site.
             if !present.is_first() {
                 return if self.returns_to(&present.address) { rebound(present, saved) } else { Edit::Keep };
@@ -109,17 +114,18 @@ impl SavedPeople {
             }
         }
 
-        let mut restored = saved.clone();
-        restored.holder.invitation = None;
-        if matches!(restored.holder.state, State::Listed | State::Unchecked) {
-            restored.holder.state = State::Restored;
+        let mut restored = converted.clone();
+        let holder = &mut restored.record.holder;
+        holder.invitation = None;
+        if matches!(holder.state, State::Listed | State::Unchecked) {
+            holder.state = State::Restored;
         }
         Edit::Put(restored)
     }
 
     pub async fn restore(&self) -> Result<(), EditError<!>> {
         let decide =
-            |key: &str, present: Option<&AddressRecord>| Ok::<_, !>(self.decide(&self.address_records[key], present));
+            |key: &str, present: Option<&ConvertedRecord>| Ok::<_, !>(self.decide(&self.address_records[key], present));
         for some in Vec::from_iter(self.address_records.keys().cloned()).chunks(BATCH) {
             self.register.0.edit_all(some, decide).await?;
         }
@@ -137,7 +143,7 @@ fn is_listed_again(saved: &Holder, present: &Holder) -> bool {
 }
 
 /// A removal has barred the person's account at the provider. It is theirs again when the removal is undone.
-fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<AddressRecord> {
+fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<ConvertedRecord> {
     let mut address_record = present.clone();
     if let Some(subject) = &saved.holder.subject
         && present.bars(subject)
@@ -147,7 +153,7 @@ fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<AddressRecord
         address_record.holder.subject = Some(subject.clone());
         address_record.holder.binding.clone_from(&saved.holder.binding);
     }
-    Edit::Put(address_record)
+    Edit::Put(address_record.into())
 }
 
 fn lacks_binding(present: &AddressRecord, saved: &AddressRecord) -> bool {

@@ -3,32 +3,27 @@
 //! A question returns only together with its person, because it may have been answered otherwise. The review asks again
 //! about the users file and Active Directory.
 
-use std::collections::BTreeMap;
-
 use lyncpin_node::store::{Record, part_of};
 use lyncpin_users::identity::Question;
-use lyncpin_users::waiting::{self, HELD_ROWS, HeldRows};
-use lyncpin_users::{UserList, UserRefused, write_records};
+use lyncpin_users::{UserList, UserRefused, waiting};
 
+use crate::migration::held_import;
 use crate::people::machine::State;
 use crate::people::register::Register;
 
 /// Call it after the register is restored, and before the users are.
 pub(super) async fn restore(list: &UserList, register: &Register, saved: &[Record]) -> Result<(), UserRefused> {
     let mut questions = Vec::new();
-    let mut held = BTreeMap::new();
     for record in saved {
-        if record.key.starts_with(HELD_ROWS) {
-            held.insert(record.key.clone(), part_of::<HeldRows, HeldRows>(record).ok());
-        } else if let Ok(question) = part_of::<Question, Question>(record)
+        if let Ok(question) = part_of::<Question, Question>(record)
             && question.is_of_import()
             && register.address_record(&question.address).holder.state == State::Restored
         {
             questions.push(question);
         }
     }
-    if questions.iter().any(|question| question.is_held_back) && register.0.store().scan(HELD_ROWS).is_empty() {
-        write_records(list, &held, 1).await?;
+    if questions.iter().any(|question| question.is_held_back) {
+        held_import::restore(list, &register.0, saved).await?;
     }
     waiting::add_questions(list, &[], &questions).await?;
     Ok(())

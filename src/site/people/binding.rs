@@ -36,7 +36,7 @@ pub(crate) fn right_of(subject: &str) -> String {
 }
 
 impl Binding {
-    /// An older version has stored only the subject. It took the account's name for the address.
+    /// The binding of a subject that is stored without one. Its account's name was the address.
     pub(super) fn of_older(address: &Address, registration: &str) -> Self {
         let name = address.as_str().to_owned();
         Self { registration: registration.to_owned(), name, domain: None }

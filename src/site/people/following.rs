@@ -21,7 +21,6 @@ use tracing::warn;
 use super::listing::Listing;
 use super::machine::{AWAY_MS_MAX, AddressRecord, Holder, State};
 use super::moves::{Decision, Draft};
-use super::older;
 use super::questions::candidate_addresses;
 use super::review::Context;
 
@@ -144,7 +143,7 @@ fn find_changes(
             (None, ..) => false,
             (Some(_), Some(other), _) => other == address,
             (Some(here), None, Some(before)) => *before == here.description || holder.state == State::Unchecked,
-            (Some(here), None, None) => older::has_rows(holder, &here.marks),
+            (Some(here), None, None) => holder.has_rows(&here.marks),
         };
         if stays {
             // A person from another address may turn out to have the rows of an unchecked holder.
@@ -159,7 +158,7 @@ fn find_changes(
             here.is_none_or(|here| here.marks.entries.is_empty()) && !former_rows(address, holder).is_empty();
         people.push(Person {
             address: address.clone(),
-            description: older::describe(holder),
+            description: holder.describe(),
             has_domain_account: holder.marks.domain.is_some(),
             identified_at,
             stake: context.stakes.get(record),
@@ -180,9 +179,9 @@ fn former_rows(address: &Address, holder: &Holder) -> Vec<ListedUser> {
     if holder.state == State::Away {
         return Vec::new();
     }
-    let own = older::describe(holder);
+    let own = holder.describe();
     let mut rows = holder.file_rows.clone();
-    // An older version leaves these rows in place when it changes the holder.
+    // The stored rows may be those of an earlier holder.
     rows.retain(|row| Address::of(&row.appearance.sip) == *address && own.is_repeated_by(&Description::from(row)));
     rows
 }

@@ -13,6 +13,7 @@ use lyncpin_users::{not_done, source_rows, waiting};
 use super::People;
 use super::machine::State;
 use super::moves::Decision;
+use crate::migration::held_import;
 
 impl PeopleRegister for People {
     fn update(&self) -> BoxFuture<'_, Result<(), NotDone>> {
@@ -49,23 +50,23 @@ impl People {
             outdated.retain(|one| people.contains(&one.address) || plan.identities.moves.contains_key(&one.address));
         }
         self.write_plan(plan, &outdated).await?;
-        waiting::remove_held_import(&self.list).await.map_err(not_done)
+        held_import::remove(&self.register.0).await
     }
 
     /// Imports the rows of the answered questions, and those that are not held back.
-    pub(super) async fn import_waiting_rows(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+    pub(crate) async fn import_waiting_rows(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
         let mut stored = self.import_questions().await;
         let is_release = !answered.is_empty();
         stored.retain(|question| is_release || !question.is_held_back);
         let (questions, records) = (stored.clone(), self.register.0.clone());
         let present = self.present_list();
         let planning = run_blocking(move || {
-            let whole_file = if is_release { waiting::held_import(&records) } else { None };
+            let whole_file = if is_release { held_import::read(&records) } else { None };
             Plan::of_waiting_rows(&present, &questions, whole_file, &answered)
         });
         self.write_plan(planning.await, &stored).await?;
         if is_release {
-            waiting::remove_held_import(&self.list).await.map_err(not_done)?;
+            held_import::remove(&self.register.0).await?;
         }
         Ok(())
     }

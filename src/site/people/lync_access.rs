@@ -133,7 +133,7 @@ fn lists_station(list: &Directory, user: &str, station: &str) -> bool {
 }
 
 /// The people who may use the phone of this entry.
-pub(super) fn people_at(list: &Directory, phone: &Appearance) -> BTreeSet<Address> {
+pub(crate) fn people_at(list: &Directory, phone: &Appearance) -> BTreeSet<Address> {
     let entries = list.entries_of_device(&phone.device, phone.system.as_deref());
     let entries = entries.filter(|entry| entry.licensed && Appearance::from(*entry).phone_hash() == phone.phone_hash());
     entries.map(|entry| Address::of(entry.sip)).collect()

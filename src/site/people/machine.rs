@@ -9,10 +9,10 @@ use lyncpin_users::identity::Description;
 use serde::{Deserialize, Serialize};
 
 use super::binding::Binding;
-use super::older::calls::{DisputedCalls, KeptCalls};
+use super::disputed_calls::DisputedCalls;
 
 /// The account, calls and favourites of a missing person are kept for this long.
-pub(super) const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
+pub(crate) const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
 
 /// Marks the substitute for an unreadable record. No person has this generation.
 const UNKNOWN_GENERATION: u64 = u64::MAX;
@@ -30,12 +30,9 @@ pub struct AddressRecord {
     /// The provider's accounts of removed people who once had this address. They may still have it there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub barred_subjects: Vec<String>,
-    /// By subject. An older version has stored none.
+    /// By subject. A subject may have none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub barred_bindings: BTreeMap<String, Binding>,
-    /// Only version 0.7 adds to them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub kept_calls: Vec<KeptCalls>,
 }
 
 /// The person who has an address now. These facts move with the person to a new address.
@@ -61,31 +58,24 @@ pub struct Holder {
     pub invitation: Option<Invitation>,
     #[serde(default, rename = "guard", skip_serializing_if = "DisputedCalls::is_empty")]
     pub disputed: DisputedCalls,
-    /// The names under which the settings give this person a right. Each has the person's id, because an older version
-    /// leaves this member in place for the next holder.
+    /// The names under which the settings give this person a right. A name counts only if its id is this holder's.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub names_in_settings: BTreeMap<String, PersonId>,
-    /// The people who may be this one, according to version 0.6.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub candidates: Vec<PersonId>,
     /// Similar people who are known to be others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub colleagues: Vec<PersonId>,
     /// The ids that new addresses had before this person moved there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub aliases: Vec<PersonId>,
-    /// The person's last rows. `None`: the person was never listed, or an older version has written this record.
+    /// The person's last rows. `None`: the person was never listed, or only `marks` has facts about the rows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub description: Option<Description>,
     /// The person's last rows in the users file. They stay in use while newer ones wait.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub file_rows: Vec<ListedUser>,
-    /// Since when a question of version 0.7 closes the phone page to this person.
+    /// Since when the phone page is closed to this person, whose record is unreadable or not yet migrated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closed_since_ms: Option<u64>,
-    /// An older version has asked whether the rows are those of several people.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_contested: bool,
 }
 
 /// A holder's relation to the user list.
@@ -119,12 +109,12 @@ pub struct Marks {
     /// The ids of entered lines. An entry keeps its id when its address is changed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub entries: Vec<String>,
-    /// The first row in the users file. Older versions need it.
+    /// The first row in the users file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_file: Option<FileRow>,
 }
 
-/// The facts by which older versions recognise a person in the users file.
+/// The facts by which a person without a description is recognised in the users file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileRow {
     pub name: String,
@@ -164,13 +154,11 @@ impl Holder {
             invitation: None,
             disputed: DisputedCalls::default(),
             names_in_settings: BTreeMap::new(),
-            candidates: Vec::new(),
             colleagues: Vec::new(),
             aliases: Vec::new(),
             description: None,
             file_rows: Vec::new(),
             closed_since_ms: None,
-            is_contested: false,
         }
     }
 
@@ -204,6 +192,34 @@ impl Holder {
         }
     }
 
+    /// The person's last rows, as far as they are stored.
+    pub(crate) fn describe(&self) -> Description {
+        if let Some(description) = &self.description {
+            return description.clone();
+        }
+        let address = self.former.last().map(|stay| stay.address.clone());
+        let mut description = Description { address, ..Description::default() };
+        if let Some(row) = &self.marks.in_file {
+            if !row.name.is_empty() {
+                description.names.push(row.name.clone());
+            }
+            description.phones.push(row.device.to_lowercase());
+        }
+        description
+    }
+
+    /// Whether a holder without a description has the rows with these marks. The stored name may be a part of the row's.
+    pub(super) fn has_rows(&self, marks: &Marks) -> bool {
+        let (Some(before), Some(now)) = (&self.marks.in_file, &marks.in_file) else {
+            return self.state != State::Away;
+        };
+        if before.device != now.device {
+            return !before.name.is_empty() && before.name == now.name;
+        }
+        let words: Vec<&str> = now.name.split_whitespace().collect();
+        before.name.split_whitespace().all(|word| words.contains(&word))
+    }
+
     pub fn has_id(&self, person: &PersonId) -> bool {
         self.id == *person || self.aliases.contains(person)
     }
@@ -219,7 +235,6 @@ impl AddressRecord {
             moved: Vec::new(),
             barred_subjects: Vec::new(),
             barred_bindings: BTreeMap::new(),
-            kept_calls: Vec::new(),
         }
     }
 

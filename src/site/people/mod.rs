@@ -1,29 +1,30 @@
 //! The register of people: which person has each SIP address, and since when.
 //!
-//! Sessions, journals and older nodes find a person by address, but an address can pass to another person. So accounts,
+//! Sessions and journals find a person by address, but an address can pass to another person. So accounts,
 //! calls and the records of the phone page name a [`PersonId`](lyncpin_proto::machine::person_id::PersonId), and the register decides
 //! whether that person still has the address. It has a record only for a person with something to lose.
 //!
 //! `review` compares the register with the sources: `listing` reads them, `yielding` and `following` call the one rule in
 //! [`lyncpin_users::identity`], and `moves` changes the records. `imports`, `questions` and `undo` carry out an
 //! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
-//! and tokens. `lync_access` applies the list to Lync, `rights` finds the people whom the settings name, and `older`
-//! converts the records of older versions.
+//! and tokens. `lync_access` applies the list to Lync, `rights` finds the people whom the settings name, and `leavers`
+//! and `disputed_calls` apply the exceptions that answers have stored.
 
 pub(crate) mod access;
 pub(crate) mod binding;
 mod columns;
+pub(crate) mod disputed_calls;
 mod following;
 mod imports;
 pub(crate) mod invitations;
+mod leavers;
 mod listing;
 pub mod lync_access;
 pub(crate) mod machine;
-mod moves;
-pub(crate) mod older;
+pub(crate) mod moves;
 mod questions;
 pub(crate) mod register;
-mod review;
+pub(crate) mod review;
 mod rights;
 pub mod routes;
 #[cfg(test)]
@@ -55,6 +56,7 @@ use crate::accounts::Accounts;
 use crate::accounts::names::Names;
 use crate::accounts::provider::registration;
 use crate::accounts::records::SiteAccounts;
+use crate::migration::Migration;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The pause after a review is this many times as long as the review.
@@ -72,11 +74,12 @@ const ATTEMPTS_MAX: usize = 8;
 pub struct People {
     pub register: Register,
     pub(crate) rights: Rights,
+    pub(crate) migration: Migration,
     names: Arc<Names>,
-    list: Arc<UserList>,
+    pub(crate) list: Arc<UserList>,
     accounts: Arc<SiteAccounts>,
-    calls: Arc<CallFeed>,
-    clock: Clock,
+    pub(crate) calls: Arc<CallFeed>,
+    pub(crate) clock: Clock,
     /// A node that serves alone only reads the register.
     serves_alone: bool,
     /// The address of the phone page. `None`: it is off.
@@ -85,10 +88,10 @@ pub struct People {
     registration: Option<String>,
     notices: AtomicU64,
     /// The inputs of the last complete review. Locked during a review.
-    reviewed: tokio::sync::Mutex<Inputs>,
+    pub(crate) reviewed: tokio::sync::Mutex<Inputs>,
     last_review: parking_lot::Mutex<LastReview>,
     /// Locked while an import or an answer is carried out.
-    answering: tokio::sync::Mutex<()>,
+    pub(crate) answering: tokio::sync::Mutex<()>,
     newest: parking_lot::Mutex<NewestList>,
 }
 
@@ -101,7 +104,7 @@ struct NewestList {
 
 /// A review is due when one of these has changed.
 #[derive(Default)]
-struct Inputs {
+pub(crate) struct Inputs {
     list: Weak<InUse>,
     book: Weak<AccountBook>,
     callers: usize,
@@ -146,6 +149,7 @@ impl People {
         Self {
             register,
             rights,
+            migration: Migration::new(&node.records, node.serves_alone),
             names: accounts.names.clone(),
             list: list.clone(),
             accounts: accounts.local.clone(),
@@ -222,7 +226,7 @@ impl People {
         self.register.0.store().catch_up().await.map_err(NotDone::failed)
     }
 
-    async fn is_current(&self) -> bool {
+    pub(crate) async fn is_current(&self) -> bool {
         self.reviewed.lock().await.list.ptr_eq(&Arc::downgrade(&self.list.in_use()))
     }
 
@@ -236,7 +240,7 @@ impl People {
         })
     }
 
-    async fn review(&self) -> Result<(), NotDone> {
+    pub(crate) async fn review(&self) -> Result<(), NotDone> {
         let mut reviewed = self.reviewed.lock().await;
         let mut decisions = BTreeMap::new();
         for _ in 0..ATTEMPTS_MAX {
@@ -244,9 +248,11 @@ impl People {
             if inputs.is_same(&reviewed) {
                 break;
             }
-            let is_compared = self.serves_alone || self.compare(&mut decisions).await?;
-            if !is_compared {
-                continue;
+            if !self.serves_alone {
+                self.convert_records().await?;
+                if !self.compare(&mut decisions).await? {
+                    continue;
+                }
             }
             if inputs.differs_at_most_in_callers(&reviewed) || self.review_rights().await? {
                 *reviewed = inputs;
@@ -261,16 +267,17 @@ impl People {
         self.inputs().is_ok_and(|inputs| !inputs.differs_at_most_in_callers(&reviewed))
     }
 
-    async fn follow(self: Arc<Self>) -> ! {
+    pub(crate) async fn follow(self: Arc<Self>) -> ! {
         loop {
             let started_at = Instant::now();
-            let took = match self.review().and_then(|()| self.import_older_rows()).await {
+            let took = match self.review().and_then(|()| self.finish_questions()).await {
                 Ok(()) => started_at.elapsed(),
                 Err(error) => {
                     debug!(reason = %error, "the register of people cannot be updated yet");
                     Duration::ZERO
                 }
             };
+            self.migration.admit();
             polls::pause((took * PAUSE_FACTOR).clamp(CHECK_INTERVAL, PAUSE_MAX)).await;
             while started_at.elapsed() < (took * CALLERS_PAUSE_FACTOR).min(PAUSE_MAX) && !self.is_urgent().await {
                 polls::pause(CHECK_INTERVAL).await;

@@ -28,7 +28,7 @@ pub(super) enum Decision {
 }
 
 /// A copy of the register that a review changes.
-pub(super) struct Draft {
+pub(crate) struct Draft {
     pub records: AddressRecords,
     /// The pairs of addresses whose changes must be stored together.
     pub linked: Vec<(Address, Address)>,
@@ -36,7 +36,7 @@ pub(super) struct Draft {
 }
 
 /// The present address of a person. `None`: the person was removed.
-pub(super) fn address_of(records: &AddressRecords, person: &PersonId) -> Option<Address> {
+pub(crate) fn address_of(records: &AddressRecords, person: &PersonId) -> Option<Address> {
     let first = records.get(&person.first_address)?;
     if first.holder.has_id(person) {
         return Some(person.first_address.clone());
@@ -85,7 +85,7 @@ impl Draft {
     }
 
     /// Carries out the part of a decision that needs no rows.
-    pub fn prepare(&mut self, person: &PersonId, decision: &Decision) {
+    pub(super) fn prepare(&mut self, person: &PersonId, decision: &Decision) {
         match (address_of(&self.records, person), decision) {
             (present, Decision::Returns(saved)) => self.bring_back(present, saved),
             (None, _) | (_, Decision::IsAt(_)) => {}
@@ -186,7 +186,7 @@ impl Draft {
     }
 
     /// Stores rows with the holder of their address, who has their key or is new.
-    pub fn note_rows(&mut self, address: &Address, rows: &ListedRows) {
+    pub(super) fn note_rows(&mut self, address: &Address, rows: &ListedRows) {
         let record = add_vacant(&mut self.records, address);
         let holder = &mut record.holder;
         // The session of a removed person may have had further calls.

@@ -31,7 +31,7 @@ pub(super) fn candidate_addresses(questions: &[Question]) -> impl Iterator<Item 
 /// The open questions. A person has one at a time.
 fn all_questions(register: &Register) -> Vec<Question> {
     let mut questions = waiting::questions(&register.0);
-    // A node of version 0.7 also asks about rows that already apply.
+    // A shared phone needs no answer, and neither do rows that already apply.
     questions.retain(|question| question.kind != Kind::SharedPhone && question.rows != WaitingRows::default());
     let mut asked = BTreeSet::new();
     questions.retain(|question| asked.insert(question.address.clone()));

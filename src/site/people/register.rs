@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use lyncpin_node::calls::PhoneCall;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
@@ -13,6 +14,7 @@ use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::machine::{AddressRecord, State};
+use crate::migration::keeps_calls_of;
 
 pub(crate) const PREFIX: &str = RecordType::AddressRecord.prefix();
 
@@ -55,7 +57,7 @@ impl Register {
     pub(crate) fn is_forgotten(&self, person: &PersonId) -> bool {
         for address in self.places(&person.first_address) {
             let Ok(record) = self.load(&address) else { return false };
-            if record.holder.has_id(person) || record.kept_calls.iter().any(|kept| kept.person == *person) {
+            if record.holder.has_id(person) || keeps_calls_of(&self.0, &address, person) {
                 return false;
             }
         }
@@ -98,6 +100,28 @@ impl Register {
             return stored.left_behind();
         }
         stored
+    }
+
+    /// The holder's entries in the journals, newest first. `calls_at` returns those of one of the person's addresses.
+    pub(crate) fn own_calls(
+        &self,
+        address: &Address,
+        record: &PersonalPhone,
+        calls_at: impl Fn(&str) -> Vec<PhoneCall>,
+    ) -> Vec<PhoneCall> {
+        if record.marks.is_of_former_holder {
+            return Vec::new();
+        }
+        let holder = self.address_record(address).holder;
+        let mut calls: Vec<PhoneCall> = Vec::new();
+        for stay in holder.stays_with_calls(address) {
+            calls.extend(calls_at(stay.address.as_str()).into_iter().filter(|call| holder.has_made(call, &stay)));
+        }
+        // A person can return to a former address.
+        calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
+        calls.dedup_by(|one, other| one.id == other.id);
+        calls.retain(|call| call.last_ms() > record.marks.cleared_ms);
+        calls
     }
 
     /// Changes the address records of listed addresses, all or none.

@@ -3,7 +3,7 @@
 //! A *review* is one such update. The *register* stores which person holds each SIP address.
 //!
 //! Each step can be repeated, and both nodes may do it at once. Data that names no person belongs to the present holder
-//! of its address, because older versions write it so. Therefore it is given that holder's id before the holder leaves.
+//! of its address. Therefore it is given that holder's id before the holder leaves.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,9 +24,9 @@ use super::People;
 use super::binding::Binding;
 use super::columns::Columns;
 use super::following::follow;
+use super::leavers::missing_exceptions;
 use super::machine::{AddressRecord, State};
 use super::moves::{Decision, Draft};
-use super::older;
 use super::questions::candidate_addresses;
 use super::register::{Register, key};
 use super::yielding::Yielding;
@@ -35,12 +35,12 @@ use super::yielding::Yielding;
 const BATCH: usize = 64;
 
 /// The records of the register in memory.
-pub(super) type AddressRecords = BTreeMap<Address, AddressRecord>;
+pub(crate) type AddressRecords = BTreeMap<Address, AddressRecord>;
 
 /// A record has changed since it was read, so this commit stores nothing, and the review is repeated.
 #[derive(Debug, thiserror::Error)]
 #[error("the other node has changed the register of people meanwhile")]
-struct Outdated;
+pub(crate) struct Outdated;
 
 /// The addresses at which a person has something to lose.
 struct Survey {
@@ -69,8 +69,6 @@ impl Stakes {
 #[derive(Clone, Default)]
 pub(super) struct LastReview {
     pub stakes: Stakes,
-    /// Rows wait although they are not held back. See [`older`].
-    pub has_older_questions: bool,
     pub held_back: Option<String>,
     /// `None`: there was no review since the start.
     list: Option<Arc<Directory>>,
@@ -145,14 +143,13 @@ fn next_step(
             context.last.claimed.insert(address.clone());
         }
     }
-    older::convert(&mut draft, &of_imports);
     let yielding = Yielding::find(list, &context, &draft);
     if !yielding.revisions.is_empty() {
         return Step::Revise(yielding);
     }
 
     let (mut questions, listing) = follow(list, &Mask::new(&yielding.questions), &context, decisions, &mut draft);
-    let revisions = older::leavers::missing_exceptions(list, &mut draft);
+    let revisions = missing_exceptions(list, &mut draft);
     if !revisions.is_empty() {
         return Step::Revise(Yielding { revisions, ..Yielding::default() });
     }
@@ -160,7 +157,8 @@ fn next_step(
     // The sort is stable, so a person's first question stays.
     questions.sort_by(|one, other| one.address.cmp(&other.address));
     questions.dedup_by(|one, other| one.address == other.address);
-    of_imports.retain(|question| awaits_import(&draft, question));
+    // The migration imports the rows that are not held back, and must find them again after an interruption.
+    of_imports.retain(|question| !question.is_held_back || awaits_import(&draft, question));
     questions.extend(of_imports);
 
     let mut leavers = Vec::new();
@@ -271,7 +269,7 @@ fn root<'a>(parents: &'a BTreeMap<Address, Address>, mut address: &'a Address) -
 }
 
 /// Divides the changed addresses into commits, and keeps linked ones together.
-fn commits(changed: impl Iterator<Item = Address>, linked: Vec<(Address, Address)>) -> Vec<Vec<Address>> {
+pub(crate) fn commits(changed: impl Iterator<Item = Address>, linked: Vec<(Address, Address)>) -> Vec<Vec<Address>> {
     let mut parents: BTreeMap<Address, Address> = BTreeMap::new();
     for (one, other) in linked {
         let one = root(&parents, &one);
@@ -330,7 +328,6 @@ impl People {
 
         let Outcome { draft, stored_questions, questions, leavers, columns } = outcome;
         let stakes = survey.stakes.clone();
-        let keeping = Vec::from_iter(draft.records.values().filter(|record| !record.kept_calls.is_empty()).cloned());
         // New rows are masked before the register changes, and released only afterwards.
         waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
         if !self.store_draft(survey, draft, leavers).await? {
@@ -338,14 +335,12 @@ impl People {
         }
         decisions.clear();
         waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
-        if !questions.is_empty() || !stored_questions.is_empty() || !keeping.is_empty() {
+        if !questions.is_empty() || !stored_questions.is_empty() {
             self.list.rebuild().await;
         }
-        self.pass_kept_calls(keeping, &questions).await?;
 
         *self.last_review.lock() = LastReview {
             stakes,
-            has_older_questions: questions.iter().any(|question| !question.is_held_back),
             held_back: held_back(&questions),
             list: Some(directory),
             claimed: BTreeSet::new(),
@@ -418,7 +413,11 @@ impl People {
     }
 
     /// Gives the phone page's records the ids of their people, if their holder or a favourite is about to leave.
-    async fn name_people_in_records(&self, before: &AddressRecords, next: &AddressRecords) -> Result<(), NotDone> {
+    pub(crate) async fn name_people_in_records(
+        &self,
+        before: &AddressRecords,
+        next: &AddressRecords,
+    ) -> Result<(), NotDone> {
         let mut leaving: BTreeSet<Address> = BTreeSet::new();
         for (address, record) in next {
             let former = &before[address].holder;
@@ -508,7 +507,7 @@ impl People {
         .await
     }
 
-    pub(super) async fn change_accounts<T: Clone + Send + Sync + 'static>(
+    pub(crate) async fn change_accounts<T: Clone + Send + Sync + 'static>(
         &self,
         changes: Vec<T>,
         apply: fn(&mut AccountBook, &T),

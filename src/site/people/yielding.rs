@@ -123,7 +123,7 @@ fn yielding_person(
     if entries.iter().any(|entry| entry.is_exception == Some(true)) {
         return None;
     }
-    // An upgrade changes nothing for people whom an older version has kept apart.
+    // Without a description, nothing shows that the two are one person.
     if holder.is_some_and(|holder| holder.description.is_none()) {
         return None;
     }

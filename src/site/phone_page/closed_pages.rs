@@ -91,6 +91,8 @@ impl PhonePage {
     }
 
     pub(super) async fn keep_watch(&self, period: Duration) {
+        // An address must not pass to another account while its record has unconverted calls.
+        self.people.migration.wait().await;
         let mut next_check = Instant::now();
         let mut is_home = false;
         let mut next_expiry = Instant::now();

@@ -181,7 +181,7 @@ impl PhonePage {
         Ok(())
     }
 
-    /// Names the holders of a record that an older version has written. [`Self::follow_accounts`] does so for domain
+    /// Names the holders of a record that has none. [`Self::follow_accounts`] does so for domain
     /// accounts that are signed in.
     async fn adopt(&self, user: &str, phone: &PersonalPhone) -> Result<(), PhoneError> {
         if !is_unheld(phone) || (!phone.has_belongings() && phone.sign_ins(now_ms()).count() == 0) {

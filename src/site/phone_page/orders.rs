@@ -123,10 +123,7 @@ impl PhonePage {
         deadline: Moment,
     ) -> Result<Option<String>, OrderError> {
         let user = &client.user;
-        let see = |phone: &mut PersonalPhone| {
-            phone.see_missed();
-            phone.marks.seen_ms = now_ms();
-        };
+        let see = |phone: &mut PersonalPhone| phone.marks.seen_ms = now_ms();
         match command {
             PhoneCommand::SeeMissed => self.change_record(user, see).await?,
             PhoneCommand::ClearRecent => self.change_record(user, |phone| phone.clear_recent(now_ms())).await?,

@@ -172,7 +172,7 @@ impl PhonePage {
     }
 
     /// Stores that the access through the provider has ended, so that it returns neither with the former settings nor
-    /// during an outage. The access of an older version is checked once, and its time begins then.
+    /// during an outage. An access without a stored account is checked once, and its time begins then.
     pub(super) async fn review_provided(&self, user: &str, phone: &PersonalPhone) -> Result<(), PhoneError> {
         let has_ended = phone.provided.as_ref().is_some_and(|provided| provided.registration.is_empty());
         if has_ended || (phone.provided.is_none() && !phone.has_provided_access()) {
@@ -200,7 +200,7 @@ impl PhonePage {
         self.change_record(user, change).await
     }
 
-    /// An older version has taken an account's name for this address. Returns the objectGUID of that account. Err: the
+    /// An access without a stored account has taken an account's name for this address. Returns the objectGUID of that account. Err: the
     /// name is that of another person.
     async fn older_account(&self, sign_on: &SignOn, user: &str) -> Result<Option<String>, PageRefusal> {
         let Some(domain) = &self.domain else { return Ok(None) };

@@ -12,7 +12,7 @@ use lyncpin_proto::machine::dial_plan::{DialPlan, Origin, is_uncertain};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::{Source, verbatim};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{MISSED_MAX, PersonalPhone, older_calls};
+use lyncpin_proto::machine::personal_phone::{MISSED_MAX, PersonalPhone};
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
@@ -65,7 +65,7 @@ fn may_be_missed(call: &PhoneCall) -> bool {
     !call.is_outgoing && matches!(call.result(), CallResult::Missed | CallResult::Unknown)
 }
 
-/// A number that is uncertain, or that an older version may have invented, stays in the list, but is not dialled.
+/// A number that is uncertain, or that may be invented, stays in the list, but is not dialled.
 fn can_redial(call: &PhoneCall, plan: &DialPlan, is_colleague: impl Fn(&Tel) -> bool) -> bool {
     if is_uncertain(&call.number) {
         return false;
@@ -119,35 +119,9 @@ impl PhonePage {
         rows.into_iter().map(|row| self.row_view(user, &record, row)).collect()
     }
 
-    /// The person's entries in the journals, newest first. `calls_at` returns those of one of the person's addresses.
-    pub(super) fn own_calls(
-        &self,
-        user: &str,
-        record: &PersonalPhone,
-        calls_at: impl Fn(&str) -> Vec<PhoneCall>,
-    ) -> Vec<PhoneCall> {
-        if record.marks.is_of_former_holder {
-            return Vec::new();
-        }
-        let address = Address::of(user);
-        let holder = self.people.register.address_record(&address).holder;
-        let mut calls: Vec<PhoneCall> = Vec::new();
-        for stay in holder.stays_with_calls(&address) {
-            calls.extend(calls_at(stay.address.as_str()).into_iter().filter(|call| holder.has_made(call, &stay)));
-        }
-        // A person can return to a former address.
-        calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
-        calls.dedup_by(|one, other| one.id == other.id);
-        calls.retain(|call| call.last_ms() > record.marks.cleared_ms);
-        for call in &mut calls {
-            older_calls::correct_result(record, call);
-        }
-        calls
-    }
-
     /// Newest first. A call-back gets a row of its own if the person's journals do not have its call.
     fn rows_from(&self, user: &str, record: &PersonalPhone, calls_at: impl Fn(&str) -> Vec<PhoneCall>) -> Vec<Row> {
-        let calls = self.own_calls(user, record, calls_at);
+        let calls = self.people.register.own_calls(&Address::of(user), record, calls_at);
         let mut rows: Vec<Row> = calls.into_iter().map(|call| Row { call, ..Row::default() }).collect();
         let teams = self.teams_of(user);
         for call_back in self.listed_call_backs(&teams, record.marks.cleared_ms) {
@@ -294,7 +268,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_click_does_not_dial_a_number_that_an_older_version_may_have_invented() {
+    fn a_click_does_not_dial_a_number_that_may_be_invented() {
         let settings = lyncpin_proto::config::examine("[dial_plan]\ncountry_code = \"49\"\noutside_line = \"0\"");
         let plan = DialPlan::new(settings.config.dial_plan, Vec::new(), Vec::new());
         let can_click = |stored: &str| can_redial(&serde_json::from_str(stored).unwrap(), &plan, |_| false);

@@ -9,7 +9,7 @@ use super::Description;
 
 /// The difference between a person and the closest candidate. [`Kind::title`] describes each.
 ///
-/// Only older versions ask about `SharedPhone`, `Disabled`, `MixedRows` and `OtherPhone`. Stores and scripts name them.
+/// No new question has the kind `SharedPhone`, `Disabled`, `MixedRows` or `OtherPhone`, but stores and scripts name them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {

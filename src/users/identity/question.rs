@@ -29,7 +29,8 @@ pub struct Question {
     pub kind: Kind,
     /// The rows wait for the answer, and the person keeps the former ones. Otherwise only a preview asks.
     pub is_held_back: bool,
-    /// Only version 0.7 uses it, and cannot read a question without it.
+    /// Version 0.9.0 cannot read a question without this member.
+    #[serde(default)]
     pub since_ms: u64,
     pub rows: WaitingRows,
 }

@@ -157,10 +157,9 @@ impl Legs {
     fn report_of_phone(&self, device: &str, phones: &Phones, now: Moment) -> LegReport {
         let rules = self.node.rules.load();
         let numbers = rules.numbers(&self.link.name);
-        let sessions = phones.sessions_of(device);
         let (phone, users) = if let Some(owners) = owners(&self.node, numbers, device, self.is_watched) {
             owners
-        } else if let Some(page_user) = self.page_user(&sessions) {
+        } else if let Some(page_user) = self.page_user(&phones.sessions_of(device)) {
             page_user
         } else {
             // Its user may have been removed during a call, whose end must still be reported.
@@ -174,7 +173,6 @@ impl Legs {
             phone: phone.phone_hash(),
             line: phone.line,
             users,
-            sessions,
             monitored_since: phones.monitored_since(device).unwrap_or(now),
             at: now,
             ..LegReport::default()

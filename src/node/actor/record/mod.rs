@@ -2,20 +2,17 @@
 
 pub mod resolve;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use lyncpin_proto::id::{CALL_PREFIX, SessionId};
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::session::Session;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
 use tracing::warn;
 
 use crate::actor::node::Node;
 use crate::actor::tasks;
 use crate::store::kinds::RecordType;
-use crate::store::{Claims, Commit, RecordBody, Records, part_of};
+use crate::store::{Claims, Commit, RecordBody, Records};
 
 /// Prefix of the keys of session records.
 pub const PREFIX: &str = RecordType::Session.prefix();
@@ -41,17 +38,6 @@ pub fn key(id: &SessionId) -> String {
 /// The inverse of [`key`]. `None`: the record is of another kind.
 pub fn id_of(key: &str) -> Option<SessionId> {
     key.strip_prefix(PREFIX).or_else(|| key.starts_with(CALL_PREFIX).then_some(key)).map(SessionId::new)
-}
-
-/// The ids of the calls in a session's record.
-#[derive(Deserialize)]
-pub(crate) struct CallIds {
-    pub calls: BTreeMap<String, IgnoredAny>,
-}
-
-pub fn has_call(records: &Records, session: &SessionId, call: &str) -> bool {
-    let ids = records.store().read(&key(session)).and_then(|record| part_of::<Session, CallIds>(&record).ok());
-    ids.is_some_and(|ids| ids.calls.contains_key(call))
 }
 
 pub fn claims(session: &Session) -> Claims {

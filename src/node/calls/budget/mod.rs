@@ -14,8 +14,7 @@ use std::time::Duration;
 use lyncpin_proto::config::Config;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_back::CallBack;
-use lyncpin_proto::machine::call_journal::{Journal, PhoneCall, WEEK_MS};
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, older_calls};
+use lyncpin_proto::machine::call_journal::{Journal, WEEK_MS};
 use parking_lot::Mutex;
 use tokio::time::sleep;
 use tracing::{debug, info};
@@ -23,7 +22,6 @@ use tracing::{debug, info};
 use self::plan::{PastCalls, Plan, stored_bytes};
 use super::CallFeed;
 use super::earlier::EarlierCalls;
-use crate::actor::personal_phone;
 use crate::runtime;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, job};
@@ -123,27 +121,10 @@ impl CallFeed {
         let (Some(stored), Some(record)) = (stored, self.records.store().read(key)) else { return Edit::Keep };
         let count = stored.recent.len();
         let kept = (count * share_bytes / stored_bytes(&record)).max(RECENT_MIN);
-        let oldest = &stored.recent[..count.saturating_sub(kept)];
-        let removed = oldest.iter().take_while(|call| !self.awaits_conversion(call)).count();
         let mut journal = stored.clone();
-        journal.recent.drain(..removed);
+        journal.recent.drain(..count.saturating_sub(kept));
         journal.tidy(&|_| true);
         Edit::Put(journal)
-    }
-
-    /// Whether this entry of version 0.6 may still be the only record of a call-back on a person's phone page.
-    fn awaits_conversion(&self, call: &PhoneCall) -> bool {
-        if !self.has_page || !older_calls::is_undecided(call) {
-            return false;
-        }
-        for user in &call.users {
-            if let Ok(Some(person)) = self.records.load::<PersonalPhone>(&personal_phone::key(user))
-                && person.value.marks.converted_ms.is_none()
-            {
-                return true;
-            }
-        }
-        false
     }
 }
 

@@ -1,7 +1,7 @@
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use lyncpin_proto::config::{CallRecords, examine};
-use lyncpin_proto::machine::call_journal::OpenCall;
+use lyncpin_proto::machine::call_journal::{OpenCall, PhoneCall};
 use tokio::time::Instant;
 
 use super::plan::total_bytes;
@@ -119,19 +119,6 @@ async fn no_budget_deletes_an_open_call_back_or_the_last_calls() {
     feed.shorten(&plan).await.unwrap();
     let left = Vec::from_iter(feed.records.store().scan(CALL_BACKS).iter().map(|record| record.key.to_string()));
     assert_eq!((left, listed(&feed, 1)), (vec![open_key, reopened_key], RECENT_MIN));
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_missed_call_of_an_older_version_stays_until_it_is_a_call_back() {
-    let feed = feed().await;
-    add_calls(&feed, 1, 20).await;
-    for (converted_ms, count) in [(None, 20), (Some(feed.clock.now().0), RECENT_MIN)] {
-        let mut person = PersonalPhone::default();
-        person.marks.converted_ms = converted_ms;
-        put(&feed, &personal_phone::key(USER), person).await;
-        feed.shorten(&plan_for(&feed, 0).unwrap()).await.unwrap();
-        assert_eq!(listed(&feed, 1), count);
-    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -165,7 +165,7 @@ impl Journal {
         let at = if let Some(at) = self.index_of(reported) {
             before = Some(self.open[at].call.clone());
             at
-        } else if let Some(at) = self.begin_reported(reported, now) {
+        } else if let Some(at) = self.begin_reported(reported) {
             at
         } else {
             return Vec::new();
@@ -223,9 +223,8 @@ impl Journal {
     }
 
     /// Returns the index of the new call.
-    fn begin_reported(&mut self, reported: &OpenCall, now: Moment) -> Option<usize> {
-        let has_ended = self.finished.iter().any(|finished| finished.has_leg_of(reported))
-            || self.has_session_ended(&reported.pbx_id, now);
+    fn begin_reported(&mut self, reported: &OpenCall) -> Option<usize> {
+        let has_ended = self.finished.iter().any(|finished| finished.has_leg_of(reported));
         if has_ended || self.open.len() >= CALLS_MAX {
             return None;
         }

@@ -2,9 +2,6 @@
 //!
 //! Only links write it, and it derives the events from the changes of its entries. An entry comes from a driver that sees
 //! whole calls ([`merge`]), or from the stored call in which the reports of monitors meet ([`super::monitored_call`]).
-//!
-//! During an upgrade, the sessions of a node of version 0.6 write the same journals. They find an entry by its `pbx_id`,
-//! and do not begin one that is in `just_ended`.
 
 mod merge;
 pub mod result;
@@ -31,11 +28,6 @@ pub const WEEK_MS: u64 = 7 * 24 * 3_600_000;
 pub const WEEK_CALLS_MAX: usize = 1_000;
 /// Open entries of one phone. An entry also stays open while its call rings at other phones.
 const OPEN_MAX: usize = 4 * CALLS_MAX;
-/// Stands for all links in [`JustEnded::by`].
-const LINK: &str = "link";
-/// For this time, an ended call in another writer's report is taken as outdated. Later it is a new call: a queue
-/// offers one call several times, and phone systems reuse their ids.
-const OUTDATED_MS: u64 = 10_000;
 
 /// A call at one phone. Times are milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,8 +37,7 @@ pub struct PhoneCall {
     pub id: String,
     /// SIP addresses. Several if the phone is shared.
     pub users: Vec<String>,
-    /// The people who had the addresses in `users` when the call began. Empty: an older version has written it, or none
-    /// had.
+    /// The people who had the addresses in `users` when the call began. Empty: none had, or it is not known.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub people: Vec<PersonId>,
     pub line: String,
@@ -56,8 +47,7 @@ pub struct PhoneCall {
     /// The digits with which this outgoing call has reached `number`, with their outside line. Empty: not known.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub dialled: String,
-    /// `number` was translated by its origin. False: version 0.5 or an older one has written the journal, and may have
-    /// invented the number.
+    /// `number` was translated by its origin. False: it [may be invented](super::dial_plan::DialPlan::may_be_invented).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_origin: bool,
     /// From the phone book, or else from the phone system. Empty: not known.
@@ -69,7 +59,7 @@ pub struct PhoneCall {
     pub answered_ms: Option<u64>,
     pub ended_ms: Option<u64>,
     pub has_failed: bool,
-    /// The key of the whole call, which is the same at all its phones. Empty: an older version has written it.
+    /// The key of the whole call, which is the same at all its phones. Empty: not known.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub key: String,
     /// The phone system's id of the whole call, or else of this call.
@@ -99,7 +89,7 @@ pub struct PhoneCall {
     /// See [`Part::is_rung_by_queue`](super::whole_call::Part::is_rung_by_queue).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_rung_by_queue: bool,
-    /// It was not answered, and the journal has decided about its call-back. False: version 0.6 may have ended it.
+    /// It was not answered, and the journal has decided about its call-back. Otherwise version 0.9.0 would add one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_decided: bool,
     /// The last change of the other party or of the key.
@@ -266,7 +256,8 @@ impl CallEvent {
 pub struct OpenCall {
     pub call: PhoneCall,
     pub pbx_id: String,
-    /// For version 0.6: the sessions that have the call, each with its id for it.
+    /// Version 0.9.0 cannot read the entry without this member. It may be empty.
+    #[serde(default)]
     pub seen_by: Vec<(SessionId, String)>,
     /// `Some`: a driver that sees whole calls reports it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -282,14 +273,6 @@ pub struct Source {
     pub system: Option<String>,
     /// The link has come up during the call, so it may have another id for it.
     pub is_partial: bool,
-}
-
-/// A call that a node of another version may still report.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct JustEnded {
-    pbx_id: String,
-    by: SessionId,
-    at: Moment,
 }
 
 /// The record of a phone.
@@ -310,7 +293,9 @@ pub struct Journal {
     /// node's report, and complete the event streams.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub finished: Vec<OpenCall>,
-    just_ended: Vec<JustEnded>,
+    /// Version 0.9.0 writes it into every journal. As an unknown member, the store would preserve it permanently.
+    #[serde(skip_serializing)]
+    just_ended: Vec<serde_json::Value>,
     /// In the journal of a whole call: its state, if monitors report it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub monitored: Option<Box<MonitoredCall>>,
@@ -326,7 +311,7 @@ impl Journal {
         !has_entries && self.monitored.is_none() && self.call_keys.is_empty()
     }
 
-    /// Stores the present state of an entry. One that is neither new nor open has been ended by version 0.6.
+    /// Stores the present state of an entry. One that is neither new nor open has ended, and stays so.
     pub(super) fn put(&mut self, mut open: OpenCall, is_new: bool, now: Moment) -> Vec<CallEvent> {
         let mut before = None;
         if let Some(at) = self.open.iter().position(|known| known.call.id == open.call.id) {
@@ -343,18 +328,7 @@ impl Journal {
             self.open.push(open);
             return events;
         };
-
-        // A session of version 0.6 may still report the call, and must not begin it again.
-        self.just_ended.retain(|ended| now.ms_from(ended.at) < OUTDATED_MS);
-        self.just_ended.push(JustEnded { pbx_id: open.pbx_id.clone(), by: SessionId::new(LINK), at: now });
-        keep_last(&mut self.just_ended, CALLS_MAX);
         self.finish(open, Moment(ended_ms), now).call.events_since(before.as_ref())
-    }
-
-    /// Whether a session of version 0.6 has just ended the call with this id.
-    pub(super) fn has_session_ended(&self, pbx_id: &str, now: Moment) -> bool {
-        let mut by_sessions = self.just_ended.iter().filter(|ended| ended.by.as_str() != LINK);
-        by_sessions.any(|ended| ended.pbx_id == pbx_id && now.ms_from(ended.at) < OUTDATED_MS)
     }
 
     /// Ends a call that no link follows, unless one has reported it since.

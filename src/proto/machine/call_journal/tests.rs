@@ -25,3 +25,13 @@ fn each_call_of_the_last_week_is_archived_once_before_it_leaves_the_journal() {
         assert_eq!(archived, Vec::from_iter(0..archived_count));
     }
 }
+
+#[test]
+fn a_journal_has_the_members_that_version_0_9_needs_and_drops_the_other_one() {
+    let stored = r#"{"open": [{"call": {}, "pbx_id": "1"}], "just_ended": [{"pbx_id": "2", "by": "link", "at": 9}]}"#;
+    let body = [&[1, 80], stored.as_bytes()].concat();
+    let (journal, unknown) = lyncpin_cluster::envelope::decode::<Journal>(80, &[], &body).unwrap();
+    let written = serde_json::to_value(journal).unwrap();
+    assert!(unknown.is_empty() && written.get("just_ended").is_none());
+    assert_eq!(written["open"][0]["seen_by"], serde_json::json!([]));
+}

@@ -392,8 +392,8 @@ impl DialPlan {
         Some(site.outside_mark())
     }
 
-    /// Whether version 0.5, which read all digits as a caller's, may have made this global number from digits that mean
-    /// another party.
+    /// Whether a translation that reads all digits as a caller's may have made this global number from digits that mean
+    /// another party. A stored call without its origin has such a number.
     pub fn may_be_invented(&self, tel: &Tel, origin: Origin) -> bool {
         let Some((site, digits)) = self.site().zip(tel.number.strip_prefix('+')) else { return false };
         if self.extension_of(&tel.number).is_some() {
@@ -403,7 +403,7 @@ impl DialPlan {
             return true;
         }
 
-        // The digits from which that version made such a number.
+        // The digits from which that translation makes such a number.
         let mut sources = vec![format!("{}{digits}", self.international_prefix)];
         if let Some(national) = digits.strip_prefix(site.country.code) {
             sources.push(format!("{}{national}", self.national_prefix));

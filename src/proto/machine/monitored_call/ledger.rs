@@ -142,12 +142,12 @@ impl<'a> Ledger<'a> {
         if leg.is_bare || is_gone || (known.is_none() && report.users.is_empty()) {
             return None;
         }
+        if report.is_inherited && self.has_ended(report) {
+            return None;
+        }
 
         let hash = fingerprint(format!("{}\n{}\n{}", leg.serial, report.observer.run, leg.started_at.0).as_bytes());
         let mut part = Part::new(format!("{:011x}{hash:016x}", leg.started_at.0), report);
-        if !self.adopt(&mut part, report) {
-            return None;
-        }
         part.apply(report);
 
         let mut call = match known {
@@ -158,28 +158,10 @@ impl<'a> Ledger<'a> {
         Some(call)
     }
 
-    /// Continues an entry that belongs to no stored call, because version 0.6 has begun it. False: the entry has ended.
-    fn adopt(&mut self, part: &mut Part, report: &LegReport) -> bool {
-        let leg = &report.leg;
-        let journal = &self.draft(report.phone).journal;
-        if journal.has_session_ended(&leg.id, report.at) {
-            return false;
-        }
-        // An inherited report may be so late that its call is among the recent ones already.
-        if report.is_inherited {
-            for call in &journal.recent {
-                if call.has_client_id(&leg.id) && call.last_ms() >= report.monitored_since.0 {
-                    return false;
-                }
-            }
-        }
-
-        let Some(open) = journal.open.iter().find(|open| leg.ids.contains(&open.pbx_id)) else { return true };
-        let entry = open.call.clone();
-        if entry.key.is_empty() || self.call(&entry.key).is_none() {
-            part.entry = PhoneCall { called: leg.called.clone(), key: String::new(), ..entry };
-        }
-        true
+    /// Whether the call of this report is among the recent ones already. An inherited report may be that late.
+    fn has_ended(&mut self, report: &LegReport) -> bool {
+        let mut recent = self.draft(report.phone).journal.recent.iter();
+        recent.any(|call| call.has_client_id(&report.leg.id) && call.last_ms() >= report.monitored_since.0)
     }
 
     /// Makes one call of two. The outside caller's continues, or else the older one. The other is completed, and its

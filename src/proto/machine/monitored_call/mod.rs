@@ -22,7 +22,7 @@ pub use self::ledger::{Draft, Ledger, journal_of_call};
 pub use self::leg::Leg;
 pub use self::tracker::PhoneTracker;
 pub use self::whole::{MonitoredCall, Verdict};
-use crate::id::{Moment, SessionId};
+use crate::id::Moment;
 
 /// Two links receive one step of a call within this time, unless one of them is disturbed.
 const SKEW_MS: u64 = 500;
@@ -47,8 +47,6 @@ pub struct LegReport {
     pub line: String,
     /// Empty: the phone's calls are not recorded. Its answer still counts for its colleagues.
     pub users: Vec<String>,
-    /// The sessions of the phone. Version 0.6 ends an entry unless one of its sessions has the call.
-    pub sessions: Vec<SessionId>,
     /// The link cannot have seen a call that has left the phone before this time.
     pub monitored_since: Moment,
     /// The node's former gateway could not write the report, so it may be very late.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::leg::{Departure, OtherParty};
 use super::{Check, LegReport, Observer, SKEW_MS};
-use crate::id::{Moment, SessionId};
+use crate::id::Moment;
 use crate::machine::call::replaced_id;
 use crate::machine::call_journal::result::CallResult;
 use crate::machine::call_journal::{OpenCall, PartyChange, PhoneCall};
@@ -39,7 +39,6 @@ pub(super) struct Part {
     pub entry: PhoneCall,
     /// The phone system's present id of the call.
     pub pbx_id: String,
-    sessions: Vec<SessionId>,
     witnesses: Vec<Witness>,
     /// The first party and id, by which a late link's leg is recognised.
     pub first_party: String,
@@ -275,9 +274,6 @@ impl Part {
             self.phone = report.phone;
             entry.users.clone_from(&report.users);
         }
-        if self.sessions.is_empty() {
-            self.sessions.clone_from(&report.sessions);
-        }
         if entry.dialled.is_empty() && entry.number == leg.party.number {
             entry.dialled.clone_from(&leg.party.dialled);
         }
@@ -389,7 +385,6 @@ impl Part {
     }
 
     pub fn to_open_call(&self) -> OpenCall {
-        let seen_by = self.sessions.iter().map(|session| (session.clone(), self.entry.leg.clone())).collect();
-        OpenCall { call: self.entry.clone(), pbx_id: self.pbx_id.clone(), seen_by, ..OpenCall::default() }
+        OpenCall { call: self.entry.clone(), pbx_id: self.pbx_id.clone(), ..OpenCall::default() }
     }
 }

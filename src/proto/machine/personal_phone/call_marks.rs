@@ -3,9 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::PersonalPhone;
-use super::older_calls::HandledCall;
 
-/// Times are milliseconds since 1970. The last four members belong to [`super::older_calls`].
+/// Times are milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CallMarks {
@@ -18,15 +17,6 @@ pub struct CallMarks {
     /// The time of that sign-in. Earlier call-backs were the former holder's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub holder_since_ms: Option<u64>,
-    /// The missed calls until this time have been converted.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub converted_ms: Option<u64>,
-    pub(super) handled: Vec<HandledCall>,
-    /// The times of the missed calls whose call-backs were settled.
-    pub(super) returned_ms: Vec<u64>,
-    /// The numbers of the missed calls from this time on were translated by their origin.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) has_origin_since_ms: Option<u64>,
 }
 
 impl CallMarks {
@@ -41,7 +31,6 @@ impl CallMarks {
 
 impl PersonalPhone {
     pub fn clear_recent(&mut self, now_ms: u64) {
-        self.missed.clear();
         let holder_since_ms = self.marks.holder_since_ms;
         self.marks = CallMarks { cleared_ms: now_ms, seen_ms: now_ms, holder_since_ms, ..CallMarks::default() };
     }

@@ -1,7 +1,7 @@
 //! The accounts that a person's record belongs to.
 //!
-//! The record's key is a SIP address, because Lync sessions and older nodes find it by that. But an address can pass to
-//! another person. So the record names its accounts, and its chosen phone and missed calls leave with them:
+//! The record's key is a SIP address, because Lync sessions find it by that. But an address can pass to
+//! another person. So the record names its accounts, and its chosen phone and favourites leave with them:
 //!
 //! ```text
 //!           hold_for(account)          release_domain(account)           receive, at the account's new address
@@ -17,13 +17,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CallMarks, Choice, MissedCall, PersonalPhone, PhoneAccount};
+use super::{CallMarks, Choice, PersonalPhone, PhoneAccount};
 use crate::machine::person_id::{Address, PersonId};
 
 /// Former holders of one address whose belongings wait. Of more, the oldest are removed.
 const SET_ASIDE_MAX: usize = 2;
 
-/// Empty in the record of an older version.
+/// Empty until an account signs in, or the review of the accounts has found one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Holders {
     /// The objectGUID of the domain account. An address has one at most.
@@ -48,7 +48,9 @@ pub struct Belongings {
     /// The account's objectGUID.
     pub id: String,
     chosen: Option<Choice>,
-    missed: Vec<MissedCall>,
+    /// Version 0.9.0 cannot read the record without this member.
+    #[serde(skip_deserializing)]
+    missed: [(); 0],
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     favourites: Vec<String>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -119,7 +121,7 @@ impl PersonalPhone {
     }
 
     pub fn has_belongings(&self) -> bool {
-        self.chosen.is_some() || !self.missed.is_empty() || !self.favourites.is_empty() || !self.contacts.is_empty()
+        self.chosen.is_some() || !self.favourites.is_empty() || !self.contacts.is_empty()
     }
 
     /// The address is this domain account's. Every other one loses it.
@@ -149,13 +151,12 @@ impl PersonalPhone {
         if self.domain_holder() == Some(id) {
             (self.holders.domain, self.marks) = (None, CallMarks::of_former_holder());
             if self.has_belongings() {
-                let (chosen, missed) = (self.chosen.take(), std::mem::take(&mut self.missed));
+                let chosen = self.chosen.take();
                 let (favourites, contacts) = (std::mem::take(&mut self.favourites), std::mem::take(&mut self.contacts));
-                self.put_aside(Belongings { id: id.to_owned(), chosen, missed, favourites, contacts });
+                self.put_aside(Belongings { id: id.to_owned(), chosen, missed: [], favourites, contacts });
             }
         } else if was_signed_in && self.holders.domain.is_none() {
-            // An older version has not noted whose calls these are. A choice shows nothing and grants nothing.
-            self.missed.clear();
+            // The record does not state whose calls these are. A choice shows nothing and grants nothing.
             self.marks = CallMarks::of_former_holder();
         }
     }
@@ -167,7 +168,7 @@ impl PersonalPhone {
         self.tokens.all.retain(|token| token.holder.as_ref().is_none_or(|holder| !is_it(&holder.account)));
         self.holders.local.remove(name);
         if self.holders.domain.is_none() && self.holders.local.is_empty() && self.sign_ins.is_empty() {
-            (self.chosen, self.missed, self.favourites) = (None, Vec::new(), Vec::new());
+            (self.chosen, self.favourites) = (None, Vec::new());
             self.contacts.clear();
             self.marks = CallMarks::of_former_holder();
         }
@@ -178,26 +179,20 @@ impl PersonalPhone {
         self.hold_for_domain(&belongings.id);
         self.chosen = self.chosen.take().or_else(|| belongings.chosen.clone());
         belongings.favourites.iter().for_each(|favourite| self.add_favourite(favourite));
-        let is_new = |call: &&MissedCall| {
-            self.missed.iter().all(|existing| (&existing.id, existing.at_ms) != (&call.id, call.at_ms))
-        };
-        let new: Vec<MissedCall> = belongings.missed.iter().filter(is_new).cloned().collect();
-        self.missed.extend(new);
-        self.limit_missed();
         self.add_contacts(&belongings.contacts);
     }
 
     /// Prepares for the belongings in `saved`, this address's record in a backup. False: they are another person's. Those
     /// of a domain account are set aside for it.
     pub fn admit(&mut self, saved: &Self) -> bool {
-        // An older version shows the holder only by the sign-ins, which a restore drops.
+        // A record without a holder shows its account only by the sign-ins, which a restore drops.
         let signed_in = || saved.sign_ins.iter().find_map(|sign_in| sign_in.account.domain());
         let local = &saved.holders.local;
         match (saved.domain_holder().or_else(signed_in), self.domain_holder()) {
             (Some(previous), Some(present)) if previous != present => {
-                let Self { chosen, missed, favourites, .. } = saved.clone();
+                let Self { chosen, favourites, .. } = saved.clone();
                 let contacts = saved.contacts.clone();
-                self.put_aside(Belongings { id: previous.to_owned(), chosen, missed, favourites, contacts });
+                self.put_aside(Belongings { id: previous.to_owned(), chosen, missed: [], favourites, contacts });
                 return false;
             }
             (Some(previous), _) => self.holders.domain = Some(previous.to_owned()),
@@ -226,14 +221,10 @@ mod tests {
     use super::super::PhoneSignIn;
     use super::*;
 
-    fn missed(number: &str) -> MissedCall {
-        MissedCall { id: number.to_owned(), number: number.to_owned(), at_ms: 1, is_seen: false }
-    }
-
-    /// The record of a signed-in person, as an older version writes it.
+    /// The record of a signed-in person, without a holder.
     fn signed_in(id: &str) -> PersonalPhone {
         let chosen = Some(Choice { line: format!("tel:{id}"), device: id.to_owned(), partition: None, system: None });
-        let mut phone = PersonalPhone { chosen, missed: vec![missed(id)], ..PersonalPhone::default() };
+        let mut phone = PersonalPhone { chosen, ..PersonalPhone::default() };
         phone.add_favourite(id);
         phone.begin(PhoneSignIn::new(id.to_owned(), PhoneAccount::Domain(id.to_owned()), 0));
         phone
@@ -246,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn two_people_who_swap_their_addresses_keep_their_own_choice_and_calls() {
+    fn two_people_who_swap_their_addresses_keep_their_own_choice_and_favourites() {
         let (mut one, mut other) = (held("1"), held("2"));
         one.release_domain("1");
         for _ in 0..2 {
@@ -260,12 +251,12 @@ mod tests {
     }
 
     #[test]
-    fn the_record_of_an_older_version_stays_with_its_account_and_shows_no_call_to_another() {
+    fn a_record_without_a_holder_stays_with_its_account_and_shows_no_call_to_another() {
         let (before, mut phone) = (signed_in("1"), held("1"));
         assert_eq!(PersonalPhone { holders: Holders::default(), ..phone.clone() }, before);
         phone = before;
         phone.hold_for_domain("2");
-        assert_eq!((phone.sign_ins.len(), phone.missed.len(), phone.set_aside().len()), (0, 0, 0));
+        assert_eq!((phone.sign_ins.len(), phone.marks.is_of_former_holder, phone.set_aside().len()), (0, true, 0));
     }
 
     #[test]
@@ -273,7 +264,7 @@ mod tests {
         for saved in [held("1"), signed_in("1")] {
             let (mut empty, mut other) = (PersonalPhone::default(), held("2"));
             assert!(empty.admit(&saved) && held("1").admit(&saved) && !other.admit(&saved));
-            assert_eq!((empty.domain_holder(), other.set_aside()[0].missed.clone()), (Some("1"), saved.missed));
+            assert_eq!((empty.domain_holder(), other.set_aside()[0].chosen.clone()), (Some("1"), saved.chosen));
         }
         let [mut anna, mut bert] = [PersonalPhone::default(), PersonalPhone::default()];
         anna.hold_for_local("anna", None);
@@ -282,8 +273,17 @@ mod tests {
     }
 
     #[test]
+    fn belongings_keep_the_member_that_version_0_9_needs() {
+        let mut phone = held("1");
+        phone.release_domain("1");
+        let stored = serde_json::to_value(&phone).unwrap();
+        assert_eq!(stored["holders"]["set_aside"][0]["missed"], serde_json::json!([]));
+        assert_eq!(serde_json::from_value::<PersonalPhone>(stored).unwrap(), phone);
+    }
+
+    #[test]
     fn belongings_end_with_the_last_account_of_the_gateway() {
-        let mut phone = PersonalPhone { missed: vec![missed("1")], ..PersonalPhone::default() };
+        let mut phone = PersonalPhone { favourites: vec!["tel:1".to_owned()], ..PersonalPhone::default() };
         phone.hold_for_local("anna", None);
         phone.hold_for_local("assistant", None);
         phone.release_local("anna");

@@ -2,7 +2,6 @@
 
 pub mod call_marks;
 mod holders;
-pub mod older_calls;
 pub mod provided;
 
 use std::collections::BTreeMap;
@@ -12,7 +11,6 @@ use utoipa::ToSchema;
 
 use self::call_marks::CallMarks;
 use self::holders::Holders;
-pub use self::older_calls::{AnsweredElsewhere, DismissedCall, MissedCall};
 use self::provided::Provided;
 use super::api_token::Tokens;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
@@ -41,23 +39,13 @@ const USE_STORED_EVERY_MS: u64 = 2 * 3_600_000;
 /// Times are in milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PersonalPhone {
-    /// The person to whom this record belongs. `None`: an older version has written it, for the present holder of its
-    /// address.
+    /// The person to whom this record belongs. `None`: the present holder of its address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub person: Option<PersonId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chosen: Option<Choice>,
-    /// The missed calls that version 0.6 or an older one has noted, newest first. Call-backs have replaced them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub missed: Vec<MissedCall>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     sign_ins: Vec<PhoneSignIn>,
-    /// See [`older_calls`].
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    elsewhere: Option<AnsweredElsewhere>,
-    /// See [`older_calls`].
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub dismissed: Vec<DismissedCall>,
     /// Ids of the last commands that dial, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     dialled: Vec<String>,
@@ -76,7 +64,7 @@ pub struct PersonalPhone {
     pub marks: CallMarks,
     #[serde(default, skip_serializing_if = "Tokens::is_empty")]
     pub tokens: Tokens,
-    /// The account behind all sign-ins and tokens of [`PhoneAccount::Provider`]. `None`: an older version has written them.
+    /// The account behind all sign-ins and tokens of [`PhoneAccount::Provider`]. `None`: it is not known yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provided: Option<Provided>,
     /// The last consultations, newest first.
@@ -313,18 +301,12 @@ mod tests {
     }
 
     #[test]
-    fn sign_ins_and_missed_calls_are_bounded_and_one_call_is_missed_once() {
+    fn sign_ins_are_bounded() {
         let mut phone = PersonalPhone::default();
         for n in 0..20 {
             begin(&mut phone, &n.to_string(), n);
         }
         assert_eq!(phone.sign_ins(20).count(), SIGN_INS_MAX);
         assert!(phone.sign_in("11", 20).is_none() && phone.sign_in("12", 20).is_some());
-        for n in 0..100 {
-            let call = MissedCall { id: n.to_string(), number: "tel:5102".into(), at_ms: n, is_seen: false };
-            phone.add_missed(call.clone());
-            phone.add_missed(call);
-        }
-        assert_eq!((phone.missed.len(), phone.missed[0].at_ms, phone.missed[1].at_ms), (MISSED_MAX, 99, 98));
     }
 }

@@ -4,16 +4,15 @@ mod cases;
 mod company;
 mod held;
 mod history;
+mod leavers;
 mod misread;
 mod model;
-mod older;
-mod stored;
 mod stories;
 mod unreadable;
 
 use lyncpin_admin::Role;
 use lyncpin_admin::backend::account_book::Account;
-use lyncpin_node::store::{MemoryStore, Records};
+use lyncpin_node::store::{FencedStore, MemoryStore, Records};
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
@@ -30,11 +29,15 @@ fn answers(word: &str, ids: &str) -> Answers {
 
 impl People {
     async fn in_memory() -> Self {
-        let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
-        let (config, clock) = (Config::default(), Clock::start());
+        Self::with_store(Arc::new(MemoryStore::new()), &Config::default()).await
+    }
+
+    pub(crate) async fn with_store(store: Arc<dyn FencedStore>, config: &Config) -> Self {
+        let records = Records::join(store, "node1").await.unwrap();
+        let clock = Clock::start();
         let list = UserList::open(
             records.clone(),
-            &config,
+            config,
             "node1".into(),
             false,
             FileUsers::default(),
@@ -43,10 +46,11 @@ impl People {
         let list = list.await;
         Self {
             rights: Rights::default(),
+            migration: Migration::new(&records, false),
             names: Arc::new(Names::new(list.clone())),
             list,
             accounts: Arc::new(SiteAccounts::new(records.clone())),
-            calls: CallFeed::new(records.clone(), clock, &config),
+            calls: CallFeed::new(records.clone(), clock, config),
             register: Register(records),
             clock,
             serves_alone: false,
@@ -58,6 +62,19 @@ impl People {
             answering: tokio::sync::Mutex::default(),
             newest: NewestList { list: Weak::new(), awaited_until: Instant::now() }.into(),
         }
+    }
+
+    /// Forgets all that a node has only in memory, except its user list.
+    pub(crate) fn restart(&mut self, registration: Option<&str>) {
+        self.migration = Migration::new(&self.register.0, false);
+        self.registration = registration.map(str::to_owned);
+        self.reviewed = tokio::sync::Mutex::default();
+        self.last_review = parking_lot::Mutex::default();
+    }
+
+    /// Answers questions as the route does.
+    pub(crate) async fn give_answers(&self, word: &str, ids: &str) {
+        self.answer(&answers(word, ids)).await.unwrap();
     }
 
     /// The plan for a table without faults.
@@ -85,13 +102,13 @@ impl People {
     }
 
     /// An empty table stands for no file.
-    async fn read_file(&self, table: &str) {
+    pub(crate) async fn read_file(&self, table: &str) {
         self.take_file(table).await;
         self.review().await.unwrap();
     }
 
     /// Reads the users file without a review.
-    async fn take_file(&self, table: &str) {
+    pub(crate) async fn take_file(&self, table: &str) {
         let file = tempfile::NamedTempFile::with_suffix(".csv").unwrap();
         std::fs::write(&file, table).unwrap();
         let mut config = Config::default();
@@ -118,7 +135,7 @@ impl People {
     }
 
     /// Replaces all rows of a source.
-    async fn publish(&self, source: Source, table: &str) {
+    pub(crate) async fn publish(&self, source: Source, table: &str) {
         match source {
             Source::Entered => self.import_table(table, true, &Answers::default()).await,
             Source::File => self.read_file(table).await,
@@ -126,13 +143,13 @@ impl People {
         }
     }
 
-    fn users_at(&self, phone: &str) -> Vec<Address> {
+    pub(crate) fn users_at(&self, phone: &str) -> Vec<Address> {
         let in_use = self.list.in_use();
         in_use.directory.iter().filter(|entry| entry.device == phone).map(|entry| Address::of(entry.sip)).collect()
     }
 
     /// The only user of a phone.
-    fn user_at(&self, phone: &str) -> Address {
+    pub(crate) fn user_at(&self, phone: &str) -> Address {
         let mut users = self.users_at(phone);
         assert_eq!(users.len(), 1, "{phone}: {users:?}");
         users.remove(0)
@@ -153,7 +170,7 @@ impl People {
     }
 
     /// Returns whether the phone page of an account shows a call.
-    fn page_of(&self, name: &str) -> impl Fn(&PhoneCall) -> bool + use<> {
+    pub(crate) fn page_of(&self, name: &str) -> impl Fn(&PhoneCall) -> bool + use<> {
         let is_open = !self.phones_of(name).is_empty();
         let record = self.address_of_account(name).map(|address| self.register.address_record(&address));
         move |call: &PhoneCall| {
@@ -163,7 +180,7 @@ impl People {
         }
     }
 
-    async fn add_account(&self, name: &str, phone: &str) {
+    pub(crate) async fn add_account(&self, name: &str, phone: &str) {
         let account = Account {
             name: name.into(),
             role: Role::User,
@@ -174,12 +191,12 @@ impl People {
         self.review().await.unwrap();
     }
 
-    fn address_of_account(&self, name: &str) -> Option<Address> {
+    pub(crate) fn address_of_account(&self, name: &str) -> Option<Address> {
         self.accounts.load().unwrap().account(name)?.user.as_deref().map(Address::of)
     }
 
     /// The phones that an account opens, sorted.
-    fn phones_of(&self, name: &str) -> Vec<String> {
+    pub(crate) fn phones_of(&self, name: &str) -> Vec<String> {
         let address = self.address_of_account(name).filter(|one| !self.register.address_record(one).holder.is_closed());
         let in_use = self.list.in_use();
         let entries = address.iter().flat_map(|address| in_use.directory.appearances_of(address.as_str()));
@@ -188,7 +205,7 @@ impl People {
         phones
     }
 
-    async fn asked(&self) -> usize {
+    pub(crate) async fn asked(&self) -> usize {
         self.open_questions().await.unwrap().len()
     }
 }

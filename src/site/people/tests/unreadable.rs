@@ -11,7 +11,7 @@ use crate::people::review::phone_records;
 
 /// An address record with any content.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub(super) struct RawRecord(pub serde_json::Value);
+struct RawRecord(serde_json::Value);
 
 impl RecordBody for RawRecord {
     const KIND: u8 = AddressRecord::KIND;

@@ -3,7 +3,6 @@
 mod accounts;
 mod index;
 mod message;
-mod migration;
 mod settle;
 
 use std::collections::BTreeSet;
@@ -22,7 +21,7 @@ pub(super) use self::index::CallBackIndex;
 pub(super) use self::message::{CallBackRequest, RecipientView};
 pub(super) use self::settle::Conversations;
 use super::PhonePage;
-use crate::people::older::calls::DisputedCalls;
+use crate::people::disputed_calls::DisputedCalls;
 use crate::people::register::{self, Register};
 
 /// As often as a link reads its queues.
@@ -131,7 +130,7 @@ impl PhonePage {
                 }
             }
         };
-        tokio::join!(following, self.convert_older_calls(), self.follow_removed_people());
+        tokio::join!(following, self.follow_removed_people());
     }
 
     fn read_call_back(&self, key: &Arc<str>) {

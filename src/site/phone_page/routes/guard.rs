@@ -36,6 +36,7 @@ pub(super) async fn guard(
         return problem(StatusCode::FORBIDDEN, format!("this requires the role {least}"));
     }
     if let Ok(people) = state.backend().feature::<People>() {
+        people.migration.wait().await;
         people.settle().await;
     }
     if access == Some(Access::SignIn) {

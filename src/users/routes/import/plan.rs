@@ -25,7 +25,6 @@ use crate::identity::{Answer, AnswerError, Answers, Extent, Question, Stake, fir
 use crate::machine::UserImport;
 use crate::source_rows::{self, SourceRow};
 use crate::view::{ImportChangeView, ImportView, RowProblemView, decoded_names};
-use crate::waiting::HeldRows;
 use crate::{Difference, UserList, UserRefused};
 
 /// Changes and problems in one answer.
@@ -108,15 +107,16 @@ impl Plan {
         Ok(Self { questions, answered, ..plan })
     }
 
-    /// Imports the rows that wait in these questions, or else the `whole_file`, with later answers.
+    /// Imports the rows that wait in these questions, with later answers. `whole_file`: the rows to import instead, and
+    /// whether they replace the list.
     pub fn of_waiting_rows(
         list: &PresentList,
         questions: &[Question],
-        whole_file: Option<HeldRows>,
+        whole_file: Option<(Vec<ImportedRow>, bool)>,
         answered: &[(Question, Answer)],
     ) -> Self {
         let is_whole_file = whole_file.is_some();
-        let HeldRows { mut rows, replaces, .. } = whole_file.unwrap_or_default();
+        let (mut rows, replaces) = whole_file.unwrap_or_default();
         if !is_whole_file {
             // The rows of one address may be a candidate in several questions.
             let mut seen = BTreeSet::new();

@@ -3,8 +3,6 @@
 mod model;
 mod site;
 
-use serde_json::json;
-
 use self::site::*;
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, LocalState, Outcome, RedirectionRef, Service};
 use crate::machine::call_journal::Stage;
@@ -402,21 +400,5 @@ fn the_link_that_has_dialled_decides_how_the_digits_are_read() {
         site.wait(6_000);
         assert_eq!(site.calls_at(Stage::Ended)[0].dialled, "0030555012");
         assert_result(site, "NoAnswer", 0);
-    }
-}
-
-#[test]
-fn a_call_that_version_0_6_has_entered_is_not_entered_again() {
-    let entry = json!({"id": "old", "users": ["5101"], "number": format!("tel:{CUSTOMER}")});
-    let open = json!({"open": [{"call": entry, "pbx_id": "1", "seen_by": [["s", "1"]]}]});
-    let ended = json!({"just_ended": [{"pbx_id": "1", "by": "s", "at": 9_000}]});
-    for (journal, expected) in [(open, vec!["old_ended"]), (ended, vec![])] {
-        let mut site = Site::new();
-        site.journals.insert(5101, serde_json::from_value(journal).unwrap());
-        ring(&mut site, 0);
-        hang_up(&mut site, 0);
-        site.wait(6_000);
-        site.events.retain(|event| event.stage != Stage::Completed);
-        assert_eq!(Vec::from_iter(site.events.iter().map(|event| event.id())), expected);
     }
 }

@@ -1,4 +1,4 @@
-//! Keeps out the people for whom version 0.7 has stored the answer "The former has left".
+//! Keeps out the people whose records have the answer "The former has left".
 //!
 //! The answer is a mark in the register, which names the phones and closes the person's page. If a source lists the
 //! person at such a phone, an exception without a licence replaces that row, so Lync is refused too.
@@ -21,9 +21,9 @@ use lyncpin_users::routes::import::Plan;
 use lyncpin_users::source_rows::{self, SourceRow};
 use tracing::warn;
 
-use crate::people::People;
-use crate::people::machine::{AddressRecord, Holder};
-use crate::people::moves::Draft;
+use super::People;
+use super::machine::{AddressRecord, Holder};
+use super::moves::Draft;
 
 fn has_left_phone(holder: &Holder, row: &Appearance) -> bool {
     // A row may name the default phone system, which the mark does not.
@@ -38,7 +38,7 @@ fn end_mark(holder: &mut Holder, now_ms: u64) {
 }
 
 /// Returns the exceptions that are missing, by id, and ends the marks as in the table above.
-pub(in crate::people) fn missing_exceptions(list: &UserList, draft: &mut Draft) -> Vec<(String, Option<SourceRow>)> {
+pub(super) fn missing_exceptions(list: &UserList, draft: &mut Draft) -> Vec<(String, Option<SourceRow>)> {
     let marked = draft.records.values().filter(|record| record.holder.disputed.has_left());
     let mut leavers: BTreeMap<Address, Vec<SourceRow>> = marked.map(|one| (one.address.clone(), Vec::new())).collect();
     if leavers.is_empty() {
@@ -82,7 +82,7 @@ fn exception(holder: &Holder, mut row: SourceRow) -> (String, Option<SourceRow>)
 
 impl People {
     /// Withdraws the licence of the leavers' rows in an import, which would otherwise overwrite their exceptions.
-    pub(in crate::people) async fn unlicense_leavers(&self, plan: &mut Plan) {
+    pub(super) async fn unlicense_leavers(&self, plan: &mut Plan) {
         let register = self.register.clone();
         let marked = run_blocking(move || Vec::from_iter(register.all().filter(|one| one.holder.disputed.has_left())));
         for AddressRecord { address, holder, .. } in marked.await {
@@ -94,7 +94,7 @@ impl People {
     }
 
     /// Ends the mark at this address. Call it before an entry is removed, or the next review adds it again.
-    pub(in crate::people) async fn unmark_leaver(&self, address: &Address) -> Result<(), NotDone> {
+    pub(super) async fn unmark_leaver(&self, address: &Address) -> Result<(), NotDone> {
         if !self.register.address_record(address).holder.disputed.has_left() {
             return Ok(());
         }

@@ -1,97 +1,12 @@
-//! Sites as the releases before 0.9.0 have stored them. Each form is written as that release's types serialize it.
+//! The registers and the open questions of versions 0.5 to 0.7.
 
-use lyncpin_node::calls::CALL_BACKS;
-use lyncpin_node::store::RecordBody;
-use lyncpin_node::store::site::Edit;
-use lyncpin_proto::machine::call_back::{CallBack, Owner};
-use lyncpin_proto::machine::call_journal::result::CallResult;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, older_calls};
-use lyncpin_proto::machine::transaction::fingerprint;
-use serde_json::{Value, json};
+use futures_util::TryFutureExt;
+use lyncpin_node::calls::PhoneCall;
+use lyncpin_proto::machine::user_list::Source;
 
 use super::*;
 
 const HEADER: &str = "sip,line,device,name\n";
-const HOUR_MS: u64 = 3_600_000;
-
-#[derive(Clone, PartialEq, serde::Serialize, serde::Deserialize)]
-struct Raw<const KIND: u8>(Value);
-
-impl<const KIND: u8> RecordBody for Raw<KIND> {
-    const KIND: u8 = KIND;
-}
-
-/// Stores a site, upgrades it, and checks the result.
-async fn upgrade(store: impl AsyncFn(&People), check: impl AsyncFn(&People)) {
-    let mut people = People::in_memory().await;
-    let config = lyncpin_proto::config::examine("[calls]\nlist = \"full\"").config;
-    people.calls = CallFeed::new(people.register.0.clone(), people.clock, &config);
-    store(&people).await;
-    people.registration = Some("provider".into());
-    *people.last_review.lock() = LastReview::default();
-    people.request_review();
-    people.calls.read_all().await;
-    convert_missed_calls(&people).await;
-    for _ in 0..3 {
-        people.review().await.unwrap();
-        people.import_older_rows().await.unwrap();
-    }
-    check(&people).await;
-}
-
-/// The steps of the phone page's task, which needs a whole node.
-async fn convert_missed_calls(people: &People) {
-    for user in people.calls.users() {
-        let record = phone_record(people, &user);
-        let mut calls = people.calls.recent(&user);
-        calls.retain(|call| call.last_ms() > record.marks.cleared_ms);
-        calls.iter_mut().for_each(|call| older_calls::correct_result(&record, call));
-        for mut call_back in older_calls::convert(&record, &calls, people.clock.now().0).call_backs {
-            call_back.settled_by = people.calls.settled_by(&call_back.call.key).or(call_back.settled_by);
-            let owner = Owner::Person(people.register.person_at(&Address::of(&user)));
-            let key = lyncpin_node::calls::call_back_key(&call_back.call);
-            let add = |stored: Option<&CallBack>| {
-                let mut call_back = stored.unwrap_or(&call_back).clone();
-                call_back.owed_by.retain(|other| *other != owner);
-                call_back.owed_by.push(owner.clone());
-                Ok::<_, !>(Edit::Put(call_back))
-            };
-            people.register.0.edit(&key, add).await.unwrap();
-        }
-    }
-}
-
-fn phone_record(people: &People, user: &str) -> PersonalPhone {
-    let stored = people.register.0.load(&lyncpin_node::actor::personal_phone::key(user)).unwrap();
-    stored.map(|stored| stored.value).unwrap_or_default()
-}
-
-/// The results in a user's journals, newest first.
-async fn results(people: &People, user: &str) -> Vec<CallResult> {
-    let (record, mut calls) = (phone_record(people, user), people.calls.recent(user));
-    calls.iter_mut().for_each(|call| older_calls::correct_result(&record, call));
-    calls.iter().map(PhoneCall::result).collect()
-}
-
-/// Answers questions, and lets the node's tasks follow.
-async fn answer(people: &People, word: &str, ids: &str) {
-    people.answer(&answers(word, ids)).await.unwrap();
-}
-
-async fn put<const KIND: u8>(people: &People, key: &str, body: Value) {
-    let put = |_: Option<&Raw<KIND>>| Ok::<_, !>(Edit::Put(Raw(body.clone())));
-    people.register.0.edit(key, put).await.unwrap();
-}
-
-fn hash(text: &str) -> String {
-    format!("{:016x}", fingerprint(text.as_bytes()))
-}
-
-/// When the questions began, and the calls came. It is the same in every run of a test.
-fn earlier_ms() -> u64 {
-    static EARLIER_MS: std::sync::LazyLock<u64> = std::sync::LazyLock::new(|| Clock::start().now().0 - 2 * HOUR_MS);
-    *EARLIER_MS
-}
 
 /// One row of a user list.
 #[derive(Clone, Copy)]
@@ -100,10 +15,6 @@ struct Row<'r>(&'r str, &'r str, &'r str);
 fn table(rows: &[Row<'_>]) -> String {
     let lines = rows.iter().map(|Row(address, phone, name)| format!("{address},tel:{phone},{phone},{name}\n"));
     format!("{HEADER}{}", String::from_iter(lines))
-}
-
-fn id(address: &str) -> Value {
-    json!({ "first_address": address, "generation": 0 })
 }
 
 impl Row<'_> {
@@ -225,21 +136,6 @@ fn lists(people: &People, account: &str, phone: &str, addresses: &[&str]) -> boo
     people.page_of(account)(&serde_json::from_value(missed_call(phone, addresses, earlier_ms() + 1_000)).unwrap())
 }
 
-/// The numbers of a person's call-backs, sorted, each with whether it is open.
-fn call_backs(people: &People, address: &str) -> Vec<(String, bool)> {
-    let owner = Owner::Person(people.register.person_at(&Address::of(address)));
-    let all = people.register.0.load_all::<CallBack>(CALL_BACKS).map(|stored| stored.unwrap().value);
-    let mut own = Vec::from_iter(
-        all.filter(|one| one.owed_by.contains(&owner)).map(|one| (one.call.number.clone(), one.is_pending())),
-    );
-    own.sort();
-    own
-}
-
-fn owes(people: &People, address: &str) -> Vec<String> {
-    call_backs(people, address).into_iter().filter(|(_, is_open)| *is_open).map(|(number, _)| number).collect()
-}
-
 async fn add_accounts(people: &People, rows: &[Row<'_>]) {
     for Row(address, phone, _) in rows {
         people.add_account(address.split('@').next().unwrap(), phone).await;
@@ -318,6 +214,14 @@ async fn the_calls_that_0_7_has_kept_go_to_a_newcomer_and_follow_a_move() {
         assert!(!lists(people, "anna", "5101", &[anna.0, bert.0]));
         assert!(people.page_of("anna")(&serde_json::from_value(missed_call("5101", &[anna.0], 1)).unwrap()));
         assert!(lists(people, "carl", "5104", &[&placeholder("5104")]));
+
+        // The calls of Carl's former phone wait for its next person.
+        assert!(people.has_waiting_forms().await && lists(people, "carl", "5103", &[carl.0]));
+        let rows = [anna, bert, sue, Row(carl.0, "5104", "Karl Roth"), Row("dan@x.test", "5103", "Dan Moor")];
+        people.publish(Source::Entered, &table(&rows)).await;
+        follow(people).await;
+        people.add_account("dan", "5103").await;
+        assert_eq!(["carl", "dan"].map(|account| lists(people, account, "5103", &[carl.0])), [false, true]);
     })
     .await;
 }
@@ -353,7 +257,8 @@ async fn check_held_import(people: &People) {
     assert_eq!((people.user_at("5100"), people.users_at("5108")), (Address::of("u0@x.test"), vec![]));
     assert_eq!([people.phones_of("u0").concat(), people.phones_of("zoe").concat()], ["5100", ""]);
 
-    answer(people, "same", "mail_domain").await;
+    people.give_answers("same", "mail_domain").await;
+    follow(people).await;
     assert_eq!(
         (people.user_at("5100"), people.phones_of("u0").concat()),
         (Address::of("u0@y.test"), "5100".to_owned())
@@ -448,106 +353,117 @@ async fn the_people_of_0_5_keep_their_accounts_and_calls_without_a_question() {
     .await;
 }
 
-/// An incoming call in a journal of 0.6 that has ended at this second. Its caller has the number 030 and that second.
-fn older_call(user: &str, second: u64) -> Value {
-    let at_ms = earlier_ms() + second * 1_000;
+const DESK: &str = "desk@x.test";
+/// When a doubtful row came to version 0.6. That is more than a week ago.
+const ASKED_MS: u64 = 1_000;
+
+fn candidate() -> Value {
+    json!({ "first_address": DESK, "generation": ASKED_MS })
+}
+
+fn desk_file(address: &str, name: &str, phone: &str) -> String {
+    format!("sip,line,device,name,mail\n{address},tel:{phone},{phone},{name},team@x.test\n")
+}
+
+/// Finn Berg, who is missing, and may be the present holder of the desk.
+fn missing(address: &str, phone: &str) -> Value {
     json!({
-        "id": format!("{user}-{second}"), "users": [format!("sip:{user}")], "line": "tel:5101", "is_outgoing": false,
-        "number": format!("tel:030{second}"), "name": "", "started_ms": at_ms, "answered_ms": null, "ended_ms": at_ms,
-        "has_failed": false, "pbx_id": second.to_string(),
+        "id": id(address), "state": "away", "since_ms": 0, "left_ms": ASKED_MS,
+        "marks": { "in_file": { "name": "Finn Berg", "device": phone } },
+        "description": { "address": address, "names": ["Finn Berg"], "mails": ["team@x.test"], "phones": [phone] },
+        "candidates": [candidate()],
     })
 }
 
-/// The entry for that call in a person's record of 0.6.
-fn older_entry(second: u64) -> Value {
-    let at_ms = earlier_ms() + second * 1_000 + 900;
-    json!({ "id": second.to_string(), "number": format!("tel:030{second}"), "at_ms": at_ms, "is_seen": false })
-}
-
-async fn put_journal(people: &People, name: &str, calls: Vec<Value>) {
-    let users = calls[0]["users"].clone();
-    let journal =
-        json!({ "ended": calls.len(), "recent": calls, "users": users, "open": [], "just_ended": [], "reporters": [] });
-    put::<80>(people, &format!("site/calls/phones/{}", hash(name)), journal).await;
-}
-
-/// Anna has called back the caller 200, has declined 300, and has answered 400 in Lync. No journal has 100. She has talked to
-/// 500 since, was signed out for 600, and the journal has masked 700. A colleague has called back 900.
-async fn store_missed_calls(people: &People) {
-    let at_ms = |second: u64| earlier_ms() + second * 1_000 + 900;
-    let mut calls = Vec::from_iter((2..=10).map(|n| older_call("anna@x.test", n * 100)));
-    calls[5]["number"] = json!("xxxx00");
-    calls[6]["result"] = json!("unknown");
-    calls[7]["key"] = json!("group");
-    calls[8]["number"] = json!("tel:030500");
-    calls[8]["answered_ms"] = calls[8]["started_ms"].clone();
-    put_journal(people, "5101", calls).await;
-    put_journal(
-        people,
-        "group",
-        vec![json!({ "id": "", "users": [], "started_ms": at_ms(950), "answered_by": "tel:5102" })],
-    )
-    .await;
-    let handled =
-        json!({ "last_digits": "00", "at_ms": at_ms(400), "within_ms": 2_500, "is_answered_elsewhere": true });
-    let record = json!({
-        "missed": [older_entry(700), older_entry(200), older_entry(100)],
-        "elsewhere": { "number": "tel:030400", "at_ms": at_ms(400), "within_ms": 2_500 },
-        "dismissed": [{ "id": "300", "at_ms": at_ms(300) }],
-        "favourites": ["tel:112"],
-        "marks": { "cleared_ms": 0, "seen_ms": 7, "handled": [handled], "returned_ms": [at_ms(200)], "is_of_former_holder": false },
+/// Gives Finn an account, and then stores a register in which the desk's row has this name, and is a new person.
+async fn store_candidate(people: &People, finn: Row<'_>, name: &str, moved: Value, missing: Vec<(&str, Value)>) {
+    people.read_file(&desk_file(finn.0, finn.2, finn.1)).await;
+    people.add_account("finn", finn.1).await;
+    // Version 0.6 has given an account its person before it moved that person.
+    let person = people.register.person_at(&Address::of(finn.0));
+    people.change_accounts(vec![person], |book, id| book.name_person("finn", id.clone())).await.unwrap();
+    let holder = json!({
+        "id": candidate(), "state": "listed", "since_ms": ASKED_MS,
+        "marks": { "in_file": { "name": name, "device": "5101" } },
+        "description": { "address": DESK, "names": [name], "mails": ["team@x.test"], "phones": ["5101"] },
     });
-    put::<30>(people, "site/phones/anna@x.test", record).await;
+    put_record(people, json!({ "address": DESK, "holder": holder, "generation": ASKED_MS, "moved": moved })).await;
+    for (address, holder) in missing {
+        put_record(people, json!({ "address": address, "holder": holder, "generation": 0 })).await;
+    }
+    people.take_file(&desk_file(DESK, name, "5101")).await;
 }
 
 #[tokio::test]
-async fn each_missed_call_of_0_6_becomes_one_call_back_with_its_state() {
-    use CallResult::{Answered, AnsweredElsewhere, Declined, Missed, Unknown};
-    upgrade(store_missed_calls, async |people| {
-        let states = [(100, true), (200, false), (500, false), (600, true), (700, true), (800, true), (900, false)];
-        assert_eq!(call_backs(people, "anna@x.test"), states.map(|(n, is_open)| (format!("tel:030{n}"), is_open)));
-        let expected = [Answered, Missed, Unknown, Missed, Missed, Missed, AnsweredElsewhere, Declined, Missed];
-        assert_eq!(results(people, "sip:anna@x.test").await, expected);
-        let record = phone_record(people, "sip:anna@x.test");
-        assert_eq!((record.favourites, record.marks.seen_ms), (vec!["tel:112".to_owned()], 7));
+async fn the_key_decides_a_question_of_0_6_and_a_successor_inherits_no_call() {
+    const WAITING: &str = "waiting.0123456789abcdef@lyncpin.invalid";
+    let call_of = |person| serde_json::from_value(json!({ "users": [format!("sip:{DESK}")], "people": [person] }));
+    let calls: [PhoneCall; 2] = [id(DESK), candidate()].map(|person| call_of(person).unwrap());
+    for (name, is_same) in [("Fynn Berg", true), ("Vera Ott", false)] {
+        let store = async |people: &People| {
+            let mut finn = missing(DESK, "5101");
+            finn["former"] = json!([{ "address": DESK, "from_ms": 0, "until_ms": ASKED_MS }]);
+            let moved = json!([[id(DESK), WAITING]]);
+            store_candidate(people, Row(DESK, "5101", "Finn Berg"), name, moved, vec![(WAITING, finn)]).await;
+        };
+        upgrade(store, async |people| {
+            assert_eq!(people.asked().await, 0);
+            assert_eq!(calls.each_ref().map(people.page_of("finn")), [is_same; 2], "{name}");
+            if !is_same {
+                people.add_account("vera", "5101").await;
+                assert_eq!(calls.each_ref().map(people.page_of("vera")), [false, true]);
+                people.read_file(&desk_file(DESK, "Finn Berg", "5101")).await;
+                assert_eq!(calls.each_ref().map(people.page_of("finn")), [true, false]);
+            }
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_candidate_of_two_namesakes_becomes_neither() {
+    let store = async |people: &People| {
+        let namesakes = [("a@x.test", "5102"), ("b@x.test", "5103")].map(|(at, phone)| (at, missing(at, phone)));
+        store_candidate(people, Row("a@x.test", "5102", "Finn Berg"), "Finn Berg", json!([]), namesakes.into()).await;
+    };
+    upgrade(store, async |people| {
+        assert_eq!(people.asked().await, 0);
+        assert_eq!(json!(people.register.person_at(&Address::of(DESK))), candidate());
+        assert_eq!(people.address_of_account("finn"), Some(Address::of("a@x.test")));
     })
     .await;
 }
 
 #[tokio::test]
-async fn calls_of_0_3_without_ids_keep_their_callers_and_results() {
-    let store = async |people: &People| {
-        let mut calls = Vec::from_iter([1, 2, 3, 17].map(|second| older_call("anna@x.test", second)));
-        for call in &mut calls {
-            call.as_object_mut().unwrap().remove("pbx_id");
-        }
-        calls[2]["number"] = json!("xx03");
-        put_journal(people, "5101", calls).await;
-        let dismissed = json!({ "id": "1", "at_ms": earlier_ms() + 1_000 });
-        let record = json!({ "missed": [older_entry(3), older_entry(2)], "dismissed": [dismissed] });
-        put::<30>(people, "site/phones/anna@x.test", record).await;
-    };
-    upgrade(store, async |people| {
-        assert_eq!(owes(people, "anna@x.test"), ["tel:03017", "tel:0302", "tel:0303"]);
-        assert_eq!(results(people, "sip:anna@x.test").await[3], CallResult::Declined);
+async fn a_page_stays_closed_and_a_removed_person_keeps_the_call_backs_until_the_migration() {
+    let anna = Row("anna@x.test", "5101", "Anna Berg");
+    let (people, _) = old_site(async |people| {
+        people.publish(Source::Entered, &table(&[anna])).await;
+        add_accounts(people, &[anna]).await;
+        let mut record = anna.closed_record(people);
+        record["kept_calls"][0]["person"]["generation"] = json!(7);
+        put_record(people, record).await;
     })
     .await;
+    let person =
+        |generation| lyncpin_proto::machine::person_id::PersonId { first_address: Address::of(anna.0), generation };
+    assert!(people.phones_of("anna").is_empty());
+    assert_eq!([7, 8].map(|generation| people.register.is_forgotten(&person(generation))), [false, true]);
+    follow(&people).await;
+    assert!(people.phones_of("anna") == ["5101"] && people.register.is_forgotten(&person(7)));
 }
 
 #[tokio::test]
-async fn a_call_back_that_was_converted_or_cleared_does_not_return() {
+async fn the_copies_for_an_undo_lose_their_old_members() {
     let store = async |people: &People| {
-        for (user, marks) in [
-            ("anna@x.test", json!({ "converted_ms": earlier_ms() + 200_900, "handled": [], "returned_ms": [] })),
-            ("bert@x.test", json!({ "cleared_ms": earlier_ms() + 200_900, "handled": [], "returned_ms": [] })),
-        ] {
-            put_journal(people, user, [100, 200, 300].map(|second| older_call(user, second)).into()).await;
-            let missed = if user == "anna@x.test" { vec![older_entry(200)] } else { Vec::new() };
-            put::<30>(people, &format!("site/phones/{user}"), json!({ "missed": missed, "marks": marks })).await;
-        }
+        let record = Row("anna@x.test", "5101", "Anna Berg").closed_record(people);
+        let phone = json!({ "missed": [{ "id": "1", "number": "tel:0301", "at_ms": 1 }], "favourites": ["tel:112"] });
+        let key = format!("site/users/answered/{:012x}/0", earlier_ms());
+        put::<26>(people, &key, json!({ "record": record, "ended": [[], phone] })).await;
     };
     upgrade(store, async |people| {
-        assert_eq!([owes(people, "anna@x.test"), owes(people, "bert@x.test")], [["tel:030300"]; 2]);
+        let text = stored_text(people, "site/users/answered/");
+        assert!(text.contains("Anna Berg") && text.contains("tel:112") && !text.contains("tel:0301"), "{text}");
     })
     .await;
 }
