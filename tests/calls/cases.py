@@ -7,6 +7,7 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
+from messages import answers, message, takes
 from office import PAGE, PHONES, SPARE, A, B, C, D, E, F, Office
 from rig import NODES, WITNESS, accepted, until
 
@@ -700,7 +701,7 @@ def feature_code(office: Office) -> None:
 
 
 def upgrade(office: Office) -> None:
-    """From the office's program to LYNCPIN_NEXT, during a call, and while the CRM is down."""
+    """From the office's program to LYNCPIN_NEXT, during a call, with an open message, and while the CRM is down."""
     office.crm.is_down = True
     callers: list[str] = []
 
@@ -720,7 +721,7 @@ def upgrade(office: Office) -> None:
     # C sends a call on, misses one and calls back, misses one and sees it, and misses one.
     office.ask(f"outside:0305000 dial {C}")
     office.do(C, "transfer", call=office.page_shows(C, "calls", state="incoming")["id"], number=D)
-    # From 0.6.0 on, a caller whom nobody answers would be a call-back of C.
+    # If nobody answered, the caller would be a call-back of C.
     office.picks_up(D)
     office.hang_up("outside:0305000")
     office.page_shows(C, "recent", number="tel:+49305000", is_pending=False)
@@ -740,19 +741,19 @@ def upgrade(office: Office) -> None:
         (False, False),
         (False, False),
     ], marked
+    takes(office, answers(office, "0305040"), E, text="from before the upgrade")
+    office.hang_up("outside:0305040")
     misses_a_call()
     office.ask(f"{CUSTOMER} dial {A}")
     office.picks_up(A)
-    # A known issue: version 0.3 stores no ids of calls, so a newer node beside it records each call again.
-    has_ids = not office.runs_version_0_3()
     office.program = Path(os.environ["LYNCPIN_NEXT"])
     for voter in (WITNESS, *NODES):
         office.pair.stop(voter, signal.SIGTERM)
         office.start(voter)
         office.pair.until_ready()
-        if has_ids or voter != NODES[0]:
-            misses_a_call()
+        misses_a_call()
         until(f"the calls of {C} are still {marked}", lambda: marks() == marked)
+        message(office, E, "from before the upgrade", sender=f"Person {F}", is_pending=True)
     office.hang_up(CUSTOMER)
     office.crm.is_down = False
     office.crm.gets("ended", A, number=ITS_NUMBER, result="answered")

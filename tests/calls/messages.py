@@ -23,12 +23,16 @@ delay_s = 86400
 TEXT = "Grüße: <b>the offer</b> & its price"
 
 
-def restart(office: Office, voters: tuple[int, ...] = NODES) -> None:
+def restart_voters(office: Office, voters: tuple[int, ...]) -> None:
     for voter in voters:
         until("the pair may lose a machine", office.pair.may_lose_node)
         office.pair.stop(voter, signal.SIGTERM)
         office.start(voter)
         office.pair.until_ready()
+
+
+def restart(office: Office) -> None:
+    restart_voters(office, NODES)
     office.begin_case()
 
 
@@ -180,24 +184,27 @@ def status(office: Office) -> list[Any]:
 
 
 def rollback_keeps_a_message(office: Office) -> None:
-    """Back to LYNCPIN_PREVIOUS, which changes the record twice, and forward again. The mail is sent only then."""
+    """During a call: back to LYNCPIN_PREVIOUS, which changes the record twice, and forward again. The mail goes last."""
     text = "from before the rollback"
     with mail_server(office) as postfix:
         takes(office, answers(office, "0308040"), C, text=text)
         office.hang_up("outside:0308040")
+        office.ask(f"outside:0308041 dial {A}")
+        office.picks_up(A)
         present, office.program = office.program, Path(os.environ["LYNCPIN_PREVIOUS"])
-        restart(office, VOTERS)
-        office.presses_done(C, "+49308040")
-        row = office.page_shows(C, "recent", number="tel:+49308040", can_reopen=True)
-        assert "message" not in row
-        presses(office, C, "/not-reached", row)
-        office.owes("+49308040", C)
-        postfix.start()
+        restart_voters(office, VOTERS)
+        presses(office, C, "/done", message(office, C, text, is_pending=True))
+        presses(office, C, "/not-reached", message(office, C, text, can_reopen=True))
+        message(office, C, text, is_pending=True)
+        office.page_shows(A, "calls", number="tel:+49308041")
         office.program = present
-        restart(office, VOTERS)
+        restart_voters(office, VOTERS)
+        postfix.start()
         message(office, C, text, sender=f"Person {F}", is_pending=True)
         message(office, F, text, recipient=f"Person {C}")
         postfix.gets(C, text)
+        office.hang_up("outside:0308041")
+        office.crm.gets("ended", A, number="+49308041", result="answered")
 
 
 CASES: list[Callable[[Office], None]] = [

@@ -1,7 +1,6 @@
 """An office: a real Asterisk, a pair that watches its phones, and a CRM. tests/run ends the processes."""
 
 import signal
-import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -39,7 +38,10 @@ address = "ami://lyncpin@127.0.0.1:504{voter}"
 password_file = "secret"
 astdb = "freepbx"
 read_names = false
-{front_desk}
+park_number = "700"
+queues = ["600"]
+queue_log_in_code = "*45"
+queue_pause_code = "*46"
 
 [calls]
 watch = true
@@ -53,19 +55,10 @@ listen = ["tcp://127.0.0.1:808{voter}"]
 name = "crm"
 url = "http://127.0.0.1:{port}/calls"
 password_file = "signature"
-"""
-# Version 0.3.0 refuses these keys of the link, the page and the receiver.
-FRONT_DESK = """
-park_number = "700"
-queues = ["600"]
-queue_log_in_code = "*45"
-queue_pause_code = "*46"
-"""
-RIGHTS = 'callers_shown_to = ["desk@contoso.com"]'
-NEW_KEYS = """
 authorization_password_file = "authorization"
 events = ["ringing", "answered", "changed", "ended", "completed"]
 """
+RIGHTS = 'callers_shown_to = ["desk@contoso.com"]'
 
 
 class Office(Asterisk):
@@ -92,15 +85,8 @@ class Office(Asterisk):
             self.page_shows(phone, status="ready", calls=[])
         self.crm.forget_ended()
 
-    def runs_version_0_3(self) -> bool:
-        return b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
-
     def start(self, voter: int, without_quorum: str = "stop") -> None:
-        is_old = self.runs_version_0_3()
-        front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, self.rights, NEW_KEYS)
-        tables = (
-            NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys + self.further_tables
-        )
+        tables = NODE.format(voter=voter, port=PORT, rights=self.rights) + self.further_tables
         self.pair.write(voter, tables, cluster=f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"')
         self.pair.start(voter, program=self.program)
 

@@ -1,11 +1,9 @@
-"""Call-backs through a restore, a removal, a stricter privacy setting, and an upgrade."""
+"""Call-backs through a restore, a removal, and a stricter privacy setting."""
 
-import os
 from collections.abc import Callable
-from pathlib import Path
 
 from installation import Person, Site
-from rig import PROGRAM, NotYet, until
+from rig import NotYet, until
 
 FIRST, SECOND, THIRD, FOURTH = (f"+493055501{n}" for n in range(4))
 
@@ -83,49 +81,6 @@ def a_caller_who_gets_through_at_once_is_owed_no_call(site: Site) -> None:
             site.phone_system(op=step, device="5101")
         until("it has ended", lambda: not anna.page()["calls"])
     until("the call-back is settled", lambda: any(row["can_reopen"] for row in anna.page()["recent"]))
-
-
-def upgrade_with_call_backs(site: Site) -> None:
-    """An upgrade, a rollback and another upgrade. Each version adds a call-back and settles one."""
-    newer = Path(os.environ["LYNCPIN_NEXT"])
-    site.add("Anna", "5101")
-    anna = Person("5101")
-    for caller in (FIRST, SECOND):
-        anna.misses_call(site, "5101", caller)
-    presses(anna, "done", FIRST)
-    owes(anna, SECOND)
-
-    site.restart_with("", newer)
-    owes(anna, SECOND)
-    presses(anna, "not-reached", FIRST)
-    presses(anna, "done", SECOND)
-    anna.misses_call(site, "5101", THIRD)
-    owes(anna, FIRST, THIRD)
-
-    site.restart_with("", PROGRAM)
-    owes(anna, FIRST, THIRD)
-    presses(anna, "done", FIRST)
-    anna.misses_call(site, "5101", FOURTH)
-
-    site.restart_with("", newer)
-    owes(anna, THIRD, FOURTH)
-    assert anna.callers() == [FOURTH, THIRD, SECOND, FIRST]
-
-
-def upgrade_a_pair_with_call_backs(site: Site) -> None:
-    """A call is missed before the upgrade, and after each of its steps. Either version serves the page of a mixed pair."""
-    newer = Path(os.environ["LYNCPIN_NEXT"])
-    site.add("Anna", "5101")
-    site.grow()
-    anna = Person("5101")
-    callers = [FIRST]
-    anna.misses_call(site, "5101", FIRST)
-    for node, program, caller in [(2, newer, SECOND), (1, PROGRAM, THIRD), (1, newer, FOURTH)]:
-        site.restart_in_pair(node, program)
-        anna.misses_call(site, "5101", caller)
-        callers.append(caller)
-        owes(anna, *callers)
-    assert stored_call_backs(site) == len(callers)
 
 
 CASES: list[Callable[[Site], None]] = [

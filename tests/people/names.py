@@ -323,23 +323,6 @@ def random_mail_addresses(site: Site) -> None:
     run(site, "keycloak", "random_mail_addresses")
 
 
-def upgrade(site: Site) -> None:
-    """Begins with release 0.4.0, which has given Adam the phone of Anna."""
-    with closing(Company(site, "adfs")) as company:
-        provider = company.provider
-        company.hire(*namesakes(), Colleague("carl", "domain", "5103", POOL[5], POOL[5], POOL[5]))
-        adam, carl = at_phone(provider, "adam", "5101"), at_phone(provider, "carl", "5103")
-        token = at_admin_page(provider, "carl")
-        site.restart_with("", Path(os.environ["LYNCPIN_NEXT"]).resolve())
-        adam.loses_access()
-        carl.dials_from(site, "5103")
-        assert is_operator(token)
-        provider.set_account("mallory", upn=POOL[5])
-        is_refused(site, provider, "mallory", "other_subject")
-        for account, device in [("anna", "5101"), ("adam", "5102"), ("carl", "5103")]:
-            at_phone(provider, account, device)
-
-
 CASES: list[Callable[[Site], None]] = [
     log_on_name_of_a_colleague,
     disabled_domain_account,

@@ -1,10 +1,8 @@
 """People keep their accounts through changes of their rows and sources, and successors get none."""
 
 import json
-import os
 from collections.abc import Callable
 from contextlib import closing
-from pathlib import Path
 
 from browser import Browser
 from domain import PASSWORD as DOMAIN_PASSWORD
@@ -12,7 +10,7 @@ from domain import favourites
 from installation import ADMIN, PAGE, Person, Site, new_browser
 from names import Colleague, Company
 from providers import OidcProvider
-from rig import PASSWORD, PROGRAM, exchange, until
+from rig import PASSWORD, exchange, until
 from single_sign_on import PAGES, at_phone, is_refused, settings, sign_on
 
 CALLER = "+15035550101"
@@ -156,31 +154,6 @@ def open_users(site: Site) -> Browser:
     browser.type("#account", "admin")
     browser.type("#password", PASSWORD + "\n")
     return browser
-
-
-def upgrade_without_a_question(site: Site) -> None:
-    """Begins with release 0.5.0, and returns to it. The two Berts have no addresses, so they stay two people."""
-    provider = OidcProvider(site, PAGES)
-    site.configure(settings(provider))
-    site.use_table("file", "sip,line,device,name\nd@contoso.com,tel:5104,5104,Dora\ne@contoso.com,tel:5105,5105,\n")
-    table = "Name,Extension,E-Mail\nAnna Berg,5101,anna@contoso.com\nBert,5102,\nBert,5103,\n,5106,\n"
-    site.import_users(table)
-    people = {f"510{n}": with_account(site, f"u{n}", f"510{n}") for n in range(2, 7)} | {
-        "5101": at_phone(provider, "anna", "5101")
-    }
-    for device, person in people.items():
-        person.misses_call(site, device, f"+1503555{device}")
-    before = [site.admin("GET", path) for path in ("users", "accounts")]
-    newer = Path(os.environ["LYNCPIN_NEXT"]).resolve()
-    for program in (newer, PROGRAM, newer):
-        site.restart_with("", program)
-        result = site.import_users(table, "replace=true")
-        assert program == PROGRAM or result["questions"] == site.admin("GET", "questions")["questions"] == []
-        assert [site.admin("GET", path) for path in ("users", "accounts")] == before
-        at_phone(provider, "anna", "5101")
-        for device, person in people.items():
-            person.dials_from(site, device)
-            assert person.callers() == [f"+1503555{device}"]
 
 
 CASES: list[Callable[[Site], None]] = [

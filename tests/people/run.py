@@ -15,7 +15,6 @@ import cost
 import domain
 import edits
 import identity
-import leavers
 import mail_addresses
 import manual
 import missed_calls
@@ -39,9 +38,8 @@ CASES: list[Callable[[Site], None]] = [
 CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
 CASES += [*missed_calls.CASES, *shared_phones.CASES]
 CASES += [*mail_addresses.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
-IF_NAMED = [names.upgrade, questions.upgrade_without_a_question, cost.sign_in_cost, contacts.contacts_and_week_cost]
-IF_NAMED += [missed_calls.upgrade_with_call_backs, missed_calls.upgrade_a_pair_with_call_backs, *upgrades.CASES]
-BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED, *leavers.CASES]}
+IF_NAMED = [cost.sign_in_cost, contacts.contacts_and_week_cost, *upgrades.CASES]
+BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}
 
 
 def run(name: str) -> None:
