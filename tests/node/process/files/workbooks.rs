@@ -118,7 +118,10 @@ fn a_stray_cell_is_named_and_a_workbook_without_bounds_is_refused() {
     let sheets = [("Users", "visible", users(&[user("anna", 5101, 0)]) + stray)];
     assert_reply(import(&node, "users.xlsx", xlsx(&sheets, ""), &[]), true, &["1 new", "the first is XFD1048576"]);
     let declared = xlsx(&sheets, r#"uniqueCount="4000000000""#);
-    assert_reply(import(&node, "users.xlsx", declared, &[]), false, &["needs more than 384 MB"]);
+    assert_reply(import(&node, "users.xlsx", declared, &[]), true, &["the first is XFD1048576"]);
+    // Its one shared string has 200 MiB.
+    let endless = include_bytes!("../../../samples/endless-text.xlsx");
+    assert_reply(import(&node, "users.xlsx", endless, &[]), false, &["needs more than 384 MB"]);
     let book = xlsx(&sheets, "");
     assert_reply(import(&node, "users.xlsx", &book[..book.len() / 2], &[]), false, &["cannot be read", "CSV UTF-8"]);
 }
