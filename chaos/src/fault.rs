@@ -106,7 +106,7 @@ faults! {
 impl Kind {
     /// The longest interruption that a user should see, before the run's slack. `None`: there is no
     /// limit during this fault.
-    pub fn goal_ms(self) -> Option<u64> {
+    pub(crate) fn goal_ms(self) -> Option<u64> {
         match self {
             Self::Kill | Self::Restarts | Self::Reset | Self::Wipe | Self::CertExpired | Self::UpgradeCut => Some(150),
             Self::ClockAtStart => Some(150),
@@ -130,7 +130,7 @@ impl Kind {
     }
 
     /// The time within which the other node serves the users of a node that has lost the PBX. It has no slack.
-    pub fn handover_ms(self) -> Option<u64> {
+    pub(crate) fn handover_ms(self) -> Option<u64> {
         match self {
             Self::LinkRefused => Some(5_000),
             Self::LinkSilent => Some(15_000),
@@ -139,27 +139,27 @@ impl Kind {
     }
 
     /// Whether it tests the handover. Such a fault must last longer than most.
-    pub fn tests_handover(self) -> bool {
+    pub(crate) fn tests_handover(self) -> bool {
         self.handover_ms().is_some()
             || self.hits_a_server()
             || matches!(self, Self::LinkFlaps | Self::LinksFlapInTurn | Self::RestartWithoutLink)
     }
 
-    pub fn hits_a_server(self) -> bool {
+    pub(crate) fn hits_a_server(self) -> bool {
         matches!(self, Self::ServerCloses | Self::ServerSilent | Self::ServerDoesNotServe)
     }
 
-    pub fn silences_names(self) -> bool {
+    pub(crate) fn silences_names(self) -> bool {
         matches!(self, Self::NameServerSilent | Self::NameServersSilent)
     }
 
     /// Least and most time between two changes of links that flap. In turn, each outlasts the grace of a handover.
-    pub fn flap_ms(self) -> (u64, u64) {
+    pub(crate) fn flap_ms(self) -> (u64, u64) {
         if self == Self::LinksFlapInTurn { (1_800, 2_600) } else { (300, 4_000) }
     }
 
     /// Whether the affected node must lose its sessions.
-    pub fn takes_owner(self) -> bool {
+    pub(crate) fn takes_owner(self) -> bool {
         matches!(
             self,
             Self::Kill
@@ -183,27 +183,27 @@ impl Kind {
     }
 
     /// Whether an observer must notice it: a node or its store fails, not only its surroundings.
-    pub fn must_show(self) -> bool {
+    pub(crate) fn must_show(self) -> bool {
         self.takes_owner()
             || matches!(self, Self::FlipByte | Self::Truncate | Self::PowerCutAll | Self::NoFiles | Self::NoMemory)
     }
 
     /// Whether the operator's metrics and API must show it, too. They do not show packet delays, nor trouble with the
     /// balancer, with clocks, or with a PBX whose link stays up.
-    pub fn must_show_to_operator(self) -> bool {
+    pub(crate) fn must_show_to_operator(self) -> bool {
         self.must_show()
             || matches!(self, Self::CutBoth | Self::CutWitness | Self::CutPbx | Self::PowerCutTwo)
             || self.loses_links()
     }
 
     /// Whether every link to the PBX is lost. This affects both data nodes.
-    pub fn loses_links(self) -> bool {
+    pub(crate) fn loses_links(self) -> bool {
         matches!(self, Self::PbxFreeze | Self::PbxRestart)
     }
 
     /// Minimum duration, in ms, of a fault that shows only by silence. A shorter one looks like an ordinary pause: it
     /// may go unnoticed, and the owner may keep its sessions.
-    pub fn silence_ms(self) -> u64 {
+    pub(crate) fn silence_ms(self) -> u64 {
         match self {
             Self::Pause => 1_000,
             Self::DiskHang => 4_000,
@@ -214,7 +214,7 @@ impl Kind {
     }
 
     /// Whether the node hands its work over before it stops.
-    pub fn is_planned(self) -> bool {
+    pub(crate) fn is_planned(self) -> bool {
         matches!(
             self,
             Self::Switchover
@@ -227,12 +227,12 @@ impl Kind {
     }
 
     /// Whether a voter gets another program. Such a fault ends when the pair is ready for the next one.
-    pub fn replaces_program(self) -> bool {
+    pub(crate) fn replaces_program(self) -> bool {
         matches!(self, Self::Upgrade | Self::UpgradeCut | Self::RollBack)
     }
 
     /// Whether it leaves a node without a quorum for long enough to serve alone.
-    pub fn leaves_a_node_alone(self) -> bool {
+    pub(crate) fn leaves_a_node_alone(self) -> bool {
         matches!(
             self,
             Self::VotersLost | Self::CutFromVoters | Self::LargeLost | Self::LargeLostOneWay | Self::NeededDiskHangs
@@ -240,7 +240,7 @@ impl Kind {
     }
 
     /// By how much each sync of its nodes takes longer.
-    pub fn sync_delay_ms(self) -> Option<u64> {
+    pub(crate) fn sync_delay_ms(self) -> Option<u64> {
         match self {
             Self::DiskSlow => Some(300),
             Self::DisksSlow => Some(400),
@@ -249,20 +249,20 @@ impl Kind {
         }
     }
 
-    pub fn slows_disks(self) -> bool {
+    pub(crate) fn slows_disks(self) -> bool {
         self.sync_delay_ms().is_some()
     }
 
-    pub fn is_power_cut(self) -> bool {
+    pub(crate) fn is_power_cut(self) -> bool {
         matches!(self, Self::PowerCutOne | Self::PowerCutTwo | Self::PowerCutAll)
     }
 
-    pub fn damages_store(self) -> bool {
+    pub(crate) fn damages_store(self) -> bool {
         matches!(self, Self::FlipByte | Self::Truncate)
     }
 
     /// Whether the damage may go unnoticed: a flipped bit may be in an unused page.
-    pub fn may_harm_nothing(self) -> bool {
+    pub(crate) fn may_harm_nothing(self) -> bool {
         self == Self::FlipByte
     }
 }

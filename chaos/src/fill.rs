@@ -63,7 +63,7 @@ impl Relay for NoGateway {
 }
 
 impl FillPart {
-    pub fn run(&self) -> Result<()> {
+    pub(crate) fn run(&self) -> Result<()> {
         Runtime::new()?.block_on(self.serve())
     }
 

@@ -109,7 +109,7 @@ const ALL: &[Planted] = &[
 ];
 
 /// Fails if a bug is not found, or if the same seeds fail without a planted bug.
-pub fn mutants(args: &MutantsArgs) -> anyhow::Result<()> {
+pub(crate) fn mutants(args: &MutantsArgs) -> anyhow::Result<()> {
     if args.live {
         return crate::live::planted::prove(&args.names, args.json);
     }

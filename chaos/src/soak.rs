@@ -89,7 +89,7 @@ struct Watch<'a> {
 
 impl Soak {
     /// Makes runs until the time is over, and prints the results. Returns the exit status.
-    pub fn run(&self) -> anyhow::Result<ExitCode> {
+    pub(crate) fn run(&self) -> anyhow::Result<ExitCode> {
         let seed = self.seed.unwrap_or_else(|| {
             SystemTime::now().duration_since(UNIX_EPOCH).map_or(1, |since| since.as_secs() % 1_000_000)
         });

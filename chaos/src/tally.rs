@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::verdict::{Outcome, Verdict};
 
 /// The file with the results of a batch of simulated seeds.
-pub const SIMULATED: &str = "simulated.json";
+pub(crate) const SIMULATED: &str = "simulated.json";
 /// The first file that every live run writes.
 const BEGUN: &str = "node1.toml";
 
@@ -60,7 +60,7 @@ pub struct Tally {
 
 impl Tally {
     /// `Err`: a folder or verdict cannot be read.
-    pub fn of(folders: &[PathBuf]) -> io::Result<Self> {
+    pub(crate) fn of(folders: &[PathBuf]) -> io::Result<Self> {
         let mut tally = Self::default();
         folders.iter().try_for_each(|folder| tally.add(folder))?;
         Ok(tally)
@@ -128,7 +128,7 @@ impl Tally {
     }
 
     /// A summary in one line.
-    pub fn brief(&self) -> String {
+    pub(crate) fn brief(&self) -> String {
         let Row { green, red, invalid, lasted_ms, .. } = self.all();
         let broken = self.unkept.len() - red - invalid;
         format!(
@@ -139,7 +139,7 @@ impl Tally {
     }
 
     /// Prints the table or JSON object. Returns the exit status.
-    pub fn print(&self, is_json: bool) -> io::Result<u8> {
+    pub(crate) fn print(&self, is_json: bool) -> io::Result<u8> {
         match is_json {
             true => println!("{}", serde_json::to_string_pretty(self)?),
             false => println!("{self}"),
@@ -149,7 +149,7 @@ impl Tally {
 
     /// 0: no invariant was broken. 1: one was. 2: a run could not be made. 3: all runs of some
     /// scenario prove nothing.
-    pub fn exit_code(&self) -> u8 {
+    pub(crate) fn exit_code(&self) -> u8 {
         if self.unkept.len() > self.all().invalid {
             return 1;
         }
@@ -162,7 +162,7 @@ impl Tally {
 }
 
 /// `1 h 02 min`, `2 min 05 s`.
-pub fn time(seconds: u64) -> String {
+pub(crate) fn time(seconds: u64) -> String {
     match (seconds / 3600, seconds / 60 % 60, seconds % 60) {
         (0, minutes, seconds) => format!("{minutes} min {seconds:02} s"),
         (hours, minutes, _) => format!("{hours} h {minutes:02} min"),

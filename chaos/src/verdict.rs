@@ -22,7 +22,7 @@ const OWNER_CHANGE_US: u64 = 10_000_000;
 /// Part of a run's time. If the machine was stalled for longer, that may be why the run did too little.
 const STALLED_PERCENT_MAX: u64 = 5;
 /// The run option that identifies the build of the product.
-pub const PRODUCT: &str = "product";
+pub(crate) const PRODUCT: &str = "product";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -104,7 +104,7 @@ fn dark_us(history: &History, from_us: u64, to_us: u64) -> u64 {
     faults.map(dark).sum()
 }
 
-pub fn judge(history: &History) -> Verdict {
+pub(crate) fn judge(history: &History) -> Verdict {
     let operations = Operations::of(history);
     let findings = check::all(history);
     let invalid = too_little(history, &operations, &findings);
@@ -228,17 +228,17 @@ fn no_takeover(history: &History, faults: &[FaultSeen]) -> Vec<String> {
 
 impl Verdict {
     /// Reads the verdict from a run's folder.
-    pub fn open(folder: &Path) -> io::Result<Self> {
+    pub(crate) fn open(folder: &Path) -> io::Result<Self> {
         Ok(serde_json::from_slice(&fs::read(folder.join("verdict.json"))?)?)
     }
 
     /// Whether the run proves nothing, perhaps because this machine was stalled. A broken invariant is never retried.
-    pub fn is_worth_another_try(&self) -> bool {
+    pub(crate) fn is_worth_another_try(&self) -> bool {
         self.outcome == Outcome::Invalid && self.stalled_ms * 100 > self.lasted_ms * STALLED_PERCENT_MAX
     }
 
     /// The first broken invariant, or why the run proves nothing; `None`: it is green.
-    pub fn first_reason(&self) -> Option<String> {
+    pub(crate) fn first_reason(&self) -> Option<String> {
         let breaches =
             self.findings.iter().flat_map(|finding| finding.breaches.iter().map(move |breach| (&finding.id, breach)));
         let first = breaches.min_by_key(|(_, breach)| breach.at_us);
@@ -248,7 +248,7 @@ impl Verdict {
     }
 
     /// 0 green, 1 red, 3 invalid.
-    pub fn exit_code(&self) -> u8 {
+    pub(crate) fn exit_code(&self) -> u8 {
         match self.outcome {
             Outcome::Green => 0,
             Outcome::Red => 1,

@@ -21,7 +21,7 @@ pub struct Delta {
 
 impl Delta {
     /// `None`: the body is short, or the delta would be more than half as long.
-    pub fn between(old: &[u8], new: &[u8]) -> Option<Self> {
+    pub(crate) fn between(old: &[u8], new: &[u8]) -> Option<Self> {
         if new.len() < BODY_BYTES_MIN {
             return None;
         }
@@ -31,12 +31,12 @@ impl Delta {
     }
 
     /// The delta's own size.
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.block.len()
     }
 
     /// The new body. `None`: the delta was made from another body.
-    pub fn onto(&self, old: &[u8]) -> Option<Body> {
+    pub(crate) fn onto(&self, old: &[u8]) -> Option<Body> {
         let new = decompress_with_dict(&self.block, self.length as usize, old).ok()?;
         (new.len() == self.length as usize).then(|| new.into())
     }

@@ -40,7 +40,7 @@ pub struct Lease {
 }
 
 impl Lease {
-    pub fn new(length: Duration) -> Self {
+    pub(crate) fn new(length: Duration) -> Self {
         Self {
             began: Instant::now(),
             length,
@@ -55,14 +55,13 @@ impl Lease {
         }
     }
 
-    /// Accepted a message of the leader. `Some`: the lease had expired. It is valid again after [`Lease::close_gap`]
-    /// with this number, when the node has caught up.
-    pub fn renew_from_leader(&self) -> Option<u64> {
+    #[cfg(test)]
+    pub(crate) fn renew_from_leader(&self) -> Option<u64> {
         self.renew_from(Instant::now())
     }
 
-    /// Renews the lease like [`Lease::renew_from_leader`], for a message that arrived at this time and may have waited
-    /// for the disk since.
+    /// Accepts a message of the leader that arrived at this time, and may have waited for the disk since. `Some`: the
+    /// lease had expired. It is valid again after [`Lease::close_gap`] with this number, when the node has caught up.
     pub(crate) fn renew_from(&self, arrived: Instant) -> Option<u64> {
         let (arrived, now) = (self.micros(arrived), self.micros(Instant::now()));
         let length = u64::try_from(self.length.as_micros()).unwrap_or(u64::MAX);
@@ -79,41 +78,41 @@ impl Lease {
     }
 
     /// This node has applied everything that was committed before this renewal.
-    pub fn close_gap(&self, gap: u64) {
+    pub(crate) fn close_gap(&self, gap: u64) {
         self.closed.fetch_max(gap, Ordering::AcqRel);
     }
 
     /// This node no longer leads. The next leader has as much time as if it had just sent a message.
-    pub fn end_leadership(&self) {
+    pub(crate) fn end_leadership(&self) {
         self.deposed.fetch_max(self.micros(Instant::now()), Ordering::AcqRel);
     }
 
     /// Time since the last message of a leader, or since this node led. `None`: there was no leader yet.
-    pub fn silence(&self) -> Option<Duration> {
+    pub(crate) fn silence(&self) -> Option<Duration> {
         let last_from_leader =
             self.last_from_leader.load(Ordering::Acquire).max(self.deposed.load(Ordering::Acquire)).checked_sub(1)?;
         Some(self.began.elapsed().saturating_sub(Duration::from_micros(last_from_leader)))
     }
 
     /// Another voter has reported the length of its lease.
-    pub fn set_peer_lease(&self, id: u64, length: Duration) {
+    pub(crate) fn set_peer_lease(&self, id: u64, length: Duration) {
         self.peer_lengths.lock().insert(id, length);
     }
 
     /// After this time without contact, that voter has stopped acting. Voters may differ while their
     /// settings are being changed.
-    pub fn peer_lease(&self, id: Option<u64>) -> Duration {
+    pub(crate) fn peer_lease(&self, id: Option<u64>) -> Duration {
         let peer_lengths = self.peer_lengths.lock();
         id.and_then(|id| peer_lengths.get(&id).copied()).unwrap_or_default().max(self.length)
     }
 
     /// This node stops: the others need not wait for its lease.
-    pub fn release(&self) {
+    pub(crate) fn release(&self) {
         self.has_left.store(true, Ordering::Release);
     }
 
     /// `since_quorum_ack`: of a leader, how long ago it sent what a quorum has acknowledged last.
-    pub fn is_valid(&self, since_quorum_ack: Option<Duration>) -> bool {
+    pub(crate) fn is_valid(&self, since_quorum_ack: Option<Duration>) -> bool {
         if self.has_left.load(Ordering::Acquire) {
             return false;
         }
@@ -136,12 +135,12 @@ impl Lease {
     }
 
     /// A candidate with an older log has asked for this node's vote: it cannot win without this node's entries.
-    pub fn notify_older_log(&self) {
+    pub(crate) fn notify_older_log(&self) {
         self.outdated.notify_one();
     }
 
     /// Resolves after [`Lease::notify_older_log`].
-    pub async fn older_log(&self) {
+    pub(crate) async fn older_log(&self) {
         self.outdated.notified().await;
     }
 

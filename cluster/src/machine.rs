@@ -134,7 +134,7 @@ impl Machine {
     }
 
     /// The feature level that every node understands.
-    pub fn feature_level(&self) -> u32 {
+    pub(crate) fn feature_level(&self) -> u32 {
         self.feature_level
     }
 
@@ -156,11 +156,11 @@ impl Machine {
     }
 
     /// Whether this incarnation owns any record that a node must serve.
-    pub fn owns(&self, incarnation: Incarnation) -> bool {
+    pub(crate) fn owns(&self, incarnation: Incarnation) -> bool {
         self.records.values().any(|record| record.owner == incarnation && !record.key.starts_with(SITE))
     }
 
-    pub fn is_live(&self, incarnation: Incarnation) -> bool {
+    pub(crate) fn is_live(&self, incarnation: Incarnation) -> bool {
         self.live.contains_key(&incarnation)
     }
 

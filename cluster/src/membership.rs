@@ -56,7 +56,7 @@ pub enum Change {
 }
 
 /// Changes the membership: directly if this node leads, otherwise through the leader.
-pub async fn change(replica: &Replica, links: &Links, change: Change) -> io::Result<()> {
+pub(crate) async fn change(replica: &Replica, links: &Links, change: Change) -> io::Result<()> {
     let started_at = Instant::now();
     loop {
         match replica.leader() {

@@ -150,7 +150,7 @@ impl Limit {
     }
 
     /// The first limit that one of the changes exceeds.
-    pub fn passed_by(changes: &[Change]) -> Option<Self> {
+    pub(crate) fn passed_by(changes: &[Change]) -> Option<Self> {
         let over = |size: usize, limit: Self| (size > limit.value()).then_some(limit);
         over(changes.len(), Self::ChangesMax).or_else(|| {
             changes.iter().find_map(|change| {

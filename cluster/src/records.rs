@@ -29,7 +29,7 @@ impl Records {
         Self { machine: RwLock::new(machine), removed, notices, applied, advanced }
     }
 
-    pub fn apply(&self, command: Command) -> Reply {
+    pub(crate) fn apply(&self, command: Command) -> Reply {
         if let Command::Group { batches } = command {
             // One at a time, so that notices and removals are those of each batch.
             let replies = batches.into_iter().map(|changes| self.apply(Command::Batch { changes })).collect();
@@ -59,7 +59,7 @@ impl Records {
     }
 
     /// Replaces all records by another node's snapshot.
-    pub fn install(&self, snapshot: Snapshot) {
+    pub(crate) fn install(&self, snapshot: Snapshot) {
         // Built before the lock is taken. The former records are dropped after it is released.
         let mut other = Machine::restore(snapshot);
         let mut machine = self.machine.write();
@@ -68,14 +68,14 @@ impl Records {
     }
 
     /// Everything up to this entry can now be read.
-    pub fn applied_up_to(&self, index: u64) {
+    pub(crate) fn applied_up_to(&self, index: u64) {
         if self.applied.fetch_max(index, Ordering::AcqRel) < index {
             self.advanced.notify_waiters();
         }
     }
 
     /// Waits until this entry can be read.
-    pub async fn applied(&self, index: u64) {
+    pub(crate) async fn applied(&self, index: u64) {
         loop {
             let mut advanced = pin!(self.advanced.notified());
             // Registered before the check, so an advance in between is not missed.
@@ -91,12 +91,12 @@ impl Records {
         self.machine.read()
     }
 
-    pub fn read(&self, key: &str) -> Option<Record> {
+    pub(crate) fn read(&self, key: &str) -> Option<Record> {
         self.machine().read(key).cloned()
     }
 
     /// Returns `command` in fewer bytes, with deltas.
-    pub fn shortened(&self, command: Command) -> Command {
+    pub(crate) fn shortened(&self, command: Command) -> Command {
         match command {
             Command::Batch { changes } => {
                 let shortened = |change: Change| match self.read(change.key()) {
@@ -110,19 +110,19 @@ impl Records {
     }
 
     /// Whether this node has recently applied the removal of this key.
-    pub fn was_removed(&self, key: &str) -> bool {
+    pub(crate) fn was_removed(&self, key: &str) -> bool {
         self.removed.read().has(key)
     }
 
-    pub fn scan(&self, prefix: &str) -> Vec<Record> {
+    pub(crate) fn scan(&self, prefix: &str) -> Vec<Record> {
         self.machine().scan(prefix).cloned().collect()
     }
 
-    pub fn members(&self) -> Vec<Member> {
+    pub(crate) fn members(&self) -> Vec<Member> {
         self.machine().live().map(|(incarnation, node)| Member { incarnation, node: node.clone() }).collect()
     }
 
-    pub fn watch(&self) -> Watch {
+    pub(crate) fn watch(&self) -> Watch {
         // Under the lock: a subscription starts between two commands.
         let _machine = self.machine();
         Watch::new(self.notices.subscribe())

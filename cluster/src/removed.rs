@@ -8,7 +8,7 @@ use crate::machine::{Command, Reply};
 use crate::record::Change;
 
 /// Half a minute at 500 removals a second.
-pub const REMOVED_MAX: usize = 16_384;
+pub(crate) const REMOVED_MAX: usize = 16_384;
 
 #[derive(Debug, Default)]
 pub struct Removed {
@@ -18,12 +18,12 @@ pub struct Removed {
 }
 
 impl Removed {
-    pub fn has(&self, key: &str) -> bool {
+    pub(crate) fn has(&self, key: &str) -> bool {
         self.keys.contains(key)
     }
 
     /// `keys`: the keys that a command was to remove, from [`Removed::by`].
-    pub fn note(&mut self, keys: Vec<Arc<str>>, reply: &Reply) {
+    pub(crate) fn note(&mut self, keys: Vec<Arc<str>>, reply: &Reply) {
         if !matches!(reply, Reply::Applied { .. }) {
             return;
         }
@@ -38,7 +38,7 @@ impl Removed {
         }
     }
 
-    pub fn by(command: &Command) -> Vec<Arc<str>> {
+    pub(crate) fn by(command: &Command) -> Vec<Arc<str>> {
         let Command::Batch { changes } = command else { return Vec::new() };
         let removed = |change: &Change| matches!(change, Change::Delete { .. }).then(|| change.key().clone());
         changes.iter().filter_map(removed).collect()

@@ -12,7 +12,7 @@ use crate::machine::Snapshot;
 use crate::record::{Incarnation, Record};
 
 /// A chunk is closed when its records reach this size; one record may pass it.
-pub const CHUNK_BYTES: usize = 128 * 1024;
+pub(crate) const CHUNK_BYTES: usize = 128 * 1024;
 
 /// The machine at one log index. Clones share it, and its records share their bytes with the machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,7 +57,7 @@ impl SnapshotImage {
     }
 
     /// The chunks in order, each written when it is asked for.
-    pub fn chunks(&self) -> impl Iterator<Item = Vec<u8>> + Send + use<> {
+    pub(crate) fn chunks(&self) -> impl Iterator<Item = Vec<u8>> + Send + use<> {
         let image = self.0.clone();
         let mut lineage = self.1.clone();
         let mut next = None;

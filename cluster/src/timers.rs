@@ -39,7 +39,7 @@ impl Timers {
 
     /// How long after a request its reply still proves that the sender is not fenced. A node is fenced after a lease
     /// without contact, and its last answered heartbeat was at most one beat before the request.
-    pub fn reply_validity(self) -> Duration {
+    pub(crate) fn reply_validity(self) -> Duration {
         Duration::from_millis(self.election_max_ms - self.heartbeat_ms)
     }
 }

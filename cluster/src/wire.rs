@@ -19,7 +19,7 @@ use crate::record::Incarnation;
 /// Maximum size of a frame. openraft limits the number of entries in an append, not their size.
 pub const FRAME_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Size of the read buffer: one system call reads many small frames.
-pub const READ_BYTES: usize = 64 * 1024;
+pub(crate) const READ_BYTES: usize = 64 * 1024;
 const HEAD_BYTES: usize = 9;
 /// Version of the frame format and of the kinds' meanings.
 pub const PROTOCOL: u16 = 1;
@@ -99,7 +99,7 @@ pub struct Frame {
 
 impl Frame {
     /// Kinds of responses, known here or not, have the upper numbers.
-    pub fn is_answer(&self) -> bool {
+    pub(crate) fn is_answer(&self) -> bool {
         self.kind >= Kind::Answer as u8
     }
 }
@@ -158,7 +158,7 @@ pub struct Hello {
 
 impl Hello {
     /// Why the node `local` rejects the sender of this; `None`: it accepts.
-    pub fn refused_by(&self, local: &Self) -> Option<String> {
+    pub(crate) fn refused_by(&self, local: &Self) -> Option<String> {
         if self.protocol != local.protocol {
             return Some(format!("protocol {} here, {} there", local.protocol, self.protocol));
         }
@@ -233,7 +233,7 @@ pub async fn read<R: AsyncRead + Unpin>(reader: &mut R, bytes_max: usize) -> io:
     Ok(Some(Frame { kind: head[0], id, body }))
 }
 
-pub async fn write<W: AsyncWrite + Unpin>(writer: &mut W, bytes: &[u8]) -> io::Result<()> {
+pub(crate) async fn write<W: AsyncWrite + Unpin>(writer: &mut W, bytes: &[u8]) -> io::Result<()> {
     writer.write_all(bytes).await?;
     writer.flush().await
 }

@@ -24,7 +24,7 @@ pub struct BackendSlot {
 }
 
 impl BackendSlot {
-    pub fn new(first: Arc<dyn Backend>) -> Arc<Self> {
+    pub(crate) fn new(first: Arc<dyn Backend>) -> Arc<Self> {
         Arc::new(Self {
             backend: ArcSwap::from_pointee(first),
             guesses: Guesses::default(),
@@ -39,7 +39,7 @@ impl BackendSlot {
     }
 
     /// Requests from now on use this backend.
-    pub fn switch_to(&self, backend: Arc<dyn Backend>) {
+    pub(crate) fn switch_to(&self, backend: Arc<dyn Backend>) {
         self.backend.store(Arc::new(backend));
     }
 }

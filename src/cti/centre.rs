@@ -38,7 +38,7 @@ pub enum CentreReport {
 }
 
 impl CentreReport {
-    pub fn device(&self) -> &Arc<str> {
+    pub(crate) fn device(&self) -> &Arc<str> {
         match self {
             Self::Shown { device, .. } | Self::Gone { device } | Self::NotSet { device, .. } => device,
         }

@@ -78,7 +78,7 @@ impl PartyOrigins {
     }
 
     /// Notes the origin that the PBX states for the party of a ringing call. This must precede [`Self::mark`].
-    pub fn note_origin(&mut self, event: &Event, origin: Origin) {
+    pub(crate) fn note_origin(&mut self, event: &Event, origin: Origin) {
         let (Some(device), Some(call)) = (ringing_party(&event.body), event.body.call()) else { return };
         let is_seen = self.seen.iter().any(|party| party.call == call && party.digits == device);
         if origin != Origin::Caller && !is_seen {

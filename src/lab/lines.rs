@@ -11,7 +11,7 @@ use tokio::net::TcpStream;
 use tokio::sync::Mutex;
 
 /// Longest accepted line. A longer one gets an error as its answer and is skipped.
-pub const LINE_BYTES_MAX: usize = 64 * 1024;
+pub(crate) const LINE_BYTES_MAX: usize = 64 * 1024;
 
 /// Sends requests to another process. Clones share one connection.
 #[derive(Clone)]
@@ -51,7 +51,7 @@ impl ControlClient {
 
 /// Answers each line with one line until the peer disconnects. `answer` gets `None` for a line that is too
 /// long. Stores at most one line and one read.
-pub async fn serve<F>(mut stream: TcpStream, answer: impl Fn(Option<Vec<u8>>) -> F) -> io::Result<()>
+pub(crate) async fn serve<F>(mut stream: TcpStream, answer: impl Fn(Option<Vec<u8>>) -> F) -> io::Result<()>
 where
     F: Future<Output = Vec<u8>>,
 {

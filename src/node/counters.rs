@@ -22,7 +22,7 @@ impl Counters {
         self.add(group, name, 1);
     }
 
-    pub fn add(&self, group: &'static str, name: &'static str, count: u64) {
+    pub(crate) fn add(&self, group: &'static str, name: &'static str, count: u64) {
         *self.named.lock().entry((group, name)).or_default() += count;
     }
 
@@ -31,7 +31,7 @@ impl Counters {
     }
 
     /// Counts a service that a user requested from the phone system, by its outcome: `MakeCall`/`refused`.
-    pub fn count_service(&self, service: &'static str, outcome: &'static str) {
+    pub(crate) fn count_service(&self, service: &'static str, outcome: &'static str) {
         *self.services.lock().entry((service, outcome)).or_default() += 1;
     }
 

@@ -110,7 +110,7 @@ fn unreadable_line(text: &str) -> Option<usize> {
 impl RulesFile {
     /// Reads the file. If it is faulty, the copy of the last good one is used, and without a copy no rule at all.
     /// `copies`: where this node keeps copies. `None`: nowhere.
-    pub fn open(config: &Presence, copies: Option<LastGood>) -> Self {
+    pub(crate) fn open(config: &Presence, copies: Option<LastGood>) -> Self {
         let path = config.rules.clone();
         let file = Self {
             rules: ArcSwap::from_pointee(if path.is_none() { Rules::built_in() } else { Rules::default() }),
@@ -138,20 +138,20 @@ impl RulesFile {
         Some(rules)
     }
 
-    pub fn current(&self) -> Arc<Rules> {
+    pub(crate) fn current(&self) -> Arc<Rules> {
         self.rules.load_full()
     }
 
-    pub fn problems(&self) -> Arc<Vec<Problem>> {
+    pub(crate) fn problems(&self) -> Arc<Vec<Problem>> {
         self.problems.load_full()
     }
 
-    pub fn path(&self) -> Option<&Path> {
+    pub(crate) fn path(&self) -> Option<&Path> {
         self.path.as_deref()
     }
 
     /// Reads the file if it has changed and is no longer being written. Blocks while it reads.
-    pub fn look(&self) {
+    pub(crate) fn look(&self) {
         let mut seen = self.seen.lock();
         let now = self.file_stamp();
         let is_at_rest = std::mem::replace(&mut seen.last, now) == now;

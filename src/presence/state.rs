@@ -32,7 +32,7 @@ pub struct PoolState {
 pub struct PresenceState(Arc<Mutex<(State, Notices)>>);
 
 impl PresenceState {
-    pub fn get(&self) -> State {
+    pub(crate) fn get(&self) -> State {
         self.0.lock().0.clone()
     }
 

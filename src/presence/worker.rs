@@ -5,7 +5,6 @@
 //! A panic or a lost commit in one person's step concerns only that person.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::pending;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -85,12 +84,6 @@ enum End {
     Crashed,
     Refused(CommitRefused),
     Closed,
-}
-
-/// Synchronises presence whenever this node is chosen.
-pub async fn run(setup: Setup) -> ! {
-    run_until(setup, pending()).await;
-    pending().await
 }
 
 /// Synchronises presence whenever this node is chosen, until the node stops.

@@ -65,13 +65,13 @@ use self::machine::{AnsweredInLync, Settings};
 pub(crate) use self::mode_change::Inheritance;
 use self::mode_change::ModeChange;
 use self::other_node::Redirected;
-pub use self::peer_message::{Answer, BEGIN, PeerMessage};
+pub use self::peer_message::{Answer, PeerMessage};
 use self::probes::Probes;
 pub use self::state::{PeerState, State};
 pub use self::switchover::{Moved, is_in_set_up};
 
 /// Prefix of the keys of calls' records.
-pub const PREFIX: &str = lyncpin_proto::id::CALL_PREFIX;
+pub(crate) const PREFIX: &str = lyncpin_proto::id::CALL_PREFIX;
 
 /// The trunk's settings, and its ways out of the node.
 pub struct Options {

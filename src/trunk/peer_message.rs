@@ -3,9 +3,6 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// Begins every message, so that the node can route it.
-pub const BEGIN: &[u8] = lyncpin_node::actor::node::call_service::BEGIN;
-
 /// The fields have names, so that a later version can add some.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -38,15 +35,11 @@ struct Envelope<T> {
 
 impl PeerMessage {
     /// One line of JSON, followed by the SIP message.
-    pub fn with(self, text: &[u8]) -> Vec<u8> {
+    pub(crate) fn with(self, text: &[u8]) -> Vec<u8> {
         let mut bytes = serde_json::to_vec(&Envelope { trunk: self }).unwrap_or_default();
         bytes.push(b'\n');
         bytes.extend_from_slice(text);
         bytes
-    }
-
-    pub fn read(bytes: &[u8]) -> Result<(Self, Bytes), String> {
-        Self::parse(bytes).map_err(|error| error.to_string())
     }
 
     pub(super) fn parse(bytes: &[u8]) -> Result<(Self, Bytes), serde_json::Error> {
@@ -65,9 +58,12 @@ mod tests {
     fn a_peer_message_is_one_line_before_its_sip_message() {
         let peer_message = PeerMessage::Received { call: Some("5f".to_owned()), flow: 7, peer: "med\n01".to_owned() };
         let bytes = peer_message.clone().with(b"BYE sip:a SIP/2.0\r\n\r\n");
-        assert!(bytes.starts_with(BEGIN));
-        assert_eq!(PeerMessage::read(&bytes), Ok((peer_message, Bytes::from_static(b"BYE sip:a SIP/2.0\r\n\r\n"))));
-        assert!(PeerMessage::read(b"{\"trunk\":{\"sent\":{\"flow\":1}}}").is_err(), "no message");
-        assert!(PeerMessage::read(b"{\"trunk\":{\"sung\":{}}}\n").is_err(), "a newer version's message");
+        assert!(bytes.starts_with(lyncpin_node::actor::node::call_service::BEGIN));
+        assert_eq!(
+            PeerMessage::parse(&bytes).unwrap(),
+            (peer_message, Bytes::from_static(b"BYE sip:a SIP/2.0\r\n\r\n"))
+        );
+        assert!(PeerMessage::parse(b"{\"trunk\":{\"sent\":{\"flow\":1}}}").is_err(), "no message");
+        assert!(PeerMessage::parse(b"{\"trunk\":{\"sung\":{}}}\n").is_err(), "a newer version's message");
     }
 }

@@ -28,7 +28,7 @@ pub struct PeerState {
 }
 
 impl Trunk {
-    pub fn state(&self) -> State {
+    pub(crate) fn state(&self) -> State {
         let peer = |name: &String| {
             let (reason, load) = (self.probes.lock().error(name), self.load());
             PeerState { name: name.clone(), is_up: load.peers.is_up(name), why: reason, calls: load.calls_of(name) }

@@ -37,7 +37,7 @@ impl RecordBody for ContactBucket {
 impl UserList {
     /// Replaces all contacts of Active Directory. Returns the number of records that changed. After an error some
     /// contacts may be new and others old; the next call continues.
-    pub async fn replace_contacts(&self, contacts: Vec<(String, Contact)>) -> Result<usize, UserRefused> {
+    pub(crate) async fn replace_contacts(&self, contacts: Vec<(String, Contact)>) -> Result<usize, UserRefused> {
         self.write_contacts(CONTACTS, contacts).await
     }
 
@@ -70,7 +70,7 @@ impl UserList {
     }
 
     /// Whether there are contacts of Active Directory.
-    pub fn has_contacts(&self) -> bool {
+    pub(crate) fn has_contacts(&self) -> bool {
         !self.records().store().scan(CONTACTS).is_empty()
     }
 

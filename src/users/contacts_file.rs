@@ -30,7 +30,7 @@ pub struct OwnContacts {
 impl OwnContacts {
     /// `people`: each with an id of its own. `modified_ms`: when the file was changed. `previous`: what this node read
     /// before.
-    pub fn new(people: Vec<(String, Contact)>, modified_ms: u64, previous: Option<&Self>) -> Self {
+    pub(crate) fn new(people: Vec<(String, Contact)>, modified_ms: u64, previous: Option<&Self>) -> Self {
         // Err: never, because texts always become JSON.
         let digest = stable_hash(&serde_json::to_string(&people).unwrap_or_default());
         let is_changed = previous.is_some_and(|previous| previous.is_changed || previous.digest != digest);
@@ -41,7 +41,7 @@ impl OwnContacts {
         Self { text_digest: Some(digest), has_stated_encoding: stated.is_some(), ..self }
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.people.len()
     }
 
@@ -87,7 +87,7 @@ impl UserList {
 
     /// Sends the people of this node's contacts file to all nodes, if no other node has a newer file. Returns whether
     /// something was written. Call it again from time to time: another node may have been interrupted.
-    pub async fn publish_contacts(&self, local_contacts: &mut OwnContacts) -> Result<bool, UserRefused> {
+    pub(crate) async fn publish_contacts(&self, local_contacts: &mut OwnContacts) -> Result<bool, UserRefused> {
         let key = contacts_head_key();
         let present = self.records().load::<Head>(&key)?;
         let mut is_to_write = local_contacts.is_to_write(present.map(|loaded| loaded.value).as_ref(), self.node());
@@ -117,7 +117,7 @@ impl UserList {
     }
 
     /// This node has no contacts file any more. Its people are removed, unless those of another node's file are in use.
-    pub async fn withdraw_contacts(&self) -> Result<bool, UserRefused> {
+    pub(crate) async fn withdraw_contacts(&self) -> Result<bool, UserRefused> {
         let key = contacts_head_key();
         let head = self.records().load::<Head>(&key)?;
         if head.is_none_or(|head| head.value.node != self.node()) {

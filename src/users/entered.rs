@@ -146,7 +146,7 @@ impl UserList {
     }
 
     /// Removes an entry. Removing it twice is no error.
-    pub async fn remove(&self, id: &str, expected: u64) -> Result<(), UserRefused> {
+    pub(crate) async fn remove(&self, id: &str, expected: u64) -> Result<(), UserRefused> {
         check_id(id)?;
         let decide = |stored: Option<&EnteredUser>| match stored {
             Some(stored) if stored.revision != expected => {
@@ -163,7 +163,7 @@ impl UserList {
 
     /// Enters many users. The entries of a user replace all that the user had. `replaces`: entered users who are not
     /// among them are removed. It may be repeated after an error.
-    pub async fn import(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Imported, UserRefused> {
+    pub(crate) async fn import(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Imported, UserRefused> {
         self.import_with_ids(users, Arc::default(), replaces).await
     }
 

@@ -91,7 +91,7 @@ impl Users {
         }
     }
 
-    pub fn dial_plan(&self) -> Arc<DialPlan> {
+    pub(crate) fn dial_plan(&self) -> Arc<DialPlan> {
         self.node.rules.load().dial_plan.clone()
     }
 

@@ -140,7 +140,7 @@ impl UserList {
 
     /// Writes the users of this node's file into the store whenever they count. Never returns if the file is
     /// shared.
-    pub async fn keep_file_published(&self) {
+    pub(crate) async fn keep_file_published(&self) {
         if !self.is_shared {
             return;
         }
@@ -154,14 +154,6 @@ impl UserList {
                 () = tokio::time::sleep(RETRY), if written.is_err() => {}
             }
         }
-    }
-
-    /// Other records than those of the file may have been added to its users: by a restored backup.
-    pub async fn write_file_again(&self) -> Result<(), UserRefused> {
-        let again = |head: Option<&Head>| {
-            Ok::<_, UserRefused>(head.map_or(Edit::Keep, |head| Edit::Put(Head { is_whole: false, ..head.clone() })))
-        };
-        Ok(self.records().edit(&head_key(Source::File), again).await?)
     }
 
     async fn publish_file(&self) -> Result<(), UserRefused> {

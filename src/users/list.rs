@@ -110,7 +110,7 @@ impl InUse {
     }
 
     /// Whether the list changed less than 30 s ago.
-    pub fn is_new(&self) -> bool {
+    pub(crate) fn is_new(&self) -> bool {
         self.changed.is_some_and(|at| at.elapsed() < NEW)
     }
 }
@@ -170,7 +170,7 @@ impl UserList {
     }
 
     /// Whether the users of this node's file are in use.
-    pub fn uses_own_file(&self) -> bool {
+    pub(crate) fn uses_own_file(&self) -> bool {
         self.counts(&self.local_file())
     }
 
@@ -202,7 +202,7 @@ impl UserList {
     }
 
     /// Merges the list after each change, and then calls `publish`. Returns when the store is closed.
-    pub async fn follow(self: &Arc<Self>, publish: impl Fn()) {
+    pub(crate) async fn follow(self: &Arc<Self>, publish: impl Fn()) {
         let mut notices = self.records.store().watch();
         let changed = Notify::new();
         let head = head_key(Source::File);

@@ -24,7 +24,7 @@ pub struct UserImport {
 }
 
 impl UserImport {
-    pub fn compare(entered: &[ListedUser], imported: Vec<(Appearance, Person)>) -> Self {
+    pub(crate) fn compare(entered: &[ListedUser], imported: Vec<(Appearance, Person)>) -> Self {
         let mut import = Self::default();
         let (replaced, named) = pairs(entered, &imported);
         let mut is_left = vec![true; entered.len()];

@@ -70,7 +70,7 @@ impl UserList {
     }
 
     /// Makes it after each change, so that callers have names. That takes a tenth of the time at most.
-    pub async fn keep_phone_book(self: &Arc<Self>) {
+    pub(crate) async fn keep_phone_book(self: &Arc<Self>) {
         loop {
             let list = self.clone();
             let started_at = Instant::now();

@@ -79,7 +79,7 @@ impl UserList {
     }
 
     /// The source cannot be read now. Its users stay in use.
-    pub async fn report_trouble(&self, source: Source, problem: SourceTrouble) -> Result<(), UserRefused> {
+    pub(crate) async fn report_trouble(&self, source: Source, problem: SourceTrouble) -> Result<(), UserRefused> {
         let with_trouble = |head: Option<&Head>| {
             let head = head.cloned().unwrap_or_default();
             Ok::<_, UserRefused>(Edit::Put(Head { trouble: Some(problem.clone()), ..head }))

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{MemoryStore, Records};
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::directory::{Appearance, AppearanceRef};
@@ -11,6 +12,7 @@ use lyncpin_proto::machine::phone_book::{Contact, NamedPhone};
 use lyncpin_proto::machine::user_list::{ListedUser, People, Person, Source};
 
 use super::files::{Directory, FileUsers};
+use super::records::head_key;
 use super::*;
 
 fn appearance(user: &str, device: &str) -> Appearance {
@@ -272,7 +274,8 @@ async fn the_file_of_a_lost_node_is_written_to_the_end_by_another_that_has_it() 
     let file = ["alice 5101", "bob 5102"];
     let a = node(&store, "node1", &file, 1).await;
     publish(&a).await;
-    a.write_file_again().await.unwrap();
+    let cut_short = |head: Option<&Head>| Ok::<_, !>(Edit::Put(Head { is_whole: false, ..head.unwrap().clone() }));
+    a.records().edit(&head_key(Source::File), cut_short).await.unwrap();
     let b = node(&store, "node2", &file, 1).await;
     publish(&b).await;
     assert!(!b.head(Source::File).unwrap().is_whole, "node 1 will do it");

@@ -57,7 +57,7 @@ pub struct Breach {
 }
 
 impl Breach {
-    pub fn at(at_us: u64, what: impl Into<String>) -> Self {
+    pub(crate) fn at(at_us: u64, what: impl Into<String>) -> Self {
         Self { at_us, what: what.into() }
     }
 }

@@ -30,7 +30,7 @@ fn own_number(number: &str) -> Option<String> {
 }
 
 /// A client's entry. `on_clock` converts its times to the run's clock.
-pub fn of_client(entry: client::Entry, on_clock: impl Fn(u64) -> u64) -> Entry {
+pub(crate) fn of_client(entry: client::Entry, on_clock: impl Fn(u64) -> u64) -> Entry {
     let user = device_of(&entry.user);
     match entry.what {
         client::What::Operation(operation) => {
@@ -72,7 +72,7 @@ impl Done {
 }
 
 impl Asked {
-    pub fn of(node: u32, incarnation: u32, service: &Service, was_done: bool) -> Self {
+    pub(crate) fn of(node: u32, incarnation: u32, service: &Service, was_done: bool) -> Self {
         let number = match service {
             Service::MakeCall { called, .. } => own_number(called),
             Service::ConsultationCall { consulted, .. } => own_number(consulted),
@@ -86,7 +86,7 @@ impl Asked {
 
 impl What {
     /// The PBX sent an event to the monitors of a device.
-    pub fn pbx_event(device: &str, event: &EventBody) -> Self {
+    pub(crate) fn pbx_event(device: &str, event: &EventBody) -> Self {
         let call = event.connection().map(|connection| connection.call.clone()).unwrap_or_default();
         let on = match event {
             EventBody::DoNotDisturb { on, .. } => Some(*on),

@@ -5,7 +5,7 @@ use crate::fault::Kind;
 
 impl History {
     /// The faults in the order of their start.
-    pub fn faults(&self) -> Vec<FaultSeen> {
+    pub(crate) fn faults(&self) -> Vec<FaultSeen> {
         let mut seen: Vec<FaultSeen> = Vec::new();
         for entry in &self.entries {
             let What::Fault { fault, name, nodes, turn } = &entry.what else { continue };
@@ -41,21 +41,21 @@ pub struct FaultSeen {
 
 impl FaultSeen {
     /// Whether it ended before its silence was long enough to be noticed.
-    pub fn is_brief(&self) -> bool {
+    pub(crate) fn is_brief(&self) -> bool {
         self.healed_us.is_some_and(|healed| healed - self.began_us < self.kind.silence_ms() * 1000)
     }
 
     /// Whether the affected node must have lost its sessions.
-    pub fn takes_owner(&self) -> bool {
+    pub(crate) fn takes_owner(&self) -> bool {
         self.kind.takes_owner() && !self.is_brief()
     }
 
     /// The nodes at which the fault must be visible.
-    pub fn shows_at(&self) -> &[u32] {
+    pub(crate) fn shows_at(&self) -> &[u32] {
         if self.kind.loses_links() { &[1, 2] } else { &self.nodes }
     }
 
-    pub fn contains(&self, at_us: u64, before_us: u64, after_us: u64) -> bool {
+    pub(crate) fn contains(&self, at_us: u64, before_us: u64, after_us: u64) -> bool {
         at_us + before_us >= self.began_us && self.healed_us.is_none_or(|healed| at_us <= healed + after_us)
     }
 }

@@ -36,7 +36,7 @@ pub struct Message {
 
 impl Message {
     /// `None`: the message belongs to no dialog.
-    pub fn of(direction: Direction, flow: u64, message: &sip::Message) -> Option<Self> {
+    pub(crate) fn of(direction: Direction, flow: u64, message: &sip::Message) -> Option<Self> {
         let headers = &message.headers;
         let cseq = headers.cseq().ok()?;
         let tag = |address: Result<sip::NameAddr, _>| -> String {

@@ -101,7 +101,7 @@ pub struct Entry {
 }
 
 /// The run option that is set if an operator's tools observed the nodes.
-pub const OPERATOR: &str = "operator";
+pub(crate) const OPERATOR: &str = "operator";
 
 /// `user` is the device of a user's line, e.g. `10001`, for clients and PBX alike.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -359,20 +359,20 @@ pub enum OpenError {
 }
 
 /// FNV-1a of 64 bits.
-pub fn digest(bytes: &[u8], start: u64) -> u64 {
+pub(crate) fn digest(bytes: &[u8], start: u64) -> u64 {
     bytes.iter().fold(start, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3))
 }
 
-pub const DIGEST_START: u64 = 0xcbf2_9ce4_8422_2325;
+pub(crate) const DIGEST_START: u64 = 0xcbf2_9ce4_8422_2325;
 
 impl History {
     /// Sorts the entries by time.
-    pub fn new(run: Run, mut entries: Vec<Entry>) -> Self {
+    pub(crate) fn new(run: Run, mut entries: Vec<Entry>) -> Self {
         entries.sort_by_key(|entry| entry.at_us);
         Self { run, entries }
     }
 
-    pub fn save(&self, out: &mut impl Write) -> io::Result<()> {
+    pub(crate) fn save(&self, out: &mut impl Write) -> io::Result<()> {
         let mut hash = DIGEST_START;
         let mut line = |value: serde_json::Result<String>| {
             let text = value? + "\n";
@@ -387,12 +387,12 @@ impl History {
         writeln!(out, "{}", serde_json::to_string(&seal)?)
     }
 
-    pub fn open(path: &Path) -> Result<Self, OpenError> {
+    pub(crate) fn open(path: &Path) -> Result<Self, OpenError> {
         Self::read(&mut io::BufReader::new(std::fs::File::open(path)?))
     }
 
     /// `Err`: the file was truncated or changed after the run.
-    pub fn read(input: &mut impl BufRead) -> Result<Self, OpenError> {
+    pub(crate) fn read(input: &mut impl BufRead) -> Result<Self, OpenError> {
         let lines: Vec<String> = input.lines().collect::<io::Result<_>>()?;
         let (last, body) = lines.split_last().ok_or(OpenError::Unsealed)?;
         let seal: Seal = serde_json::from_str(last).map_err(|_| OpenError::Unsealed)?;
@@ -409,14 +409,14 @@ impl History {
         Ok(Self { run, entries })
     }
 
-    pub fn operations(&self) -> impl Iterator<Item = (u64, &Operation)> {
+    pub(crate) fn operations(&self) -> impl Iterator<Item = (u64, &Operation)> {
         self.entries.iter().filter_map(|entry| match &entry.what {
             What::Operation(operation) => Some((entry.at_us, operation)),
             _ => None,
         })
     }
 
-    pub fn asked(&self) -> impl Iterator<Item = (u64, &Asked)> {
+    pub(crate) fn asked(&self) -> impl Iterator<Item = (u64, &Asked)> {
         self.entries.iter().filter_map(|entry| match &entry.what {
             What::Asked(asked) => Some((entry.at_us, asked)),
             _ => None,
@@ -424,7 +424,7 @@ impl History {
     }
 
     /// Start time of a phase.
-    pub fn phase_at(&self, wanted: Phase) -> Option<u64> {
+    pub(crate) fn phase_at(&self, wanted: Phase) -> Option<u64> {
         self.entries.iter().find_map(|entry| match &entry.what {
             What::Phase { phase } if *phase == wanted => Some(entry.at_us),
             _ => None,

@@ -12,9 +12,9 @@ pub struct VerdictSeen {
 }
 
 impl VerdictSeen {
-    pub const WELL: &str = "All is well";
+    pub(crate) const WELL: &str = "All is well";
 
-    pub fn is_well(&self) -> bool {
+    pub(crate) fn is_well(&self) -> bool {
         self.headline == Self::WELL
     }
 }

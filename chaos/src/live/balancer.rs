@@ -23,7 +23,7 @@ pub struct BalancerPart {
 
 impl BalancerPart {
     /// Serves until it is killed.
-    pub fn run(&self) -> io::Result<()> {
+    pub(crate) fn run(&self) -> io::Result<()> {
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
             let _balancer = Balancer::start(self.listen, self.nodes.iter().copied()).await?;
             std::future::pending().await

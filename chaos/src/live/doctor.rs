@@ -37,7 +37,7 @@ struct Tried {
 }
 
 impl Doctor {
-    pub fn run(&self) -> ExitCode {
+    pub(crate) fn run(&self) -> ExitCode {
         if !self.inside && Site::can_create_namespaces() {
             let arguments: [OsString; 2] = ["doctor".into(), "--inside".into()];
             return ExitCode::from(shell::in_namespaces(&arguments));

@@ -58,7 +58,7 @@ pub struct Latency {
 
 impl Load {
     /// The exit status is that of `chaos live`.
-    pub fn run(&self) -> anyhow::Result<ExitCode> {
+    pub(crate) fn run(&self) -> anyhow::Result<ExitCode> {
         let (code, folder) = self.as_live()?.make("kill", self.seed.unwrap_or(1));
         let history = History::open(&folder.join("history.jsonl")).context("the run has left no history")?;
         let report = LoadReport::from(&history);

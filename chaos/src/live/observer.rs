@@ -73,7 +73,7 @@ pub struct Metrics {
 
 impl ObserverPart {
     /// Runs until standard output is closed.
-    pub fn run(&self) -> io::Result<()> {
+    pub(crate) fn run(&self) -> io::Result<()> {
         if let Some(page) = &self.page {
             return io::stdout().write_all(fetch(self.address, page, PATIENCE)?.body.as_bytes());
         }

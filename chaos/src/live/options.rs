@@ -75,10 +75,10 @@ pub struct Live {
 
 impl Live {
     /// Default factor for the recovery goals.
-    pub const SLACK: u64 = if cfg!(debug_assertions) { 8 } else { 2 };
+    pub(crate) const SLACK: u64 = if cfg!(debug_assertions) { 8 } else { 2 };
 
     /// Parses these strings as arguments of `chaos live`.
-    pub fn of(arguments: impl IntoIterator<Item = String>) -> Result<Self, clap::Error> {
+    pub(crate) fn of(arguments: impl IntoIterator<Item = String>) -> Result<Self, clap::Error> {
         #[derive(clap::Parser)]
         struct Line {
             #[command(flatten)]
@@ -89,7 +89,7 @@ impl Live {
     }
 
     /// The command that repeats this run.
-    pub fn line(&self, name: &str, seed: u64, slack: u64, balancer: Make) -> String {
+    pub(crate) fn line(&self, name: &str, seed: u64, slack: u64, balancer: Make) -> String {
         let mut line = format!(
             "chaos live --scenario {name} --seed {seed} --faults-s {} --calm-s {} --users {} --slack {slack} --balancer {}",
             self.faults_s,
@@ -114,7 +114,7 @@ impl Live {
     }
 
     /// The program of the nodes, and in an upgrade scenario also the previous one.
-    pub fn products(&self, scenario: &Scenario) -> Result<Products, LiveError> {
+    pub(crate) fn products(&self, scenario: &Scenario) -> Result<Products, LiveError> {
         let previous = match (scenario.needs_previous(), &self.previous) {
             (false, _) => None,
             (true, Some(program)) => {

@@ -179,7 +179,7 @@ pub enum Profile {
 }
 
 impl Profile {
-    pub fn scenarios(self, has_previous: bool) -> Vec<&'static Scenario> {
+    pub(crate) fn scenarios(self, has_previous: bool) -> Vec<&'static Scenario> {
         match self {
             Self::Ci => SCENARIOS[..6].iter().collect(),
             // A lying disk must be detected, so this scenario is never green.
@@ -193,18 +193,18 @@ impl Profile {
 
 impl Scenario {
     /// Whether it starts with the previous version, which `--previous` must name.
-    pub fn needs_previous(&self) -> bool {
+    pub(crate) fn needs_previous(&self) -> bool {
         self.faults.iter().any(|(kind, _)| kind.replaces_program())
     }
 
     /// Whether its links have the default heartbeat, for which the times of a handover hold.
-    pub fn tests_handover(&self) -> bool {
+    pub(crate) fn tests_handover(&self) -> bool {
         self.faults.iter().any(|(kind, _)| kind.tests_handover())
     }
 
     /// The least time for its faults. Each lasts 45 % of its share or more, and must outlast the time within which
     /// users are served again.
-    pub fn length_min_ms(&self) -> u64 {
+    pub(crate) fn length_min_ms(&self) -> u64 {
         let share_ms = |(kind, _): &(Kind, Target)| match kind {
             Kind::LinkSilent | Kind::ServerSilent => 36_000,
             kind if kind.leaves_a_node_alone() => 36_000,
@@ -226,46 +226,46 @@ impl Scenario {
     }
 
     /// Whether the nodes find the PBX by its names.
-    pub fn has_names(&self) -> bool {
+    pub(crate) fn has_names(&self) -> bool {
         self.faults.iter().any(|(kind, _)| kind.silences_names())
     }
 
     /// Whether the users without a task sign out and in again.
-    pub fn has_sign_ins(&self) -> bool {
+    pub(crate) fn has_sign_ins(&self) -> bool {
         self.name == "link-sign-ins"
     }
 
     /// Whether a node without a quorum serves alone.
-    pub fn serves_alone(&self) -> bool {
+    pub(crate) fn serves_alone(&self) -> bool {
         self.faults.iter().any(|(kind, _)| kind.leaves_a_node_alone())
     }
 
     /// Whether the pair has an address of its own, and no balancer. A real Asterisk and a real browser then use it.
-    pub fn has_address(&self) -> bool {
+    pub(crate) fn has_address(&self) -> bool {
         self.name.starts_with("address")
     }
 
     /// Whether the owner is killed at the end of each fault during which the verdict keeps its promise.
-    pub fn tests_promise(&self) -> bool {
+    pub(crate) fn tests_promise(&self) -> bool {
         self.name == "address-standby"
     }
 
-    pub fn has_witness(&self) -> bool {
+    pub(crate) fn has_witness(&self) -> bool {
         !matches!(self.name, "two-machines" | "two-hung-disk")
     }
 
     /// Whether the pair also serves a branch office with an Asterisk.
-    pub fn has_branch(&self) -> bool {
+    pub(crate) fn has_branch(&self) -> bool {
         self.name == "asterisk"
     }
 
     /// Whether the pair also synchronises presence, with a contact centre and a Lync pool.
-    pub fn has_presence(&self) -> bool {
+    pub(crate) fn has_presence(&self) -> bool {
         matches!(self.name, "presence" | "presence-upgrade")
     }
 
     /// Whether people also use the phone page.
-    pub fn has_page(&self) -> bool {
+    pub(crate) fn has_page(&self) -> bool {
         self.name == "phone-page" || self.has_address() || self.has_watches()
     }
 
@@ -275,13 +275,13 @@ impl Scenario {
     }
 
     /// Whether the pair also has a trunk between a Mediation Server and a phone system.
-    pub fn has_trunk(&self) -> bool {
+    pub(crate) fn has_trunk(&self) -> bool {
         matches!(self.name, "trunk" | "trunk-upgrade") || self.has_address()
     }
 
     /// Whether the trunk's peers have only the pair's address. A planned move can then lose an INVITE that is on its way,
     /// so the guide gives them the addresses of both nodes.
-    pub fn has_one_trunk_address(&self) -> bool {
+    pub(crate) fn has_one_trunk_address(&self) -> bool {
         self.has_address() && !self.needs_previous()
     }
 }
@@ -292,7 +292,7 @@ pub fn scenario(name: &str) -> Option<&'static Scenario> {
 
 impl Plan {
     /// The faults one after the other. After each there is time for the takeover.
-    pub fn draw(scenario: &Scenario, seed: u64, length_ms: u64) -> Self {
+    pub(crate) fn draw(scenario: &Scenario, seed: u64, length_ms: u64) -> Self {
         let mut rng = Rng::new(seed);
         let drawn: Vec<(Kind, Target)> = match scenario.name {
             "mixed" => (0..MIXED_COUNT).filter_map(|_| rng.pick(MIXED).copied()).collect(),
@@ -321,7 +321,7 @@ impl Plan {
         Self { steps: drawn.into_iter().enumerate().map(step).collect(), length_ms }
     }
 
-    pub fn has(&self, kinds: &[Kind]) -> bool {
+    pub(crate) fn has(&self, kinds: &[Kind]) -> bool {
         self.steps.iter().any(|step| kinds.contains(&step.kind))
     }
 }

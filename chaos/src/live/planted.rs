@@ -75,7 +75,7 @@ impl Planted {
 }
 
 /// Fails if a bug is not found, or if nodes without it break the same invariant in the same run.
-pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
+pub(crate) fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
     ensure!(Site::can_create_namespaces(), "needs root, /dev/net/tun, unshare and ip; see `chaos doctor`");
     let dir = std::env::temp_dir().join(format!("lyncpin-planted-{}", std::process::id()));
     let wanted: Vec<&Planted> = ALL.iter().filter(|one| names.is_empty() || names.contains(&one.name())).collect();

@@ -47,14 +47,14 @@ pub struct Products {
 }
 
 impl Products {
-    pub fn first(&self) -> (Version, &Product) {
+    pub(crate) fn first(&self) -> (Version, &Product) {
         match &self.previous {
             Some(previous) => (Version::Previous, previous),
             None => (Version::Own, &self.own),
         }
     }
 
-    pub fn of(&self, version: Version) -> Result<&Product, LiveError> {
+    pub(crate) fn of(&self, version: Version) -> Result<&Product, LiveError> {
         match version {
             Version::Own => Ok(&self.own),
             Version::Previous => {

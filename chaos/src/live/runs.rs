@@ -52,7 +52,7 @@ pub fn run(live: &Live) -> ExitCode {
 
 impl Live {
     /// Makes one run. Returns its exit status and its folder.
-    pub fn make(&self, name: &str, seed: u64) -> (u8, PathBuf) {
+    pub(crate) fn make(&self, name: &str, seed: u64) -> (u8, PathBuf) {
         let folder = self.inside.clone().unwrap_or_else(|| free_folder(&self.dir, &format!("{name}-{seed}")));
         let code = match Site::can_create_namespaces() && self.inside.is_none() && !self.loopback {
             true => self.in_namespaces(name, seed, &folder),

@@ -8,7 +8,7 @@ use crate::history::History;
 use crate::verdict::Verdict;
 
 /// The whole page, without external files.
-pub fn html(history: &History, verdict: &Verdict) -> String {
+pub(crate) fn html(history: &History, verdict: &Verdict) -> String {
     page::page(history, verdict)
 }
 

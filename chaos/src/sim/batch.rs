@@ -30,7 +30,7 @@ pub fn run_seed(seed: u64, profile: Profile, keeps_log: bool) -> Outcome {
     run_plan(&Plan::of(seed, profile), keeps_log)
 }
 
-pub fn run_plan(plan: &Plan, keeps_log: bool) -> Outcome {
+pub(crate) fn run_plan(plan: &Plan, keeps_log: bool) -> Outcome {
     catch_unwind(AssertUnwindSafe(|| run(plan, keeps_log))).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned())).unwrap_or_default();
@@ -41,7 +41,7 @@ pub fn run_plan(plan: &Plan, keeps_log: bool) -> Outcome {
 
 impl Batch {
     /// Seeds of one profile, with progress reports.
-    pub fn new(profile: Profile, seeds: impl IntoIterator<Item = u64>, threads: usize) -> Self {
+    pub(crate) fn new(profile: Profile, seeds: impl IntoIterator<Item = u64>, threads: usize) -> Self {
         Self {
             profile,
             seeds: seeds.into_iter().collect(),
@@ -54,7 +54,7 @@ impl Batch {
     }
 
     /// The outcomes in order of the seeds that were run.
-    pub fn run(&self) -> Vec<Outcome> {
+    pub(crate) fn run(&self) -> Vec<Outcome> {
         let (next, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
         let (next, is_over) = (&next, &is_over);
         let (reply, receiver) = mpsc::channel();

@@ -62,7 +62,7 @@ impl ReplayArgs {
 }
 
 /// Fails if an invariant was violated, or if two runs of one seed differed.
-pub fn sim(args: &SimArgs) -> anyhow::Result<()> {
+pub(crate) fn sim(args: &SimArgs) -> anyhow::Result<()> {
     let seeds: Vec<u64> = (args.from..args.from + args.seeds).collect();
     let batch = |profile: Profile, seeds: &[u64]| Batch {
         shows_progress: !args.json,
@@ -118,7 +118,7 @@ pub fn sim(args: &SimArgs) -> anyhow::Result<()> {
 }
 
 /// Prints the plan of a seed, and the log of its run.
-pub fn replay(args: &ReplayArgs) -> anyhow::Result<()> {
+pub(crate) fn replay(args: &ReplayArgs) -> anyhow::Result<()> {
     let plan = args.plan();
     println!("{plan:#?}");
     let outcome = run_plan(&plan, true);
@@ -146,7 +146,7 @@ fn corpus() -> anyhow::Result<Vec<(u64, Profile)>> {
 }
 
 /// Prints the smallest run that breaks the same invariant.
-pub fn shrink(args: &ReplayArgs) -> anyhow::Result<()> {
+pub(crate) fn shrink(args: &ReplayArgs) -> anyhow::Result<()> {
     let plan = args.plan();
     let Some(small) = super::shrink::shrink(&plan) else {
         println!("seed {} breaks nothing", args.seed);

@@ -32,7 +32,7 @@ pub struct Clocks {
 
 impl Clocks {
     /// In three of four runs, one machine has a wrong clock.
-    pub fn new(seed: u64, net: Net) -> Self {
+    pub(crate) fn new(seed: u64, net: Net) -> Self {
         let mut random = Random::new(seed ^ 0xc1_0c45);
         let error_ms = *random.pick(&ERRORS_MS) * random.pick(&[1, -1]);
         let wrong = random.pick(&[None, Some(1), Some(2), Some(3)]).map(|machine| (machine, error_ms));
@@ -40,7 +40,7 @@ impl Clocks {
     }
 
     /// The machine's process starts.
-    pub fn start(&self, machine: u64) {
+    pub(crate) fn start(&self, machine: u64) {
         let right = self.right;
         let error_ms = self.wrong.filter(|(wrong, _)| *wrong == machine).map_or(0, |(_, ms)| ms);
         let wall_ms = move || right.now().0.saturating_add_signed(error_ms);
@@ -48,12 +48,12 @@ impl Clocks {
         self.running.borrow_mut().insert(machine, Rc::new(clock));
     }
 
-    pub fn stop(&self, machine: u64) {
+    pub(crate) fn stop(&self, machine: u64) {
         self.running.borrow_mut().remove(&machine);
     }
 
     /// Only for the tasks of that machine.
-    pub fn at(&self, machine: u64) -> Rc<PairClock> {
+    pub(crate) fn at(&self, machine: u64) -> Rc<PairClock> {
         self.running.borrow().get(&machine).expect("a machine's tasks run only while it does").clone()
     }
 
@@ -65,11 +65,11 @@ impl Clocks {
     }
 
     /// The node has joined. Returns the step of its time.
-    pub fn join(&self, machine: u64, records: &Records) -> i64 {
+    pub(crate) fn join(&self, machine: u64, records: &Records) -> i64 {
         self.at(machine).join(&self.read_others(machine), records)
     }
 
-    pub async fn follow(self: Rc<Self>, machine: u64, is_witness: bool) {
+    pub(crate) async fn follow(self: Rc<Self>, machine: u64, is_witness: bool) {
         loop {
             self.at(machine).follow(&self.read_others(machine), is_witness).await;
         }

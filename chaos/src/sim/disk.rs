@@ -36,31 +36,31 @@ pub struct Handle {
 }
 
 impl Handle {
-    pub fn sync_delay(&self) -> Duration {
+    pub(crate) fn sync_delay(&self) -> Duration {
         self.disk.lock().delay
     }
 }
 
 impl SimDisk {
     /// Opens the disk for a new process. Handles of earlier processes become invalid.
-    pub fn open(&self) -> Handle {
+    pub(crate) fn open(&self) -> Handle {
         let mut platter = self.lock();
         platter.boot += 1;
         Handle { disk: self.clone(), boot: platter.boot }
     }
 
     /// Opens the disk only to read it.
-    pub fn peek(&self) -> Handle {
+    pub(crate) fn peek(&self) -> Handle {
         Handle { disk: self.clone(), boot: self.lock().boot }
     }
 
     /// The process has ended, but the machine runs: all its writes stay.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.lock().boot += 1;
     }
 
     /// The power fails. Returns how many writes that were reported as durable are lost.
-    pub fn cut_power(&self, kept_of_unsynced: usize) -> usize {
+    pub(crate) fn cut_power(&self, kept_of_unsynced: usize) -> usize {
         let mut platter = self.lock();
         platter.boot += 1;
         let mut unsynced = std::mem::take(&mut platter.unsynced);
@@ -71,7 +71,7 @@ impl SimDisk {
 
     /// `true`: from now on syncs are acknowledged but not done. `false`: they are done again,
     /// with all waiting writes.
-    pub fn lie(&self, lies: bool) {
+    pub(crate) fn lie(&self, lies: bool) {
         let mut platter = self.lock();
         platter.lies = lies;
         if !lies {
@@ -80,11 +80,11 @@ impl SimDisk {
     }
 
     /// From now on each sync takes this much longer.
-    pub fn delay_syncs(&self, delay: Duration) {
+    pub(crate) fn delay_syncs(&self, delay: Duration) {
         self.lock().delay = delay;
     }
 
-    pub fn unsynced(&self) -> usize {
+    pub(crate) fn unsynced(&self) -> usize {
         self.lock().unsynced.len()
     }
 
@@ -98,7 +98,7 @@ impl SimDisk {
     }
 
     /// Replaces the disk by a new, empty one.
-    pub fn lose_all(&self) {
+    pub(crate) fn lose_all(&self) {
         let mut platter = self.lock();
         let boot = platter.boot + 1;
         *platter = Platter { boot, delay: platter.delay, ..Platter::default() };

@@ -41,7 +41,7 @@ use super::serve;
 
 const STOP_NOTICES_MAX: usize = 64;
 /// Pause before a process that has ended is restarted.
-pub const RESTART_MS: u64 = 60;
+pub(crate) const RESTART_MS: u64 = 60;
 
 /// Work that runs on a node's own task set.
 type Job = Box<dyn FnOnce(Rc<Running>)>;
@@ -153,17 +153,17 @@ pub struct Machine {
     last_seen: Option<LogId>,
 }
 
-pub fn voters() -> BTreeMap<u64, Voter> {
+pub(crate) fn voters() -> BTreeMap<u64, Voter> {
     (1..=3).map(|id| (id, voter(id))).collect()
 }
 
-pub fn voter(machine: u64) -> Voter {
+pub(crate) fn voter(machine: u64) -> Voter {
     let role = if machine == 3 { Role::Witness } else { Role::Data };
     Voter { name: format!("node-{machine}"), address: format!("machine-{machine}"), role }
 }
 
 impl Machine {
-    pub fn new(number: u64, setting: Setting) -> Self {
+    pub(crate) fn new(number: u64, setting: Setting) -> Self {
         let running = Rc::default();
         let disk = SimDisk::default();
         let voter = voter(number);
@@ -182,24 +182,24 @@ impl Machine {
         }
     }
 
-    pub fn is_up(&self) -> bool {
+    pub(crate) fn is_up(&self) -> bool {
         self.power.is_some()
     }
 
-    pub fn is_paused(&self) -> bool {
+    pub(crate) fn is_paused(&self) -> bool {
         self.power.as_ref().is_some_and(|power| power.is_paused.get())
     }
 
-    pub fn joins(&self) -> bool {
+    pub(crate) fn joins(&self) -> bool {
         self.joins
     }
 
-    pub fn running(&self) -> Option<Rc<Running>> {
+    pub(crate) fn running(&self) -> Option<Rc<Running>> {
         self.running.borrow().clone().filter(|_| self.is_up())
     }
 
     /// Discards a store that must not be used for votes. The node comes back under a new id.
-    pub fn replace_store(&mut self) {
+    pub(crate) fn replace_store(&mut self) {
         self.disk.lose_all();
         if mutant(Mutant::VoteAfterEmptyStore) {
             return;
@@ -219,7 +219,7 @@ impl Machine {
         self.disk.put_back(pairs);
     }
 
-    pub fn start(&mut self) {
+    pub(crate) fn start(&mut self) {
         if self.is_up() {
             return;
         }
@@ -254,7 +254,7 @@ impl Machine {
     }
 
     /// Drops all tasks of the node at once. If it was excluded, it sets its store aside.
-    pub fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         let fate = self.running().and_then(|running| running.replica.fate());
         self.fate = fate.or(self.fate);
         if matches!(fate, Some(Fate::Older | Fate::Diverged)) {
@@ -271,7 +271,7 @@ impl Machine {
     }
 
     /// Whether the entry that was the last one at the previous call is no longer in its place.
-    pub fn was_cut(&mut self) -> bool {
+    pub(crate) fn was_cut(&mut self) -> bool {
         let Some(mut log) = self.running().map(|running| running.log.clone()) else { return false };
         let state = log.get_log_state().now_or_never().and_then(Result::ok);
         let last = state.as_ref().and_then(|state| state.last_log_id);
@@ -284,7 +284,7 @@ impl Machine {
     }
 
     /// Compares the node's log in memory with the one that a restart would find in its store. `None`: they are equal.
-    pub fn forgets(&self) -> Option<String> {
+    pub(crate) fn forgets(&self) -> Option<String> {
         let running = self.running().filter(|running| running.log.is_written())?;
         let found = match Log::open(Arc::new(self.disk.peek()), None, log::Mode::Inline) {
             Ok(log) => ends(log),
@@ -294,7 +294,7 @@ impl Machine {
         (found != known).then(|| format!("node {} reports a log of {known:?}, its store holds {found:?}", self.number))
     }
 
-    pub fn pause(&self, pauses: bool) {
+    pub(crate) fn pause(&self, pauses: bool) {
         if let Some(power) = &self.power {
             power.is_paused.set(pauses);
             if !pauses {
@@ -304,7 +304,7 @@ impl Machine {
     }
 
     /// Runs work on the node's own task set. `None`: the node does not run, or stopped before the work was done.
-    pub fn ask<T: 'static, F: Future<Output = T> + 'static>(
+    pub(crate) fn ask<T: 'static, F: Future<Output = T> + 'static>(
         &self,
         work: impl FnOnce(Rc<Running>) -> F + 'static,
     ) -> LocalBoxFuture<'static, Option<T>> {

@@ -75,7 +75,7 @@ pub enum RestartNotice {
 }
 
 impl RestartNotice {
-    pub const ALL: [Self; 4] = [Self::StatusFirst, Self::StopsFirst, Self::OnlyStatus, Self::OnlyStops];
+    pub(crate) const ALL: [Self; 4] = [Self::StatusFirst, Self::StopsFirst, Self::OnlyStatus, Self::OnlyStops];
 }
 
 /// How a server fails to serve its phones, while it answers all requests.
@@ -90,7 +90,7 @@ pub enum Defect {
 }
 
 impl Defect {
-    pub const ALL: [Self; 3] = [Self::NoLicences, Self::NoSwitch, Self::OutOfService];
+    pub(crate) const ALL: [Self; 3] = [Self::NoLicences, Self::NoSwitch, Self::OutOfService];
 
     /// `None`: the service works.
     fn refusal(self, service: &Service) -> Option<Failure> {

@@ -45,7 +45,7 @@ pub enum Profile {
 }
 
 impl Profile {
-    pub const ALL: [Self; 14] = [
+    pub(crate) const ALL: [Self; 14] = [
         Self::Mixed,
         Self::Fence,
         Self::Stores,
@@ -63,7 +63,7 @@ impl Profile {
     ];
 
     /// The name on the command line.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Mixed => "mixed",
             Self::Fence => "fence",
@@ -149,7 +149,7 @@ pub enum Fault {
 
 impl Fault {
     /// The node that must be restarted.
-    pub fn stops(self) -> Option<u64> {
+    pub(crate) fn stops(self) -> Option<u64> {
         match self {
             Self::Kill { node } | Self::PowerCut { node } | Self::LyingDisk { node } | Self::LostDisk { node } => {
                 Some(node)
@@ -236,10 +236,10 @@ pub struct Plan {
     pub disk_us: u64,
 }
 
-pub const DATA: [u64; 2] = [1, 2];
-pub const ALL: [u64; 3] = [1, 2, 3];
+pub(crate) const DATA: [u64; 2] = [1, 2];
+pub(crate) const ALL: [u64; 3] = [1, 2, 3];
 /// The servers of the PBX. Most profiles use only the first one.
-pub const SERVERS: [u64; 2] = [1, 2];
+pub(crate) const SERVERS: [u64; 2] = [1, 2];
 
 /// Returns `only` this data node, or both.
 pub(super) fn nodes(only: Option<u64>) -> Vec<u64> {
@@ -256,7 +256,7 @@ impl Plan {
         }
     }
 
-    pub fn of(seed: u64, profile: Profile) -> Self {
+    pub(crate) fn of(seed: u64, profile: Profile) -> Self {
         if profile == Profile::Lease {
             return Self::within_a_lease(seed);
         }

@@ -23,23 +23,23 @@ struct Inner {
 
 impl RunLog {
     /// Starts at the clock's current time. `keeps`: store the lines, too, not only their hash.
-    pub fn new(keeps: bool) -> Self {
+    pub(crate) fn new(keeps: bool) -> Self {
         let hash = DefaultHasher::new();
         Self(Rc::new(RefCell::new(Inner { began: Instant::now(), keeps, lines: Vec::new(), hash })))
     }
 
-    pub fn now_ms(&self) -> u64 {
+    pub(crate) fn now_ms(&self) -> u64 {
         u64::try_from(self.0.borrow().began.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    pub fn add(&self, what: fmt::Arguments<'_>) {
+    pub(crate) fn add(&self, what: fmt::Arguments<'_>) {
         let line = self.line(what);
         self.0.borrow_mut().hash.write(line.as_bytes());
         self.keep(line);
     }
 
     /// Adds a line that exists only in runs whose log is kept. The hash does not cover it.
-    pub fn annotate(&self, what: fmt::Arguments<'_>) {
+    pub(crate) fn annotate(&self, what: fmt::Arguments<'_>) {
         self.keep(self.line(what));
     }
 
@@ -54,16 +54,16 @@ impl RunLog {
         }
     }
 
-    pub fn is_kept(&self) -> bool {
+    pub(crate) fn is_kept(&self) -> bool {
         self.0.borrow().keeps
     }
 
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         self.0.borrow().lines.clone()
     }
 
     /// A hash that is equal for equal logs.
-    pub fn fingerprint(&self) -> u64 {
+    pub(crate) fn fingerprint(&self) -> u64 {
         self.0.borrow().hash.finish()
     }
 }

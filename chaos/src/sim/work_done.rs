@@ -33,7 +33,7 @@ pub struct Did {
 }
 
 impl Did {
-    pub fn of(history: &History) -> Self {
+    pub(crate) fn of(history: &History) -> Self {
         let mut did = Self::default();
         let mut owners: BTreeMap<&str, u32> = BTreeMap::new();
         for entry in &history.entries {
@@ -60,7 +60,7 @@ impl Did {
     }
 
     /// Why these runs of a profile prove nothing.
-    pub fn too_little(&self, profile: Profile, runs: usize) -> Vec<String> {
+    pub(crate) fn too_little(&self, profile: Profile, runs: usize) -> Vec<String> {
         let mut reasons = Vec::new();
         let mut few = |what: &str, is: usize, min: usize| {
             if is < min {

@@ -10,7 +10,7 @@ pub enum Write {
 }
 
 impl Write {
-    pub fn key(&self) -> &[u8] {
+    pub(crate) fn key(&self) -> &[u8] {
         let (Self::Put(key, _) | Self::Delete(key)) = self;
         key
     }

@@ -91,13 +91,13 @@ fn files_in(folder: &Path) -> io::Result<BTreeSet<u64>> {
 
 impl FileDisk {
     /// For a new log. Removes the files of an earlier one.
-    pub fn create(folder: &Path, store_id: &str) -> Result<Self, OpenError> {
+    pub(crate) fn create(folder: &Path, store_id: &str) -> Result<Self, OpenError> {
         Self::remove(folder)?;
         Self::open(folder, store_id)
     }
 
     /// Removes all files of a log. A power cut does not bring them back.
-    pub fn remove(folder: &Path) -> io::Result<()> {
+    pub(crate) fn remove(folder: &Path) -> io::Result<()> {
         files_in(folder)?.into_iter().try_for_each(|first| fs::remove_file(path(folder, first)))?;
         File::open(folder)?.sync_all()
     }

@@ -33,7 +33,7 @@ pub struct AcknowledgedState {
 }
 
 impl AcknowledgedState {
-    pub fn of(vote: Option<Vote>, last: Option<LogId>) -> Self {
+    pub(crate) fn of(vote: Option<Vote>, last: Option<LogId>) -> Self {
         Self {
             vote: vote.map(|vote| (vote.leader_id.term, vote.leader_id.node_id)),
             last: last.map(|id| (id.committed_leader_id().term, id.committed_leader_id().node_id, id.index())),
@@ -59,7 +59,7 @@ struct State {
 
 impl HighWaterMark {
     /// For a new store, which has not acknowledged anything.
-    pub fn create(path: &Path) -> io::Result<()> {
+    pub(crate) fn create(path: &Path) -> io::Result<()> {
         let file = OpenOptions::new().write(true).create(true).truncate(true).open(path)?;
         file.write_all_at(
             &[encode(0, AcknowledgedState::default()), encode(1, AcknowledgedState::default())].concat(),
@@ -69,7 +69,7 @@ impl HighWaterMark {
     }
 
     /// Damaged: neither slot can be read.
-    pub fn open(path: &Path) -> Result<Self, OpenError> {
+    pub(crate) fn open(path: &Path) -> Result<Self, OpenError> {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
         let mut slots = Vec::new();
         (&file).take(2 * SLOT_BYTES as u64).read_to_end(&mut slots)?;
@@ -82,7 +82,7 @@ impl HighWaterMark {
     }
 
     /// Whether the store contains everything that it has acknowledged.
-    pub fn check(&self, vote: Option<Vote>, last: Option<LogId>) -> Result<(), OpenError> {
+    pub(crate) fn check(&self, vote: Option<Vote>, last: Option<LogId>) -> Result<(), OpenError> {
         let (promised, held) = (self.now(), AcknowledgedState::of(vote, last));
         if held.vote < promised.vote {
             return Err(OpenError::Damaged(format!("it voted {:?} and its store has {:?}", promised.vote, held.vote)));
@@ -97,17 +97,17 @@ impl HighWaterMark {
         Ok(())
     }
 
-    pub fn now(&self) -> AcknowledgedState {
+    pub(crate) fn now(&self) -> AcknowledgedState {
         self.lock().now
     }
 
     /// Whether nothing was ever acknowledged.
-    pub fn is_blank(&self) -> bool {
+    pub(crate) fn is_blank(&self) -> bool {
         self.now() == AcknowledgedState::default()
     }
 
     /// Call before a batch: the mark must not list entries or reserved terms that the batch removes.
-    pub fn lower_to(&self, next: AcknowledgedState) -> io::Result<()> {
+    pub(crate) fn lower_to(&self, next: AcknowledgedState) -> io::Result<()> {
         let mut state = self.lock();
         let lowered = AcknowledgedState { vote: next.vote.min(state.now.vote), last: next.last.min(state.now.last) };
         if lowered == state.now {
@@ -118,7 +118,7 @@ impl HighWaterMark {
     }
 
     /// Call after a batch.
-    pub fn raise_to(&self, next: AcknowledgedState) -> io::Result<()> {
+    pub(crate) fn raise_to(&self, next: AcknowledgedState) -> io::Result<()> {
         let mut state = self.lock();
         if next != state.now {
             state.write(next)?;
@@ -126,7 +126,7 @@ impl HighWaterMark {
         if Instant::now() >= state.next_sync { state.sync() } else { Ok(()) }
     }
 
-    pub fn sync(&self) -> io::Result<()> {
+    pub(crate) fn sync(&self) -> io::Result<()> {
         self.lock().sync()
     }
 

@@ -71,7 +71,7 @@ impl Identity {
     }
 
     /// Writes the file atomically.
-    pub fn write(&self, folder: &Path) -> io::Result<()> {
+    pub(crate) fn write(&self, folder: &Path) -> io::Result<()> {
         let next = folder.join("identity.next");
         fs::write(
             &next,

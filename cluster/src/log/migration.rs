@@ -23,7 +23,7 @@ const BATCH_KEYS: usize = 1024;
 
 /// Whether the log is in files. If there is a vote in sled, an older version has begun a log there, because the one in
 /// the files was never used.
-pub fn is_done(sled: &SledDisk) -> Result<bool, OpenError> {
+pub(crate) fn is_done(sled: &SledDisk) -> Result<bool, OpenError> {
     let has = |name| read_one(sled, name).map(|found| found.is_some()).map_err(unreadable);
     Ok(has(Name::LogInFiles)? && !has(Name::Vote)?)
 }

@@ -100,13 +100,13 @@ fn check(disk: &dyn Disk, identity: &Identity) -> Result<(), OpenError> {
 }
 
 /// Records for the next start that the cluster continued without this store, in a newer epoch.
-pub fn give_up(folder: &Path, epoch: u64) -> io::Result<()> {
+pub(crate) fn give_up(folder: &Path, epoch: u64) -> io::Result<()> {
     fs::write(folder.join(GIVEN_UP), epoch.to_string())?;
     File::open(folder.join(GIVEN_UP))?.sync_all()
 }
 
 /// The message for the operator, if [`give_up`] was called.
-pub fn given_up(folder: &Path) -> Option<String> {
+pub(crate) fn given_up(folder: &Path) -> Option<String> {
     let epoch = fs::read_to_string(folder.join(GIVEN_UP)).ok()?;
     Some(format!("the cluster was recovered without this node and is in epoch {epoch} now"))
 }
@@ -124,7 +124,7 @@ pub fn feature_level(folder: &Path) -> u32 {
 }
 
 /// Moves a store into a folder that has none. Its identity is moved last and makes it valid.
-pub fn take_place(from: &Path, folder: &Path) -> io::Result<()> {
+pub(crate) fn take_place(from: &Path, folder: &Path) -> io::Result<()> {
     for name in [STORE, MARK, IDENTITY] {
         if from.join(name).exists() {
             fs::rename(from.join(name), folder.join(name))?;
@@ -141,7 +141,7 @@ pub(crate) fn is_unused(folder: &Path) -> bool {
 }
 
 /// Removes a store that was never used.
-pub fn discard(folder: &Path) -> io::Result<()> {
+pub(crate) fn discard(folder: &Path) -> io::Result<()> {
     let unless_gone = |outcome: io::Result<()>| match outcome {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),

@@ -61,7 +61,7 @@ impl LocalNode {
     }
 
     /// This node is about to fence an incarnation that last answered at this time.
-    pub fn set_lost(&self, incarnation: Incarnation, received: Instant) {
+    pub(crate) fn set_lost(&self, incarnation: Incarnation, received: Instant) {
         *self.lost.lock() = Some((incarnation, received));
     }
 

@@ -29,20 +29,20 @@ pub struct PendingRequests {
 }
 
 impl Channel {
-    pub fn new(outbox: mpsc::Sender<Vec<u8>>) -> Self {
+    pub(crate) fn new(outbox: mpsc::Sender<Vec<u8>>) -> Self {
         let pending = PendingRequests { next_id: AtomicU64::new(1), by_id: Mutex::new(Some(HashMap::new())) };
         Self { outbox, pending: Arc::new(pending) }
     }
 
-    pub fn pending(&self) -> &Arc<PendingRequests> {
+    pub(crate) fn pending(&self) -> &Arc<PendingRequests> {
         &self.pending
     }
 
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         !self.outbox.is_closed()
     }
 
-    pub fn is(&self, other: &Self) -> bool {
+    pub(crate) fn is(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.pending, &other.pending)
     }
 
@@ -80,7 +80,7 @@ impl PendingRequests {
     }
 
     /// Passes a response to the task that waits for it.
-    pub fn answered(&self, frame: Frame) {
+    pub(crate) fn answered(&self, frame: Frame) {
         if let Some(reply) = self.forget(frame.id) {
             // Err: the task no longer waits.
             let _ = reply.send(frame);
@@ -88,7 +88,7 @@ impl PendingRequests {
     }
 
     /// The connection has ended: every pending request fails as lost.
-    pub fn end(&self) {
+    pub(crate) fn end(&self) {
         self.by_id().take();
     }
 }

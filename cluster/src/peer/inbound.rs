@@ -38,7 +38,7 @@ impl Inbound {
     }
 
     /// The latest connection of a voter replaces the one before.
-    pub fn list(&self, from: u64, channel: Channel) -> Listed {
+    pub(crate) fn list(&self, from: u64, channel: Channel) -> Listed {
         self.channels().insert(from, channel.clone());
         Listed { inbound: self.clone(), from, channel }
     }
@@ -48,7 +48,7 @@ impl Inbound {
     }
 
     /// Waits for the voter to be built; `None`: it has stopped.
-    pub async fn service(&self) -> Option<Arc<Service>> {
+    pub(crate) async fn service(&self) -> Option<Arc<Service>> {
         let mut service = self.0.service.subscribe();
         let found = service.wait_for(Option::is_some).await.ok()?;
         found.as_ref()?.upgrade()
@@ -60,7 +60,7 @@ impl Inbound {
 }
 
 impl Listed {
-    pub fn answered(&self, frame: Frame) {
+    pub(crate) fn answered(&self, frame: Frame) {
         self.channel.pending().answered(frame);
     }
 }

@@ -116,7 +116,7 @@ impl Link {
         }))
     }
 
-    pub fn to(&self) -> u64 {
+    pub(crate) fn to(&self) -> u64 {
         self.0.options.to
     }
 
@@ -163,7 +163,7 @@ impl Link {
     }
 
     /// Reconnects whenever the connection is lost, until the link is closed or dropped.
-    pub fn keep_up(&self) {
+    pub(crate) fn keep_up(&self) {
         let weak = Arc::downgrade(&self.0);
         let connecting = move || {
             let weak = weak.clone();
@@ -183,12 +183,12 @@ impl Link {
     }
 
     /// Closes the connection. The next request, or `keep_up`, opens it again.
-    pub fn hang_up(&self) {
+    pub(crate) fn hang_up(&self) {
         self.0.channel().take();
     }
 
     /// Closes the connection permanently. Requests in progress are lost, in both directions.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.0.is_closed.send_replace(true);
         self.0.channel().take();
     }

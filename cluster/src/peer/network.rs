@@ -133,12 +133,12 @@ impl Links {
     }
 
     /// The newest epoch that any other voter of this cluster has reported.
-    pub fn epochs(&self) -> watch::Receiver<u64> {
+    pub(crate) fn epochs(&self) -> watch::Receiver<u64> {
         self.0.epochs.subscribe()
     }
 
     /// Closes the links to all voters but these.
-    pub fn keep_only(&self, ids: impl Fn(u64) -> bool) {
+    pub(crate) fn keep_only(&self, ids: impl Fn(u64) -> bool) {
         self.addresses().retain(|id, _| ids(*id));
         let mut open = self.open();
         let gone: Vec<_> = open.keys().copied().filter(|(id, _)| !ids(*id)).collect();
@@ -147,7 +147,7 @@ impl Links {
 
     /// A link to the voter with this node number, whatever its id. For a node with an empty store, which
     /// has no ids yet.
-    pub fn link_to_number(&self, node_number: u64, address: &str) -> Link {
+    pub(crate) fn link_to_number(&self, node_number: u64, address: &str) -> Link {
         let link = Link::new(LinkOptions {
             to: node_number,
             address: address.to_owned(),
@@ -201,12 +201,12 @@ impl Links {
         open.entry((to, purpose)).or_insert_with(new).clone()
     }
 
-    pub fn hello(&self) -> &Hello {
+    pub(crate) fn hello(&self) -> &Hello {
         &self.0.hello
     }
 
     /// The addresses that this node connects to, by voter id.
-    pub fn addresses_of_others(&self) -> BTreeMap<u64, String> {
+    pub(crate) fn addresses_of_others(&self) -> BTreeMap<u64, String> {
         self.addresses().iter().map(|(id, addresses)| (*id, addresses[0].clone())).collect()
     }
 

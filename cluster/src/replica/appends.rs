@@ -104,11 +104,6 @@ impl Replica {
         Some(if durable >= last { AppendAnswer::Success } else { AppendAnswer::PartialSuccess(durable) })
     }
 
-    /// The leader's append was accepted. If the lease had expired, this node first applies what it has missed.
-    pub fn renew_from_leader(&self) {
-        self.renew_from(Instant::now());
-    }
-
     fn renew_from(&self, arrived: Instant) {
         let Some(gap) = self.0.lease.renew_from(arrived) else { return };
         let replica = self.clone();

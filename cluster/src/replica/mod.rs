@@ -45,7 +45,7 @@ use crate::store::{CommitError, FencedStore, Member, Pending, Watch};
 use crate::timers::Timers;
 
 /// Commands of this node in progress at once; beyond that the caller gets `Full`.
-pub const PROPOSALS_MAX: usize = 8_192;
+pub(crate) const PROPOSALS_MAX: usize = 8_192;
 /// Time limit for finding a leader and getting its reply. After that the outcome is unknown, and the caller reads
 /// the record. Below 5 s, because a client's view must be correct again 5 s after a fault.
 pub const PROPOSAL_MS: u64 = 4_000;
@@ -148,7 +148,7 @@ impl Replica {
         self.0.id
     }
 
-    pub fn role(&self) -> Role {
+    pub(crate) fn role(&self) -> Role {
         self.0.role
     }
 
@@ -162,10 +162,6 @@ impl Replica {
 
     pub fn records(&self) -> &Arc<Records> {
         &self.0.records
-    }
-
-    pub fn runtime(&self) -> &Handle {
-        &self.0.runtime
     }
 
     /// Ends this node's lease: from now on it may not carry out effects.
@@ -203,7 +199,7 @@ impl Replica {
 
     /// Resolves with the reason when consensus has stopped, by itself or by [`Replica::stop`]. From then on no
     /// request is answered, although the process still runs.
-    pub async fn ended(&self) -> String {
+    pub(crate) async fn ended(&self) -> String {
         let mut metrics = self.0.raft.metrics();
         while metrics.borrow_watched().running_state.is_ok() && metrics.changed().await.is_ok() {}
         match self.0.raft.is_initialized().await {

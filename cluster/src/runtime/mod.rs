@@ -57,7 +57,7 @@ pub fn random() -> Option<u64> {
 const RESTART_DELAY_MS: u64 = 100;
 
 /// Restarts a task after a panic. The task must not depend on state in memory.
-pub async fn again_after_panic<F: Future<Output = ()>>(what: &'static str, mut begin: impl FnMut() -> F) {
+pub(crate) async fn again_after_panic<F: Future<Output = ()>>(what: &'static str, mut begin: impl FnMut() -> F) {
     while AssertUnwindSafe(async { begin().await }).catch_unwind().await.is_err() {
         tracing::error!(task = what, "a task has panicked and is restarted");
         tokio::time::sleep(Duration::from_millis(RESTART_DELAY_MS)).await;
@@ -66,7 +66,11 @@ pub async fn again_after_panic<F: Future<Output = ()>>(what: &'static str, mut b
 
 /// Makes the node exit if this task panics: `over` receives the reason. The service manager
 /// then restarts the process.
-pub async fn ends_node_by_panic(what: &'static str, over: Sender<Option<String>>, task: impl Future<Output = ()>) {
+pub(crate) async fn ends_node_by_panic(
+    what: &'static str,
+    over: Sender<Option<String>>,
+    task: impl Future<Output = ()>,
+) {
     if AssertUnwindSafe(task).catch_unwind().await.is_err() {
         over.send_replace(Some(format!("a part of the voter has panicked: {what}")));
     }

@@ -99,13 +99,13 @@ pub fn hashed_token(token: &str) -> String {
 }
 
 /// The name in the header; it is not authenticated.
-pub fn operator_of(headers: &HeaderMap) -> String {
+pub(crate) fn operator_of(headers: &HeaderMap) -> String {
     let operator = headers.get(OPERATOR_HEADER).and_then(|value| value.to_str().ok()).unwrap_or_default();
     operator.chars().take(64).collect()
 }
 
 /// Err: the answer to a request that is not let in.
-pub async fn identify(
+pub(crate) async fn identify(
     backend: Arc<dyn Backend>,
     authenticator: &Authenticator,
     from: IpAddr,
@@ -183,7 +183,7 @@ pub fn unauthorized(reason: &str) -> Response {
 }
 
 /// `None`: the sign-in has ended, or never existed. Err: this node cannot read the sign-ins yet.
-pub fn signed_in(backend: Arc<dyn Backend>, id: &str) -> Result<Option<Identity>, NotDone> {
+pub(crate) fn signed_in(backend: Arc<dyn Backend>, id: &str) -> Result<Option<Identity>, NotDone> {
     let now_ms = now_ms();
     let book = backend.accounts()?.load()?;
     let Some((sign_in, role)) = book.sign_in(id, now_ms) else { return Ok(None) };

@@ -38,7 +38,7 @@ impl Default for PasswordCheck {
 impl PasswordCheck {
     /// `count` is called when it is this secret's turn, and counts it as a wrong guess. False: the client is locked
     /// out. `hash`: `None` if the name is unknown.
-    pub async fn check(&self, count: impl FnOnce() -> bool, secret: String, hash: Option<String>) -> Verdict {
+    pub(crate) async fn check(&self, count: impl FnOnce() -> bool, secret: String, hash: Option<String>) -> Verdict {
         let Ok(turn) = self.turn.clone().acquire_owned().await else { return Verdict::Denied };
         if !count() {
             return Verdict::LockedOut;

@@ -35,7 +35,7 @@ impl ReadTokens {
     }
 
     /// `None`: the token with this hash is revoked, or never existed.
-    pub fn identity(&self, id: &str) -> Result<Option<Identity>, NotDone> {
+    pub(crate) fn identity(&self, id: &str) -> Result<Option<Identity>, NotDone> {
         let Some(record) = self.0.read(READ_TOKENS_KEY) else { return Ok(None) };
         let tokens = part_of::<Tokens, Tokens>(&record).map_err(NotDone::failed)?;
         let proof = Proof::ReadToken(id.to_owned());

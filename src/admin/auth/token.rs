@@ -62,13 +62,13 @@ pub struct Authenticator {
 
 impl Authenticator {
     /// Without a source, every request is granted.
-    pub fn new(source: Option<SecretSource>) -> Self {
+    pub(crate) fn new(source: Option<SecretSource>) -> Self {
         let (hashes, lock_out) = Default::default();
         Self { source, hashes, lock_out, cached: Mutex::default(), comparing: Default::default() }
     }
 
     /// Why all requests are rejected. `None`: the secret can be used, or none is configured.
-    pub fn trouble(&self) -> Option<TokenError> {
+    pub(crate) fn trouble(&self) -> Option<TokenError> {
         StoredSecret::read(self.source.as_ref()?).err()
     }
 
@@ -77,12 +77,12 @@ impl Authenticator {
     }
 
     /// The present content of the file, for noticing that it is replaced.
-    pub fn secret(&self) -> Option<Secret> {
+    pub(crate) fn secret(&self) -> Option<Secret> {
         self.source.as_ref()?.load().ok()
     }
 
     /// `authorization`: the header as received. Programs send Bearer, browsers send Basic with any user name.
-    pub async fn check(&self, from: IpAddr, authorization: Option<&str>, now: Instant) -> Verdict {
+    pub(crate) async fn check(&self, from: IpAddr, authorization: Option<&str>, now: Instant) -> Verdict {
         let Some(source) = &self.source else { return Verdict::Granted };
         let Ok(stored) = StoredSecret::read(source) else { return Verdict::Denied };
         let lock_out = &self.lock_out;

@@ -169,7 +169,7 @@ impl SignIn {
     }
 
     /// Whether the time of a request now must be stored.
-    pub fn is_use_due(&self, now_ms: u64) -> bool {
+    pub(crate) fn is_use_due(&self, now_ms: u64) -> bool {
         now_ms.saturating_sub(self.used_ms) >= USE_STORED_EVERY_MS
     }
 }
@@ -379,7 +379,7 @@ impl AccountBook {
     }
 
     /// The sign-in with this id and its present role, if it is still valid.
-    pub fn sign_in(&self, id: &str, now_ms: u64) -> Option<(&SignIn, Role)> {
+    pub(crate) fn sign_in(&self, id: &str, now_ms: u64) -> Option<(&SignIn, Role)> {
         let sign_in = self.sign_ins.iter().find(|sign_in| sign_in.id == id && sign_in.is_valid(now_ms))?;
         let role = match &sign_in.domain {
             Some(domain) => domain.role,
@@ -415,7 +415,8 @@ impl AccountBook {
 
     /// Gives domain accounts their present role, and ends the sign-ins of those without one. Only these `accounts` have
     /// been looked up.
-    pub fn update_domain_roles(&mut self, accounts: &[String], roles: &BTreeMap<String, Role>) {
+    #[cfg(test)]
+    pub(crate) fn update_domain_roles(&mut self, accounts: &[String], roles: &BTreeMap<String, Role>) {
         let change = |sign_in: &SignIn| {
             let domain = sign_in.domain.as_ref().filter(|domain| accounts.contains(&domain.account))?;
             Some((sign_in.id.clone(), roles.get(&domain.account).copied()))
@@ -492,7 +493,7 @@ impl AccountBook {
     }
 
     /// Stores the time of a request.
-    pub fn use_sign_in(&mut self, id: &str, now_ms: u64) -> Result<(), NotDone> {
+    pub(crate) fn use_sign_in(&mut self, id: &str, now_ms: u64) -> Result<(), NotDone> {
         if let Some(sign_in) = self.sign_ins.iter_mut().find(|sign_in| sign_in.id == id && sign_in.is_use_due(now_ms)) {
             sign_in.used_ms = now_ms;
         }

@@ -78,7 +78,7 @@ fn frame(event: &Event, id: Option<&str>) -> Bytes {
 
 impl Journal {
     /// `epoch`: a number that no former run of this node has used.
-    pub fn new(epoch: u64) -> Self {
+    pub(crate) fn new(epoch: u64) -> Self {
         let inner = Inner {
             epoch,
             next: 1,
@@ -95,7 +95,7 @@ impl Journal {
     }
 
     /// Keeps the event and sends it to every reader. A reader whose queue is full is dropped.
-    pub fn publish(&self, event: &Event) {
+    pub(crate) fn publish(&self, event: &Event) {
         let mut inner = self.lock();
         let id = inner.id(inner.next);
         let reported = frame(event, Some(&id));
@@ -112,7 +112,7 @@ impl Journal {
     /// Returns the events after `last`, or those from now on. Dropping the stream ends it.
     ///
     /// `hello`: the first event for a new reader.
-    pub fn read(&self, last: Option<&str>, hello: &Event) -> Result<impl Stream<Item = Bytes> + use<>, NotRead> {
+    pub(crate) fn read(&self, last: Option<&str>, hello: &Event) -> Result<impl Stream<Item = Bytes> + use<>, NotRead> {
         let mut inner = self.lock();
         inner.readers.retain(|reader| !reader.is_closed());
         if inner.is_closed {
@@ -148,21 +148,21 @@ impl Journal {
         }))
     }
 
-    pub fn is_read(&self) -> bool {
+    pub(crate) fn is_read(&self) -> bool {
         let mut inner = self.lock();
         inner.readers.retain(|reader| !reader.is_closed());
         !inner.readers.is_empty()
     }
 
     /// Resolves when there is a reader.
-    pub async fn until_read(&self) {
+    pub(crate) async fn until_read(&self) {
         while !self.is_read() {
             self.came.notified().await;
         }
     }
 
     /// Drops the kept events after a time without readers. A reader that reconnects is notified of a gap.
-    pub fn forget(&self) {
+    pub(crate) fn forget(&self) {
         let mut inner = self.lock();
         inner.epoch = inner.epoch.wrapping_add(1);
         (inner.next, inner.retained_bytes) = (1, 0);
@@ -170,7 +170,7 @@ impl Journal {
     }
 
     /// Ends every stream and refuses new ones.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         let mut inner = self.lock();
         inner.is_closed = true;
         inner.readers.clear();

@@ -27,7 +27,7 @@ pub enum StartError {
     #[error("the thread that copies SIP for [trace] hep cannot be started")]
     Collector(#[source] std::io::Error),
     #[error("no [[cti]] link is configured, or more than eight")]
-    Links(#[from] lyncpin_proto::machine::selection::LinkCountRefused),
+    Links(#[from] lyncpin_node::actor::node::links::LinkCountRefused),
     #[error("a part of the gateway does not start")]
     Part(#[from] lyncpin_node::supervision::supervisor::SupervisorNotStarted),
 }

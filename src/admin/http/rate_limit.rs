@@ -37,7 +37,7 @@ impl<K> Default for RateLimit<K> {
 
 impl<K: Copy + Eq + Hash> RateLimit<K> {
     /// Counts one request. `Err`: the limit is reached for this time.
-    pub fn check(&self, from: K, now: Instant) -> Result<(), Duration> {
+    pub(crate) fn check(&self, from: K, now: Instant) -> Result<(), Duration> {
         let mut full_at = self.0.lock();
         let next = full_at.get(&from).map_or(now, |at| now.max(*at)) + REFILL;
         let over = next.duration_since(now).saturating_sub(REFILL * BURST);

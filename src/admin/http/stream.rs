@@ -30,7 +30,7 @@ pub fn too_many(error: &TooManyStreams) -> Response {
 }
 
 /// Answers 503 with the time after which to try again.
-pub fn full(refused: Response) -> Response {
+pub(crate) fn full(refused: Response) -> Response {
     try_later(StatusCode::SERVICE_UNAVAILABLE, refused)
 }
 

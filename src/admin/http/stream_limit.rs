@@ -31,7 +31,7 @@ pub struct StreamLimit {
 pub struct OpenStream(Arc<StreamLimit>, Reader);
 
 impl StreamLimit {
-    pub fn new(connections_max: usize) -> Arc<Self> {
+    pub(crate) fn new(connections_max: usize) -> Arc<Self> {
         Arc::new(Self { connections_max, open: Mutex::default() })
     }
 

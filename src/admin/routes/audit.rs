@@ -26,7 +26,7 @@ pub enum Audit {
 
 impl Audit {
     /// The entry for a request, if it is executed. `None`: it changes nothing.
-    pub async fn change(self, request: Request) -> (Request, Option<Entry>) {
+    pub(crate) async fn change(self, request: Request) -> (Request, Option<Entry>) {
         let (mut parts, body) = request.into_parts();
         let text = match self {
             _ if is_preview(&parts.uri) => None,
@@ -42,7 +42,7 @@ impl Audit {
     }
 
     /// Completes the entry of [`Self::change`] with the response. `None`: the request was refused.
-    pub fn with_outcome(self, entry: Entry, response: &Response) -> Option<Entry> {
+    pub(crate) fn with_outcome(self, entry: Entry, response: &Response) -> Option<Entry> {
         if response.status().is_server_error() {
             let says = format!("{}: this failed, and may have been done in part", entry.says);
             return Some(Entry { says, is_problem: true, ..entry });
@@ -56,7 +56,7 @@ impl Audit {
     }
 
     /// The entry for a request that downloads a file. A HEAD request receives none.
-    pub fn download(self, request: &Request) -> Option<Entry> {
+    pub(crate) fn download(self, request: &Request) -> Option<Entry> {
         match self {
             Self::Download(text) if request.method() == Method::GET => Some(Entry::new(Kind::Change, text)),
             _ => None,

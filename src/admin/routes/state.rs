@@ -28,7 +28,7 @@ pub struct AdminState {
 }
 
 impl AdminState {
-    pub fn new(
+    pub(crate) fn new(
         api: &'static Api,
         slot: Arc<BackendSlot>,
         authenticator: Authenticator,
@@ -65,7 +65,7 @@ impl AdminState {
     }
 
     /// Problems with the files of the admin API itself, and with the phone page.
-    pub fn troubles(&self) -> Vec<TroubleView> {
+    pub(crate) fn troubles(&self) -> Vec<TroubleView> {
         let secret = self.authenticator.trouble().map(|reason| TroubleView {
             what: AlertName::AdminSecret.into(),
             says: format!("the token of [admin] cannot be read, so all operators are rejected: {reason}"),

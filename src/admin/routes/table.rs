@@ -45,7 +45,7 @@ pub struct Policy {
 
 impl Policy {
     /// For a method that the path does not have. Only an administrator receives the 405.
-    pub const UNDECLARED: Self = Self { access: Access::Role(Role::Administrator), audit: Audit::None };
+    pub(crate) const UNDECLARED: Self = Self { access: Access::Role(Role::Administrator), audit: Audit::None };
 }
 
 /// By path, with its parameters in braces, and by method.

@@ -307,7 +307,7 @@ impl SeenNode {
     }
 
     /// The text, with its label in place of its name.
-    pub fn labelled_in(&self, text: &str) -> String {
+    pub(crate) fn labelled_in(&self, text: &str) -> String {
         let word = |word: &str| match word.strip_prefix(self.name.as_str()) {
             Some(rest @ ("" | "." | "," | ":" | ";")) => format!("{}{rest}", self.label()),
             _ => word.to_owned(),

@@ -84,7 +84,7 @@ problems! {
 }
 
 impl PhoneProblem {
-    pub fn text_with(self, detail: &str) -> String {
+    pub(crate) fn text_with(self, detail: &str) -> String {
         self.text().replace("{}", detail)
     }
 

@@ -13,7 +13,7 @@ use std::ops::Range;
 use memchr::memmem;
 
 /// Longest accepted block. The longest seen, the details of an endpoint, has 6 kB.
-pub const BLOCK_BYTES_MAX: usize = 64 * 1024;
+pub(crate) const BLOCK_BYTES_MAX: usize = 64 * 1024;
 
 /// Lines of most events.
 const FIELDS_USUAL: usize = 32;
@@ -54,17 +54,17 @@ impl Block {
     }
 
     /// Every line as key and value.
-    pub fn fields(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(crate) fn fields(&self) -> impl Iterator<Item = (&str, &str)> {
         self.fields.iter().map(|(key, value)| (&self.text[key.clone()], &self.text[value.clone()]))
     }
 
     /// The first value of this key; empty if there is none.
-    pub fn get(&self, key: &str) -> &str {
+    pub(crate) fn get(&self, key: &str) -> &str {
         self.fields().find(|(found, _)| *found == key).map_or("", |(_, value)| value)
     }
 
     /// A variable that was requested with `Status`; empty if it is not set.
-    pub fn variable(&self, name: &str) -> &str {
+    pub(crate) fn variable(&self, name: &str) -> &str {
         let of_name = |(key, value): (&str, &'_ str)| {
             matches!(key, "Variable" | "ChanVariable") && value.split('=').next() == Some(name)
         };
@@ -84,7 +84,7 @@ pub struct BlockReader {
 
 impl BlockReader {
     /// Returns every block that `bytes` completes, in order.
-    pub fn received(&mut self, bytes: &[u8]) -> Result<Vec<Block>, BlockError> {
+    pub(crate) fn received(&mut self, bytes: &[u8]) -> Result<Vec<Block>, BlockError> {
         self.unfinished.extend_from_slice(bytes);
         let mut from = 0;
         if !self.has_greeted {
@@ -118,10 +118,6 @@ impl BlockReader {
         self.searched = self.unfinished.len().saturating_sub(END.len() - 1);
         Ok(blocks)
     }
-
-    pub fn held_bytes(&self) -> usize {
-        self.unfinished.len()
-    }
 }
 
 const END: &[u8] = b"\r\n\r\n";
@@ -131,11 +127,11 @@ const END: &[u8] = b"\r\n\r\n";
 pub struct Action(String);
 
 impl Action {
-    pub fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         Self(String::new()).with("Action", name)
     }
 
-    pub fn with(mut self, key: &str, value: &str) -> Self {
+    pub(crate) fn with(mut self, key: &str, value: &str) -> Self {
         self.0.push_str(key);
         self.0.push_str(": ");
         self.0.extend(value.chars().filter(|c| !c.is_control()));
@@ -144,7 +140,7 @@ impl Action {
     }
 
     /// Completes the action. Its response and the events that belong to it carry `id`.
-    pub fn written(self, id: &str) -> Vec<u8> {
+    pub(crate) fn written(self, id: &str) -> Vec<u8> {
         let mut text = self.with("ActionID", id).0;
         text.push_str("\r\n");
         text.into_bytes()

@@ -6,9 +6,9 @@ use lyncpin_proto::csta::writer::Writer;
 use lyncpin_proto::machine::link::LoginRefusal;
 
 /// ECMA-354's namespace.
-pub const NAMESPACE: &str = "http://www.ecma-international.org/standards/ecma-354/appl_session";
+pub(crate) const NAMESPACE: &str = "http://www.ecma-international.org/standards/ecma-354/appl_session";
 /// Avaya's namespace for its own documents and private data.
-pub const AVAYA: &str = "http://www.avaya.com/csta";
+pub(crate) const AVAYA: &str = "http://www.avaya.com/csta";
 /// Longest reason stored from a server. Longer text is cut.
 const REASON_BYTES_MAX: usize = 256;
 /// Attributes of Avaya's log-in element up to the value of `xsi:type`, which the server requires.
@@ -189,7 +189,7 @@ fn write_with(document: &AppSession, write_login: fn(&mut Writer, &LoginInfo)) -
 
 impl AppSession {
     /// Whether it answers one of our requests.
-    pub fn is_response(&self) -> bool {
+    pub(crate) fn is_response(&self) -> bool {
         match self {
             Self::Start { .. } | Self::ResetTimer { .. } | Self::Stop { .. } | Self::Terminated { .. } => false,
             Self::Started { .. }

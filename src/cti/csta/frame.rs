@@ -6,7 +6,7 @@
 //! ```
 
 /// Bytes before the document.
-pub const HEADER_BYTES: usize = 8;
+pub(crate) const HEADER_BYTES: usize = 8;
 /// Longest possible frame: the length field has 16 bits.
 pub const FRAME_BYTES_MAX: usize = u16::MAX as usize;
 /// Lowest invoke id of a request, for both sides.

@@ -8,7 +8,7 @@ use super::frame::{REQUEST_ID_MAX, REQUEST_ID_MIN};
 
 /// How long the id of an abandoned request is not reused. A late answer within this time matches no other
 /// request. Later answers are not expected: this time is many heartbeat intervals long.
-pub const QUARANTINE_MS: u64 = 600_000;
+pub(crate) const QUARANTINE_MS: u64 = 600_000;
 
 /// Every id is in use or in quarantine; the service was not sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -34,7 +34,7 @@ impl<P> Default for InvokeTable<P> {
 }
 
 impl<P> InvokeTable<P> {
-    pub fn open(&mut self, purpose: P, now: Moment) -> Result<u16, NoInvokeId> {
+    pub(crate) fn open(&mut self, purpose: P, now: Moment) -> Result<u16, NoInvokeId> {
         while let Some((_, invoke)) = self.releases.first().copied().filter(|(until, _)| *until <= now) {
             self.release(invoke);
         }
@@ -51,13 +51,13 @@ impl<P> InvokeTable<P> {
 
     /// Returns the purpose of the request that was answered; `None` if it was abandoned or never existed. A
     /// late answer ends the quarantine of its id. A PBX may answer twice, but not minutes apart.
-    pub fn answered(&mut self, invoke: u16) -> Option<P> {
+    pub(crate) fn answered(&mut self, invoke: u16) -> Option<P> {
         self.release(invoke);
         self.open.remove(&invoke)
     }
 
     /// Gives up the matching requests and puts their ids into quarantine.
-    pub fn abandon(&mut self, now: Moment, is_meant: impl Fn(&P) -> bool) {
+    pub(crate) fn abandon(&mut self, now: Moment, is_meant: impl Fn(&P) -> bool) {
         let until = now.after_ms(QUARANTINE_MS);
         let mut meant: Vec<u16> =
             self.open.iter().filter(|(_, purpose)| is_meant(purpose)).map(|(invoke, _)| *invoke).collect();
@@ -75,7 +75,8 @@ impl<P> InvokeTable<P> {
         }
     }
 
-    pub fn open_count(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn open_count(&self) -> usize {
         self.open.len()
     }
 }

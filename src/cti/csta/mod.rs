@@ -37,7 +37,7 @@ pub struct CstaDriver {
 }
 
 impl CstaDriver {
-    pub fn new(link: &Cti) -> Self {
+    pub(crate) fn new(link: &Cti) -> Self {
         Self {
             connection: Connection::default(),
             parameters: Parameters::default(),

@@ -82,7 +82,7 @@ struct Waiting {
 }
 
 impl DmccDriver {
-    pub fn new(link: &Cti, password: &Secret) -> Self {
+    pub(crate) fn new(link: &Cti, password: &Secret) -> Self {
         Self {
             link: link.clone(),
             password: password.clone(),

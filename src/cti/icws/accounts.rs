@@ -117,12 +117,12 @@ impl Accounts {
     }
 
     /// `None`: the phone does not have exactly one account.
-    pub fn of(&self, device: &str) -> Result<Option<Account>, AccountsError> {
+    pub(crate) fn of(&self, device: &str) -> Result<Option<Account>, AccountsError> {
         Ok(self.table()?.get(device).cloned().flatten())
     }
 
     /// All people whose presence is synchronised, by phone.
-    pub fn people(&self) -> Result<BTreeMap<Arc<str>, CentreAccount>, AccountsError> {
+    pub(crate) fn people(&self) -> Result<BTreeMap<Arc<str>, CentreAccount>, AccountsError> {
         let account = |(device, account): (&String, &Option<Account>)| {
             let account = account.as_ref()?;
             Some((device.as_str().into(), CentreAccount { user: account.user.as_str().into(), kind: account.kind? }))

@@ -129,7 +129,7 @@ enum RequestKind {
 }
 
 impl IcwsDriver {
-    pub fn new(link: &Cti) -> Self {
+    pub(crate) fn new(link: &Cti) -> Self {
         Self {
             lines: LineReader::default(),
             last_request: 0,

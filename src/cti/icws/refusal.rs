@@ -90,7 +90,7 @@ impl Refusal {
     }
 
     /// The answer to the log-on at a station.
-    pub fn of_station(status: u16, body: &Value) -> Option<Self> {
+    pub(crate) fn of_station(status: u16, body: &Value) -> Option<Self> {
         match status {
             200..300 => None,
             404 => Some(Self::StationNotFound),
@@ -100,7 +100,7 @@ impl Refusal {
     }
 
     /// The answer to the request for the client licence. It also shows who uses the station.
-    pub fn of_licence(status: u16, body: &Value) -> Option<Self> {
+    pub(crate) fn of_licence(status: u16, body: &Value) -> Option<Self> {
         let results = body["licenseOperationResultList"].as_array();
         let result = results.and_then(|all| all.iter().find(|one| one["licenseName"].as_str() == Some(CLIENT_LICENCE)));
         let Some(result) = result.filter(|_| status < 300) else { return Some(Self::NoClientLicense) };

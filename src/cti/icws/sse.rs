@@ -1,7 +1,7 @@
 //! Server-sent events (WHATWG HTML §9.2), as far as ICWS uses them: `data` lines, and comments as heartbeats.
 
 /// Limit of one event, and of one line.
-pub const EVENT_BYTES_MAX: usize = 4 * 1024 * 1024;
+pub(crate) const EVENT_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {

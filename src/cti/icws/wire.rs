@@ -14,7 +14,7 @@ use super::refusal::message_of;
 use crate::centre::CentreAccount;
 
 /// Longest line. It is longer than the longest answer that the client accepts.
-pub const LINE_BYTES_MAX: usize = 8 * 1024 * 1024;
+pub(crate) const LINE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The id of the client's own reports about the accounts file: `Failed`, or `Alive` if it is good. No request has it.
 pub(super) const ACCOUNTS_FILE: u64 = 0;
@@ -98,7 +98,7 @@ pub enum LineError {
     NoMessage(usize),
 }
 
-pub fn written(message: &impl Serialize) -> Vec<u8> {
+pub(crate) fn written(message: &impl Serialize) -> Vec<u8> {
     let mut line = serde_json::to_vec(message).expect("plain data with text keys");
     line.push(b'\n');
     line
@@ -111,7 +111,7 @@ pub struct LineReader {
 }
 
 impl LineReader {
-    pub fn received(&mut self, bytes: &[u8]) -> Result<Vec<Reply>, LineError> {
+    pub(crate) fn received(&mut self, bytes: &[u8]) -> Result<Vec<Reply>, LineError> {
         let mut replies = Vec::new();
         let mut rest = bytes;
         while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
@@ -127,7 +127,7 @@ impl LineReader {
 }
 
 /// One segment of a path (RFC 3986 §3.3).
-pub fn segment(text: &str) -> String {
+pub(crate) fn segment(text: &str) -> String {
     // Dots are escaped too: a segment of dots alone would mean another path.
     const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'~');
     utf8_percent_encode(text, RESERVED).to_string()

@@ -67,7 +67,7 @@ impl State {
 
 impl Mailer {
     /// `None`: no server is configured.
-    pub fn from_config(config: &Config) -> Option<Arc<Self>> {
+    pub(crate) fn from_config(config: &Config) -> Option<Arc<Self>> {
         Some(Arc::new(Self {
             server: format!("{}:{}", config.mail.server.as_ref()?, config.mail.port()),
             settings: config.mail.clone(),
@@ -79,7 +79,7 @@ impl Mailer {
         }))
     }
 
-    pub fn trouble(&self) -> Option<TroubleView> {
+    pub(crate) fn trouble(&self) -> Option<TroubleView> {
         Some(TroubleView {
             what: AlertName::Mail.into(),
             says: self.state.lock().failure.clone().or_else(|| self.refusals.lock().clone())?,

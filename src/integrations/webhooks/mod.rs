@@ -80,12 +80,12 @@ impl Network for Webhooks {
 }
 
 impl Webhooks {
-    pub fn receivers(&self) -> Vec<ReceiverView> {
+    pub(crate) fn receivers(&self) -> Vec<ReceiverView> {
         self.settings.receivers.iter().map(|one| Status::load(&self.node.records, one).view(one)).collect()
     }
 
     /// Sends a test event from this node. If the receiver accepts it, its queue is resumed.
-    pub async fn test(&self, name: String) -> Result<Done, NotDone> {
+    pub(crate) async fn test(&self, name: String) -> Result<Done, NotDone> {
         let found = self.settings.receivers.iter().enumerate().find(|(_, receiver)| receiver.name == name);
         let (at, receiver) = found.ok_or_else(|| NotDone::refused(TestError::NoSuchReceiver { name: name.clone() }))?;
         let timestamp = utc(now_ms()).replace(' ', "T") + "Z";

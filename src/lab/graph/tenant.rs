@@ -108,7 +108,7 @@ impl Tenant {
         until > now
     }
 
-    pub fn expire(&mut self, now: u64) {
+    pub(crate) fn expire(&mut self, now: u64) {
         let before = self.sessions.len();
         self.sessions.retain(|_, (_, until)| *until > now);
         self.counts.expired += (before - self.sessions.len()) as u64;

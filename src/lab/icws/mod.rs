@@ -85,7 +85,7 @@ struct State {
 }
 
 impl Centre {
-    pub fn new(pbx: SharedPbx, servers: &[LinkOptions], credentials: Option<(String, String)>) -> Self {
+    pub(crate) fn new(pbx: SharedPbx, servers: &[LinkOptions], credentials: Option<(String, String)>) -> Self {
         let server = |options: &LinkOptions| Server {
             name: options.name.clone(),
             host: options.address.ip().to_string(),
@@ -108,7 +108,7 @@ impl Centre {
     }
 
     /// Causes or ends a fault of one of its servers. `None`: the request concerns the PBX.
-    pub fn fault(&self, request: &Request) -> Option<Reply> {
+    pub(crate) fn fault(&self, request: &Request) -> Option<Reply> {
         let server = |name: &str| self.0.servers.iter().position(|server| server.name == name);
         match request {
             Request::SwitchOver => {
@@ -171,7 +171,7 @@ impl Centre {
     }
 
     /// Sends the sessions what has changed at the phones.
-    pub async fn report_changes(self, mut is_stopping: watch::Receiver<bool>) {
+    pub(crate) async fn report_changes(self, mut is_stopping: watch::Receiver<bool>) {
         let mut changes = self.0.pbx.changes();
         loop {
             tokio::select! {

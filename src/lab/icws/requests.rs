@@ -30,11 +30,11 @@ pub struct Answer {
 }
 
 impl Answer {
-    pub fn new(status: u16, body: Value) -> Self {
+    pub(crate) fn new(status: u16, body: Value) -> Self {
         Self { status, body, cookie: None, range: None }
     }
 
-    pub fn refused(status: u16, id: &str, message: &str) -> Self {
+    pub(crate) fn refused(status: u16, id: &str, message: &str) -> Self {
         Self::new(status, json!({"errorId": id, "message": message}))
     }
 }
@@ -52,11 +52,11 @@ pub struct ApiRequest {
 }
 
 impl ApiRequest {
-    pub fn header(&self, name: &str) -> &str {
+    pub(crate) fn header(&self, name: &str) -> &str {
         self.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
     }
 
-    pub fn session_id(&self) -> &str {
+    pub(crate) fn session_id(&self) -> &str {
         self.uri.path().split('/').nth(2).unwrap_or_default()
     }
 
@@ -65,7 +65,7 @@ impl ApiRequest {
         self.uri.path().split('/').skip(3).map(decoded).collect()
     }
 
-    pub fn text(&self, member: &str) -> Result<&str, Answer> {
+    pub(crate) fn text(&self, member: &str) -> Result<&str, Answer> {
         let missing = || Answer::refused(400, "error.request.invalidRepresentation.missingRequiredParameter", member);
         self.body[member].as_str().filter(|text| !text.is_empty()).ok_or_else(missing)
     }
@@ -84,7 +84,7 @@ pub fn not_found() -> Answer {
 }
 
 impl Centre {
-    pub fn answer(&self, request: &ApiRequest) -> Answered {
+    pub(crate) fn answer(&self, request: &ApiRequest) -> Answered {
         self.check_form(request)?;
         if request.uri.path() == "/icws/connection" {
             return self.log_in(request);

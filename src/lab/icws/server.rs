@@ -29,7 +29,7 @@ type Body = UnsyncBoxBody<Bytes, !>;
 
 impl Centre {
     /// Serves one of the servers' addresses.
-    pub async fn listen(self, at: usize, listener: TcpListener, mut is_stopping: watch::Receiver<bool>) {
+    pub(crate) async fn listen(self, at: usize, listener: TcpListener, mut is_stopping: watch::Receiver<bool>) {
         let mut is_down = self.0.servers[at].is_down.subscribe();
         let mut connections = JoinSet::new();
         loop {

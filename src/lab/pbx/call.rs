@@ -22,15 +22,15 @@ pub enum PartyKind {
 }
 
 impl Party {
-    pub fn device(name: Arc<str>) -> Self {
+    pub(crate) fn device(name: Arc<str>) -> Self {
         Self { name, kind: PartyKind::Device }
     }
 
-    pub fn outside(name: Arc<str>) -> Self {
+    pub(crate) fn outside(name: Arc<str>) -> Self {
         Self { name, kind: PartyKind::Outside }
     }
 
-    pub fn shown(&self) -> DeviceRef {
+    pub(crate) fn shown(&self) -> DeviceRef {
         match self.kind {
             PartyKind::Withheld => DeviceRef::Restricted,
             PartyKind::Device | PartyKind::Outside => DeviceRef::device(&*self.name),
@@ -49,16 +49,16 @@ pub struct Connection {
 }
 
 impl Connection {
-    pub fn connected(party: Party) -> Self {
+    pub(crate) fn connected(party: Party) -> Self {
         Self { party, state: LocalState::Connected, alert: 0 }
     }
 
     /// Whether this is one of our devices, and the call has reached it.
-    pub fn is_at_device(&self) -> bool {
+    pub(crate) fn is_at_device(&self) -> bool {
         self.party.kind == PartyKind::Device && self.is_alive()
     }
 
-    pub fn is_alive(&self) -> bool {
+    pub(crate) fn is_alive(&self) -> bool {
         self.state != LocalState::Fail
     }
 }
@@ -78,7 +78,7 @@ pub struct Call {
 }
 
 impl Call {
-    pub fn new(id: u64, calling: DeviceRef, called: DeviceRef, cause: &'static str) -> Self {
+    pub(crate) fn new(id: u64, calling: DeviceRef, called: DeviceRef, cause: &'static str) -> Self {
         Self {
             id,
             calling,
@@ -91,34 +91,34 @@ impl Call {
         }
     }
 
-    pub fn connection_id(&self, name: &str) -> ConnectionId {
+    pub(crate) fn connection_id(&self, name: &str) -> ConnectionId {
         ConnectionId::new(self.id.to_string(), name)
     }
 
-    pub fn find(&self, name: &str) -> Option<&Connection> {
+    pub(crate) fn find(&self, name: &str) -> Option<&Connection> {
         self.connections.iter().find(|connection| &*connection.party.name == name)
     }
 
-    pub fn find_mut(&mut self, name: &str) -> Option<&mut Connection> {
+    pub(crate) fn find_mut(&mut self, name: &str) -> Option<&mut Connection> {
         self.connections.iter_mut().find(|connection| &*connection.party.name == name)
     }
 
-    pub fn others<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Connection> {
+    pub(crate) fn others<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Connection> {
         self.connections.iter().filter(move |connection| &*connection.party.name != name)
     }
 
-    pub fn devices(&self) -> impl Iterator<Item = &Connection> {
+    pub(crate) fn devices(&self) -> impl Iterator<Item = &Connection> {
         self.connections.iter().filter(|connection| connection.is_at_device())
     }
 
     /// Whether the call is over: fewer than two parties are left, or all of them only ring.
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         let talks = |c: &Connection| matches!(c.state, LocalState::Connected | LocalState::Hold);
         self.connections.iter().filter(|c| c.is_alive()).count() < 2 || !self.connections.iter().any(talks)
     }
 
     /// Every party of this call as a row of transferredConnections. `old` returns the call from which a party came.
-    pub fn rows(&self, old: impl Fn(&Connection) -> Option<u64>) -> Vec<ConnectionListItem> {
+    pub(crate) fn rows(&self, old: impl Fn(&Connection) -> Option<u64>) -> Vec<ConnectionListItem> {
         let row = |connection: &Connection| ConnectionListItem {
             new: Some(self.connection_id(&connection.party.name)),
             old: old(connection).map(|id| ConnectionId::new(id.to_string(), &*connection.party.name)),

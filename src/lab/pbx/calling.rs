@@ -50,7 +50,7 @@ impl Model {
     }
 
     /// The user dials at the phone itself.
-    pub fn dial(&mut self, device: &str, to: &str) -> Applied {
+    pub(crate) fn dial(&mut self, device: &str, to: &str) -> Applied {
         let mut emitted = Emitted::default();
         let outcome = match self.may_call(device, to) {
             Ok((from, to)) => self.originate(&from, &to, None, "newCall", "newCall", &mut emitted),

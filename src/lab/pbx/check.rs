@@ -26,7 +26,7 @@ pub enum Inconsistent {
 }
 
 impl Model {
-    pub fn check(&self) -> Result<(), Inconsistent> {
+    pub(crate) fn check(&self) -> Result<(), Inconsistent> {
         if self.calls.len() > self.options.calls_max {
             return Err(Inconsistent::TooManyCalls(self.options.calls_max));
         }

@@ -23,15 +23,15 @@ pub struct Forward {
 }
 
 impl Device {
-    pub fn new(name: Arc<str>) -> Self {
+    pub(crate) fn new(name: Arc<str>) -> Self {
         Self { name, calls: Vec::new(), forwards: BTreeMap::new(), do_not_disturb: false, message_waiting: false }
     }
 
-    pub fn forwarded_to(&self) -> Option<&Arc<str>> {
+    pub(crate) fn forwarded_to(&self) -> Option<&Arc<str>> {
         self.forwards.get("forwardImmediate").filter(|forward| forward.on)?.to.as_ref()
     }
 
-    pub fn forward_items(&self) -> Vec<ForwardItem> {
+    pub(crate) fn forward_items(&self) -> Vec<ForwardItem> {
         let item = |(name, forward): (&&str, &Forward)| ForwardItem {
             forwarding_type: (*name).to_owned(),
             on: forward.on,

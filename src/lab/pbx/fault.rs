@@ -38,7 +38,7 @@ impl Default for Faults {
 
 impl Faults {
     /// How many times to send the next answer.
-    pub fn copies_of_next_answer(&mut self) -> usize {
+    pub(crate) fn copies_of_next_answer(&mut self) -> usize {
         self.answers += 1;
         if self.drop_answer_every > 0 && self.answers.is_multiple_of(self.drop_answer_every) {
             return 0;
@@ -47,12 +47,12 @@ impl Faults {
     }
 
     /// Counts from now: the `every`-th answer from here is the first to be dropped.
-    pub fn drop_every(&mut self, every: u64) {
+    pub(crate) fn drop_every(&mut self, every: u64) {
         self.drop_answer_every = every;
         self.answers = 0;
     }
 
-    pub fn answer_delay(&self) -> Option<Duration> {
+    pub(crate) fn answer_delay(&self) -> Option<Duration> {
         (self.answer_delay_ms > 0).then(|| Duration::from_millis(self.answer_delay_ms))
     }
 }

@@ -82,7 +82,7 @@ pub enum SessionTurn {
 }
 
 impl Did {
-    pub fn of(outcome: &Outcome) -> Self {
+    pub(crate) fn of(outcome: &Outcome) -> Self {
         match outcome {
             Outcome::Failed(failure) => Self::Refused(failure.clone()),
             Outcome::MakeCall { calling: connection }

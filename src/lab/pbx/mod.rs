@@ -8,6 +8,7 @@ mod actions;
 mod aes;
 mod call;
 mod calling;
+#[cfg(test)]
 mod check;
 mod control;
 mod device;
@@ -32,6 +33,7 @@ mod settings;
 mod shared;
 mod switch;
 mod talking;
+#[cfg(test)]
 mod view;
 
 #[cfg(test)]
@@ -40,7 +42,6 @@ mod tests;
 mod walk;
 
 pub use call::{Call, Connection, Party, PartyKind};
-pub use check::Inconsistent;
 pub use control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError, StatusSeen, stop_server};
 pub use device::{Device, Forward};
 pub use fault::Faults;
@@ -53,4 +54,3 @@ pub use server::{PbxLab, StartError, limit_requests};
 pub use settings::features;
 pub use shared::SharedPbx;
 pub use switch::Stats;
-pub use view::{CallView, DeviceView};

@@ -165,31 +165,27 @@ impl Model {
         Ok(())
     }
 
-    pub fn options(&self) -> &ModelOptions {
-        &self.options
-    }
-
-    pub fn calls(&self) -> impl Iterator<Item = &Call> {
+    pub(crate) fn calls(&self) -> impl Iterator<Item = &Call> {
         self.calls.values()
     }
 
-    pub fn call_with(&self, id: u64) -> Option<&Call> {
+    pub(crate) fn call_with(&self, id: u64) -> Option<&Call> {
         self.calls.get(&id)
     }
 
-    pub fn calls_count(&self) -> usize {
+    pub(crate) fn calls_count(&self) -> usize {
         self.calls.len()
     }
 
-    pub fn devices_count(&self) -> usize {
+    pub(crate) fn devices_count(&self) -> usize {
         self.devices.len()
     }
 
-    pub fn extensions(&self) -> impl Iterator<Item = &Arc<str>> {
+    pub(crate) fn extensions(&self) -> impl Iterator<Item = &Arc<str>> {
         self.devices.keys()
     }
 
-    pub fn device_named(&self, text: &str) -> Option<&Device> {
+    pub(crate) fn device_named(&self, text: &str) -> Option<&Device> {
         if let Some(device) = self.devices.get(text) {
             return Some(device);
         }
@@ -197,7 +193,7 @@ impl Model {
     }
 
     /// Removes all calls without events, as a restarting PBX does. The devices keep their settings.
-    pub fn forget_calls(&mut self) {
+    pub(crate) fn forget_calls(&mut self) {
         self.calls.clear();
         self.ringing_groups.clear();
         for device in self.devices.values_mut() {
@@ -207,7 +203,7 @@ impl Model {
 
     /// Normalizes a number: an extension if the number, its `ext=` or the plan leads to a device, otherwise
     /// the bare outside number. `None`: the text is not a number.
-    pub fn number(&self, text: &str) -> Option<Arc<str>> {
+    pub(crate) fn number(&self, text: &str) -> Option<Arc<str>> {
         if let Some((name, _)) = self.devices.get_key_value(text) {
             return Some(name.clone());
         }

@@ -22,14 +22,15 @@ pub struct PlanRule {
 }
 
 impl NumberPlan {
-    pub fn extension(&self, number: &str) -> Option<String> {
+    pub(crate) fn extension(&self, number: &str) -> Option<String> {
         self.rules.iter().find_map(|rule| {
             let rest = number.strip_prefix(rule.e164_prefix.as_str())?;
             (rest.len() == rule.digits).then(|| format!("{}{rest}", rule.extension_prefix))
         })
     }
 
-    pub fn e164(&self, extension: &str) -> Option<String> {
+    #[cfg(test)]
+    pub(crate) fn e164(&self, extension: &str) -> Option<String> {
         self.rules.iter().find_map(|rule| {
             let rest = extension.strip_prefix(rule.extension_prefix.as_str())?;
             (rest.len() == rule.digits).then(|| format!("{}{rest}", rule.e164_prefix))

@@ -18,12 +18,12 @@ pub struct SharedPbx(pub(super) Shared);
 
 impl SharedPbx {
     /// Executes a service for an application, and records it like those of CSTA links.
-    pub fn serve(&self, link: &str, peer: SocketAddr, application: &str, service: Service) -> Outcome {
+    pub(crate) fn serve(&self, link: &str, peer: SocketAddr, application: &str, service: Service) -> Outcome {
         lock(&self.0).serve_other(link, peer, application, service)
     }
 
     /// The calls of a device, oldest first. `None`: there is no such device.
-    pub fn calls_of(&self, device: &str) -> Option<Vec<Call>> {
+    pub(crate) fn calls_of(&self, device: &str) -> Option<Vec<Call>> {
         let switch = lock(&self.0);
         let device = switch.model.device_named(device)?;
         Some(device.calls.iter().filter_map(|call| switch.model.call_with(*call)).cloned().collect())
@@ -33,18 +33,18 @@ impl SharedPbx {
         lock(&self.0).model.call_with(id).is_some()
     }
 
-    pub fn device(&self, name: &str) -> Option<Device> {
+    pub(crate) fn device(&self, name: &str) -> Option<Device> {
         lock(&self.0).model.device_named(name).cloned()
     }
 
     /// `count` extensions from the one with the index `first` on, and the number of all.
-    pub fn extensions(&self, first: usize, count: usize) -> (Vec<Arc<str>>, usize) {
+    pub(crate) fn extensions(&self, first: usize, count: usize) -> (Vec<Arc<str>>, usize) {
         let switch = lock(&self.0);
         (switch.model.extensions().skip(first).take(count).cloned().collect(), switch.model.devices_count())
     }
 
     /// Changes whenever a call or a setting of a device has changed.
-    pub fn changes(&self) -> watch::Receiver<u64> {
+    pub(crate) fn changes(&self) -> watch::Receiver<u64> {
         lock(&self.0).changes.subscribe()
     }
 }

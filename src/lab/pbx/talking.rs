@@ -145,7 +145,7 @@ impl Model {
     }
 
     /// Whether [`Model::due`] would still have an effect. An obsolete timer may be removed early.
-    pub fn is_still_due(&self, what: &Due) -> bool {
+    pub(crate) fn is_still_due(&self, what: &Due) -> bool {
         match *what {
             Due::OutsideAnswers { call, alert } | Due::RingTimeout { call, alert } => {
                 self.ringing(call, alert).is_some()

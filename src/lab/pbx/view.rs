@@ -21,16 +21,12 @@ pub struct CallView {
 }
 
 impl DeviceView {
-    pub fn new(device: impl Into<String>) -> Self {
+    pub(crate) fn new(device: impl Into<String>) -> Self {
         Self { device: device.into(), calls: BTreeMap::new() }
     }
 
-    pub fn calls(&self) -> &BTreeMap<String, CallView> {
-        &self.calls
-    }
-
     /// Whether the snapshot agrees: the same calls, the same own states, and no contradicting state of another party.
-    pub fn matches(&self, snapshot: &[CallInSnapshot]) -> bool {
+    pub(crate) fn matches(&self, snapshot: &[CallInSnapshot]) -> bool {
         self.calls.len() == snapshot.len()
             && snapshot.iter().all(|seen| {
                 let Some(call) = self.calls.get(&seen.connection.call) else { return false };
@@ -42,7 +38,7 @@ impl DeviceView {
             })
     }
 
-    pub fn apply(&mut self, event: &EventBody) {
+    pub(crate) fn apply(&mut self, event: &EventBody) {
         use LocalState::{Alerting, Connected, Fail, Hold};
         match event {
             EventBody::ServiceInitiated { connection, local, .. } | EventBody::Originated { connection, local, .. } => {

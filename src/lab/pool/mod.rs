@@ -140,11 +140,6 @@ impl PoolLab {
         self.shared.with(|inside| inside.choose(person, presence));
     }
 
-    /// The next request gets this answer.
-    pub fn refuse_next(&self, status: u16) {
-        self.inside().refusals.push(status);
-    }
-
     /// Whether clients must send a password, like applications that are not in the topology.
     pub fn ask_for_passwords(&self, asks: bool) {
         self.inside().is_strange = asks;

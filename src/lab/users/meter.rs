@@ -28,23 +28,23 @@ impl Default for Meter {
 }
 
 impl Meter {
-    pub fn record(&self, took: Duration) {
+    pub(crate) fn record(&self, took: Duration) {
         let us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         let mut recorded = self.0.lock();
         recorded.histogram.saturating_record(us);
         recorded.max_us = recorded.max_us.max(us);
     }
 
-    pub fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         self.0.lock().histogram.len()
     }
 
-    pub fn max_us(&self) -> u64 {
+    pub(crate) fn max_us(&self) -> u64 {
         self.0.lock().max_us
     }
 
     /// The value that `per_mille` of all are at or below, rounded up to its bucket's end; 0 when empty.
-    pub fn quantile_us(&self, per_mille: u64) -> u64 {
+    pub(crate) fn quantile_us(&self, per_mille: u64) -> u64 {
         let recorded = self.0.lock();
         recorded.histogram.value_at_quantile(per_mille as f64 / 1000.0).min(recorded.max_us)
     }

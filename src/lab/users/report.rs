@@ -108,7 +108,7 @@ impl Report {
 
     /// Whether nothing failed, no call was left over, and the gateway broke no rule. If connections were
     /// lost, skipped numbers and repeated events are accepted, because a takeover causes them.
-    pub fn is_clean(&self) -> bool {
+    pub(crate) fn is_clean(&self) -> bool {
         self.failures.is_empty()
             && self.violations.is_empty()
             && self.ghosts == 0

@@ -27,7 +27,7 @@ pub struct Players<'a> {
 
 impl Players<'_> {
     /// Plays the call, then checks that no user has a call left.
-    pub async fn play(&self, number: &str, plan: &Plan) -> Result<(), CallFailure> {
+    pub(crate) async fn play(&self, number: &str, plan: &Plan) -> Result<(), CallFailure> {
         let result = match self.callee {
             Some(callee) => self.call_user(callee, number, plan).await,
             None => self.caller.call_outside(number, plan).await.map(drop),
@@ -97,7 +97,7 @@ impl Players<'_> {
 
 impl Caller<'_> {
     /// Calls a number outside, and hangs up. Returns the call's id.
-    pub async fn call_outside(&self, number: &str, plan: &Plan) -> Result<String, CallFailure> {
+    pub(crate) async fn call_outside(&self, number: &str, plan: &Plan) -> Result<String, CallFailure> {
         let started = Instant::now();
         let call = self.make_call(number).await?;
         let moved = |view: &CallView| (!matches!(view.phase(&call)?, Phase::Initiated | Phase::Dialling)).then_some(());

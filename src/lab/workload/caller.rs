@@ -64,7 +64,7 @@ impl<'a> Caller<'a> {
         call.ok_or(CallFailure::Unanswered { service: "MakeCall", why: Unanswered::BadBody })
     }
 
-    pub async fn answer(&self, call: &str) -> Result<(), CallFailure> {
+    pub(crate) async fn answer(&self, call: &str) -> Result<(), CallFailure> {
         self.done("AnswerCall", call, self.user.answer(call).await).map(drop)
     }
 
@@ -72,7 +72,7 @@ impl<'a> Caller<'a> {
         self.done("HoldCall", call, self.user.hold(call).await).map(drop)
     }
 
-    pub async fn retrieve(&self, call: &str) -> Result<(), CallFailure> {
+    pub(crate) async fn retrieve(&self, call: &str) -> Result<(), CallFailure> {
         self.done("RetrieveCall", call, self.user.retrieve(call).await).map(drop)
     }
 
@@ -80,7 +80,7 @@ impl<'a> Caller<'a> {
         self.done("ClearConnection", call, self.user.hang_up(call).await).map(drop)
     }
 
-    pub async fn transfer(&self, call: &str, to: &str) -> Result<(), CallFailure> {
+    pub(crate) async fn transfer(&self, call: &str, to: &str) -> Result<(), CallFailure> {
         self.done("SingleStepTransferCall", call, self.user.blind_transfer(call, to).await).map(drop)
     }
 
@@ -124,12 +124,12 @@ impl<'a> Caller<'a> {
     }
 
     /// Waits until the user sees that the call has ended.
-    pub async fn sees_end(&self, call: &str) -> Result<(), CallFailure> {
+    pub(crate) async fn sees_end(&self, call: &str) -> Result<(), CallFailure> {
         self.sees("ConnectionClearedEvent", |view| view.call(call).is_none().then_some(())).await
     }
 
     /// Ends all calls that the user sees.
-    pub async fn hang_up_all(&self) {
+    pub(crate) async fn hang_up_all(&self) {
         for call in self.user.with_view(|view| view.calls().iter().map(|call| call.id.clone()).collect::<Vec<_>>()) {
             // If this fails, the call is left over.
             let _ = self.user.hang_up(&call).await;

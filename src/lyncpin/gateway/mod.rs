@@ -330,7 +330,7 @@ impl Gateway {
     }
 
     /// Resolves when a part of the gateway has failed permanently: the process must exit.
-    pub async fn failed(&mut self) {
+    pub(crate) async fn failed(&mut self) {
         let exit_reason = async {
             // Err: there is no cluster, so no reason will come.
             let reported = self.exit_reason.wait_for(Option::is_some).await.map(|error| error.clone());
@@ -363,7 +363,7 @@ impl Gateway {
 
     /// Whether this node must exit: its store failed, or another node has its sessions. Then there is nothing
     /// to hand over.
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         self.exit_reason.borrow().is_some()
     }
 }

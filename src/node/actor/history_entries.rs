@@ -16,7 +16,7 @@ use crate::history::{Entry, Figure, Kind};
 const TEXT_CHARS_MAX: usize = 64;
 
 impl Node {
-    pub fn record_refusal(&self, user: &str, reason: &str, invite: &Message) {
+    pub(crate) fn record_refusal(&self, user: &str, reason: &str, invite: &Message) {
         self.record_refusal_as("the sign-in was refused", user, reason, invite);
     }
 
@@ -34,7 +34,7 @@ impl Node {
         });
     }
 
-    pub fn record_sign_in(&self, session: &Session) {
+    pub(crate) fn record_sign_in(&self, session: &Session) {
         let text = match is_phone_page(&session.dialog.user_agent) {
             true => format!("signed in to the phone page, link {}", session.link),
             false => format!("signed in with {}, link {}", session.profile.product(), session.link),
@@ -47,7 +47,7 @@ impl Node {
         self.history.record(of_session(session, Entry { reason: Entry::PHONE_REFUSED.to_owned(), ..entry }));
     }
 
-    pub fn record_session_end(&self, session: &Session, reason: EndReason) {
+    pub(crate) fn record_session_end(&self, session: &Session, reason: EndReason) {
         let text = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
         let is_problem = matches!(reason, EndReason::NeverConfirmed | EndReason::RouteLost);
         let entry = Entry { is_problem, reason: reason.name().to_owned(), ..Entry::new(Kind::Session, text) };
@@ -55,7 +55,7 @@ impl Node {
     }
 
     /// Records a takeover, and keeps it as the last one.
-    pub fn record_takeover(&self, takeover: Takeover) {
+    pub(crate) fn record_takeover(&self, takeover: Takeover) {
         let Takeover { is_planned, from, to, moved, stayed, gap, .. } = &takeover;
         let (from, gap_ms) = (from.as_deref().unwrap_or("a node"), gap.as_millis());
         let moved = counted(moved, "session");
@@ -73,13 +73,13 @@ impl Node {
     }
 
     /// `reason`: the reason why it is down, if it is known.
-    pub fn record_link(&self, link: &str, is_up: bool, reason: Option<String>) {
+    pub(crate) fn record_link(&self, link: &str, is_up: bool, reason: Option<String>) {
         let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
         let text = if is_up { format!("{link} is up") } else { format!("{link} is down{reason}") };
         self.history.record(Entry { is_problem: !is_up, ..Entry::new(Kind::Link, text) });
     }
 
-    pub fn record_quorum(&self, is_found: bool) {
+    pub(crate) fn record_quorum(&self, is_found: bool) {
         self.history.record(match is_found {
             true => Entry::new(Kind::Node, "the quorum is back"),
             false => Entry::problem(Kind::Node, "no quorum: this node serves no users"),
@@ -87,7 +87,7 @@ impl Node {
     }
 }
 
-pub fn of_session(session: &Session, entry: Entry) -> Entry {
+pub(crate) fn of_session(session: &Session, entry: Entry) -> Entry {
     Entry { user: session.appearance.sip.clone(), device: session.appearance.device.clone(), ..entry }
 }
 
@@ -97,7 +97,7 @@ fn after(started_at: Moment, now: Moment) -> String {
 }
 
 /// "3 min 12 s", "2 h 5 min".
-pub fn length(ms: u64) -> String {
+pub(crate) fn length(ms: u64) -> String {
     let seconds = ms / 1000;
     match seconds {
         0..60 => format!("{seconds} s"),

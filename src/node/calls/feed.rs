@@ -241,7 +241,7 @@ impl CallFeed {
     }
 
     /// Whether the site no longer keeps a call that ended at this time.
-    pub fn has_expired(&self, ended_ms: u64) -> bool {
+    pub(crate) fn has_expired(&self, ended_ms: u64) -> bool {
         self.privacy.has_expired(ended_ms, self.clock.now())
     }
 

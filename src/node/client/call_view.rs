@@ -150,7 +150,8 @@ impl CallView {
     }
 
     /// The newest incoming calls that ended while they rang, oldest first.
-    pub fn missed(&self) -> impl Iterator<Item = &Missed> {
+    #[cfg(test)]
+    pub(crate) fn missed(&self) -> impl Iterator<Item = &Missed> {
         self.missed.iter()
     }
 
@@ -164,7 +165,7 @@ impl CallView {
     }
 
     /// Applies one event. The same view and event always give the same view and surprises.
-    pub fn apply(&mut self, event: &Event) -> Vec<Surprise> {
+    pub(crate) fn apply(&mut self, event: &Event) -> Vec<Surprise> {
         let mut unexpected = Vec::new();
         let body = &event.body;
         let name = body.name();

@@ -36,7 +36,7 @@ impl Product {
     pub const ALL: [Self; 6] =
         [Self::Lcs2005, Self::Ocs2007, Self::Ocs2007R2, Self::Lync2010, Self::Lync2013, Self::Sfb2015];
 
-    pub fn user_agent(self) -> &'static str {
+    pub(crate) fn user_agent(self) -> &'static str {
         match self {
             Self::Lcs2005 => "LCC/1.3.5315 (Microsoft Office Communicator 2005 1.0.559.54)",
             Self::Ocs2007 => "UCCP/2.0.6362.0 OC/2.0.6362.0 (Microsoft Office Communicator)",
@@ -47,7 +47,7 @@ impl Product {
         }
     }
 
-    pub fn refresh_method(self) -> RefreshMethod {
+    pub(crate) fn refresh_method(self) -> RefreshMethod {
         match self {
             Self::Lcs2005 | Self::Ocs2007 => RefreshMethod::ReInvite,
             Self::Ocs2007R2 | Self::Lync2010 | Self::Lync2013 | Self::Sfb2015 => RefreshMethod::Update,
@@ -55,7 +55,7 @@ impl Product {
     }
 
     /// The product's own period; a shorter session makes it refresh sooner.
-    pub fn refresh_s(self) -> u32 {
+    pub(crate) fn refresh_s(self) -> u32 {
         match self.refresh_method() {
             RefreshMethod::ReInvite => 600,
             RefreshMethod::Update => 1500,
@@ -63,7 +63,7 @@ impl Product {
     }
 
     /// The Contact value: a GRUU since OCS 2007, an address behind `maddr` before.
-    pub fn contact(self, user: &str, epid: &str, client_host: &str) -> String {
+    pub(crate) fn contact(self, user: &str, epid: &str, client_host: &str) -> String {
         match self {
             Self::Lcs2005 => {
                 let host = client_host.split(':').next().unwrap_or(client_host);

@@ -137,7 +137,8 @@ impl RccUser {
         self.invoke(Service::SnapshotCall { call: self.local_connection(call) }).await
     }
 
-    pub async fn set_message_waiting(&self, on: bool) -> Answered {
+    #[cfg(test)]
+    pub(crate) async fn set_message_waiting(&self, on: bool) -> Answered {
         self.invoke(Service::SetMessageWaitingIndicator { device: self.line(), on }).await
     }
 

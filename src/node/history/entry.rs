@@ -112,7 +112,7 @@ impl Default for Query {
 }
 
 impl Query {
-    pub fn fits(&self, entry: &Entry) -> bool {
+    pub(crate) fn fits(&self, entry: &Entry) -> bool {
         let is_in_period = (self.since_ms..=self.until_ms).contains(&entry.at_ms);
         let is_of_kind = self.kinds.is_empty() || self.kinds.contains(&entry.kind);
         if !is_in_period || !is_of_kind {

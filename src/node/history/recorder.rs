@@ -129,7 +129,7 @@ impl History {
     }
 
     /// The detail in which calls may be recorded.
-    pub fn calls(&self) -> CallRecords {
+    pub(crate) fn calls(&self) -> CallRecords {
         self.calls
     }
 
@@ -151,7 +151,7 @@ impl History {
         }
     }
 
-    pub fn count(&self, figure: Figure, number: usize) {
+    pub(crate) fn count(&self, figure: Figure, number: usize) {
         let mut slot = Slot::default();
         let counted = match figure {
             Figure::Call => &mut slot.calls,

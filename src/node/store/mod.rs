@@ -167,7 +167,7 @@ impl Records {
 
     /// Confirms that this node still owns a record of this version, before an effect without a change. A leader does
     /// this without a message, any other node asks it.
-    pub fn confirm(&self, key: &str, version: u64) -> Commit {
+    pub(crate) fn confirm(&self, key: &str, version: u64) -> Commit {
         let pending = match self.0.store.confirm().now() {
             Ok(Ok(())) => return Commit::known(version),
             Ok(Err(error)) => return Commit(Ok(Pending::ready(Err(error)))),

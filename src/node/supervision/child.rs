@@ -74,6 +74,7 @@ impl ExitReports {
     }
 
     /// Makes [`ExitReports::changed`] resolve without a report.
+    #[cfg(test)]
     pub fn wake(&self) {
         self.notify.notify_one();
     }
@@ -136,7 +137,8 @@ impl ChildHandle {
     }
 
     /// Marks this run as failed. The child then ends itself, e.g. by `ctx.stop()`.
-    pub fn fail(&self) {
+    #[cfg(test)]
+    pub(crate) fn fail(&self) {
         let _ = self.0.mark.compare_exchange(MARK_NONE, MARK_FAILED, Ordering::AcqRel, Ordering::Acquire);
     }
 

@@ -139,6 +139,7 @@ impl<K: Key> Children<K> {
         Ok(Launch { key, executor, starter })
     }
 
+    #[cfg(test)]
     pub fn stop(&mut self, key: &K, kill_at: Instant) -> bool {
         let Some(&slot) = self.index.get(key) else { return false };
         self.leave(slot, Some(kill_at));

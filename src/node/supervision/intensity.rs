@@ -27,7 +27,7 @@ pub struct Window {
 
 impl Window {
     /// Counts a restart. Returns its number within the period, from 1. `None`: this is one restart too many.
-    pub fn admit(&mut self, now: Instant, intensity: Intensity) -> Option<u32> {
+    pub(crate) fn admit(&mut self, now: Instant, intensity: Intensity) -> Option<u32> {
         let period = Duration::from_millis(intensity.period_ms);
         while self.restarts.pop_front_if(|at| now.duration_since(*at) > period).is_some() {}
         let nth = u32::try_from(self.restarts.len()).ok()?.checked_add(1)?;
@@ -39,7 +39,7 @@ impl Window {
     }
 
     /// Whether the last restart was more than a period ago.
-    pub fn is_quiet(&self, now: Instant, intensity: Intensity) -> bool {
+    pub(crate) fn is_quiet(&self, now: Instant, intensity: Intensity) -> bool {
         self.restarts.back().is_none_or(|at| now.duration_since(*at) > Duration::from_millis(intensity.period_ms))
     }
 }

@@ -22,12 +22,12 @@ impl<K> Default for Poison<K> {
 }
 
 impl<K: Ord + Clone> Poison<K> {
-    pub const CRASHES_MAX: u32 = 3;
-    pub const COUNTED_MAX: usize = 4096;
-    pub const PARKED_MAX: usize = 1024;
+    pub(crate) const CRASHES_MAX: u32 = 3;
+    pub(crate) const COUNTED_MAX: usize = 4096;
+    pub(crate) const PARKED_MAX: usize = 1024;
 
     /// A child crashed while it processed this input. `true`: the input is now parked.
-    pub fn crashed(&mut self, key: &K, input: u64) -> bool {
+    pub(crate) fn crashed(&mut self, key: &K, input: u64) -> bool {
         if self.parked.get(key).is_some_and(|parked| parked.contains(&input)) {
             return false;
         }
@@ -59,12 +59,12 @@ impl<K: Ord + Clone> Poison<K> {
     }
 
     /// Inputs that a child must reject.
-    pub fn parked(&self, key: &K) -> Arc<[u64]> {
+    pub(crate) fn parked(&self, key: &K) -> Arc<[u64]> {
         self.parked.get(key).cloned().unwrap_or_default()
     }
 
     /// All parked inputs, oldest first.
-    pub fn list(&self) -> impl Iterator<Item = &(K, u64)> {
+    pub(crate) fn list(&self) -> impl Iterator<Item = &(K, u64)> {
         self.list.iter()
     }
 
@@ -79,7 +79,7 @@ impl<K: Ord + Clone> Poison<K> {
     }
 
     /// The child has ended permanently.
-    pub fn forget(&mut self, key: &K) {
+    pub(crate) fn forget(&mut self, key: &K) {
         if self.parked.remove(key).is_some() {
             self.list.retain(|(parked, _)| parked != key);
         }

@@ -28,7 +28,8 @@ pub enum StartFailed {
 }
 
 impl StartFailed {
-    pub fn because(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
+    #[cfg(test)]
+    pub(crate) fn because(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self::Because(error.into())
     }
 }
@@ -86,12 +87,14 @@ impl ChildSpec {
         Self { restart, ..self }
     }
 
-    pub fn start_timeout_ms(self, start_timeout_ms: u64) -> Self {
+    #[cfg(test)]
+    pub(crate) fn start_timeout_ms(self, start_timeout_ms: u64) -> Self {
         Self { start_timeout_ms, ..self }
     }
 
     /// If the child does not stop in time, it is killed.
-    pub fn stop_timeout_ms(self, stop_timeout_ms: u64) -> Self {
+    #[cfg(test)]
+    pub(crate) fn stop_timeout_ms(self, stop_timeout_ms: u64) -> Self {
         Self { stop_timeout_ms, ..self }
     }
 

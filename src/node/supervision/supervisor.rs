@@ -125,7 +125,8 @@ impl Supervisor {
         Self { intensity, ..self }
     }
 
-    pub fn backoff(self, backoff: Backoff) -> Self {
+    #[cfg(test)]
+    pub(crate) fn backoff(self, backoff: Backoff) -> Self {
         Self { backoff, ..self }
     }
 
@@ -136,7 +137,8 @@ impl Supervisor {
     }
 
     /// Called for every event, in addition to the log.
-    pub fn on(self, on: impl Fn(SupervisorEvent) + Send + Sync + 'static) -> Self {
+    #[cfg(test)]
+    pub(crate) fn on(self, on: impl Fn(SupervisorEvent) + Send + Sync + 'static) -> Self {
         Self { on: Some(Arc::new(on)), ..self }
     }
 }

@@ -65,7 +65,7 @@ impl Collector {
         Ok(Self { agent, shows_numbers, copies, lost })
     }
 
-    pub fn lost(&self) -> u64 {
+    pub(crate) fn lost(&self) -> u64 {
         self.lost.load(Ordering::Relaxed)
     }
 

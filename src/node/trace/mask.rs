@@ -49,15 +49,6 @@ fn number_of(text: &str) -> &str {
 
 /// Masks the head of a SIP message: the numbers in URIs and display names. Addresses, tags and Call-IDs stay.
 pub fn masked_head(head: &str) -> String {
-    hidden_in_head(head, SHORT)
-}
-
-/// Masks the head of a SIP message like [`masked_head`], including short numbers.
-pub fn strictly_masked_head(head: &str) -> String {
-    hidden_in_head(head, 0)
-}
-
-fn hidden_in_head(head: &str, short: usize) -> String {
     let mut out = String::with_capacity(head.len());
     let mut rest = head;
     while let Some(c) = rest.chars().next() {
@@ -84,7 +75,7 @@ fn hidden_in_head(head: &str, short: usize) -> String {
         out.push_str(spelled);
         rest = behind;
         if is_number {
-            out.push_str(&hidden(number, short));
+            out.push_str(&hidden(number, SHORT));
             rest = follows;
         }
     }

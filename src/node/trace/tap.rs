@@ -127,14 +127,14 @@ impl Tap {
     }
 
     /// A SIP message was received.
-    pub fn received(&self, ends: impl FnOnce() -> Ends, message: &Message) {
+    pub(crate) fn received(&self, ends: impl FnOnce() -> Ends, message: &Message) {
         if self.is_open() {
             self.sip(Way::In, &ends(), message, &message.to_bytes());
         }
     }
 
     /// A SIP message is sent. Other data, such as the answer to a ping, is ignored.
-    pub fn sent(&self, ends: impl FnOnce() -> Ends, bytes: &Bytes) {
+    pub(crate) fn sent(&self, ends: impl FnOnce() -> Ends, bytes: &Bytes) {
         if self.is_open()
             && let Ok(message) = Message::parse(bytes)
         {
@@ -160,7 +160,7 @@ impl Tap {
     }
 
     /// A session has started here. If it belongs to a trace, its messages on the link are traced, too.
-    pub fn meets(&self, session: &SessionId, user: &str, device: &str) {
+    pub(crate) fn meets(&self, session: &SessionId, user: &str, device: &str) {
         if self.is_open() {
             for trace in self.all() {
                 if trace.whom.has(user, device) {
@@ -171,7 +171,13 @@ impl Tap {
     }
 
     /// A link sends a CSTA message for a session, or has received one. `what`: its name and its XML.
-    pub fn cti(&self, direction: Way, link: &str, session: &SessionId, what: impl FnOnce() -> (String, Vec<u8>)) {
+    pub(crate) fn cti(
+        &self,
+        direction: Way,
+        link: &str,
+        session: &SessionId,
+        what: impl FnOnce() -> (String, Vec<u8>),
+    ) {
         if !self.is_open() {
             return;
         }

@@ -60,7 +60,6 @@ fn numbers_are_masked_up_to_the_last_two_digits() {
     assert_eq!(strictly_masked("xx01"), "xx01", "twice changes nothing");
     let line = "tel:+14255550101;ext=5101";
     assert_eq!(masked_head(line), "tel:+xxxxxxxxx01;ext=5101");
-    assert_eq!(strictly_masked_head(line), "tel:+xxxxxxxxx01;ext=xx01");
 }
 
 #[test]

@@ -54,7 +54,7 @@ impl CertificateFacts {
     }
 
     /// `None`: not a certificate, or one with an extension that cannot be decoded.
-    pub fn parse(der: &[u8]) -> Option<Self> {
+    pub(crate) fn parse(der: &[u8]) -> Option<Self> {
         let (rest, certificate) = X509Certificate::from_der(der).ok()?;
         if !rest.is_empty() {
             return None;

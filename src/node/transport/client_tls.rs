@@ -77,7 +77,7 @@ enum BadServer {
 
 impl ClientTls {
     /// Reads the files. Blocks on the file system.
-    pub fn new(options: ClientTlsOptions) -> Result<Self, TlsError> {
+    pub(crate) fn new(options: ClientTlsOptions) -> Result<Self, TlsError> {
         let loaded = Loaded::read(&options)?;
         Ok(Self { options, current: ArcSwap::from_pointee(loaded) })
     }

@@ -46,7 +46,7 @@ impl Connector {
     }
 
     /// A connector for one server with its own TLS settings.
-    pub fn to_server(options: ConnectOptions, tls: Option<Arc<dyn TlsClient>>) -> Self {
+    pub(crate) fn to_server(options: ConnectOptions, tls: Option<Arc<dyn TlsClient>>) -> Self {
         Self { options, tls, gate: None }
     }
 
@@ -98,7 +98,7 @@ impl Connector {
     }
 
     /// Connects to the Unix socket of a program on this machine. The error names the usual cause.
-    pub async fn connect_local(&self, socket: &Path) -> io::Result<UnixStream> {
+    pub(crate) async fn connect_local(&self, socket: &Path) -> io::Result<UnixStream> {
         let connecting = timeout(Duration::from_millis(self.options.timeout_ms), UnixStream::connect(socket));
         let error = match connecting.await {
             Ok(Ok(stream)) => return Ok(stream),

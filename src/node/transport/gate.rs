@@ -75,12 +75,12 @@ impl fmt::Debug for Gate {
 }
 
 impl Gate {
-    pub fn new(lease: impl Fn() -> LeaseState + Send + Sync + 'static) -> Self {
+    pub(crate) fn new(lease: impl Fn() -> LeaseState + Send + Sync + 'static) -> Self {
         Self { lease: Arc::new(lease), is_exempt: None }
     }
 
     /// Lets these bytes pass without a lease, unless they would follow bytes that are held.
-    pub fn except(self, is_exempt: impl Fn(&[u8]) -> bool + Send + Sync + 'static) -> Self {
+    pub(crate) fn except(self, is_exempt: impl Fn(&[u8]) -> bool + Send + Sync + 'static) -> Self {
         Self { is_exempt: Some(Arc::new(is_exempt)), ..self }
     }
 

@@ -85,20 +85,24 @@ impl Counters {
     }
 
     /// Connections passed to the application.
-    pub fn accepted(&self) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn accepted(&self) -> u64 {
         self.accepted.load(Ordering::Relaxed)
     }
 
     /// How often `accept` itself failed, mostly for lack of file descriptors: raise the limit.
-    pub fn accept_failed(&self) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn accept_failed(&self) -> u64 {
         self.accept_failed.load(Ordering::Relaxed)
     }
 
-    pub fn refused(&self, reason: Refused) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn refused(&self, reason: Refused) -> u64 {
         self.refused[reason as usize].load(Ordering::Relaxed)
     }
 
-    pub fn refused_total(&self) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn refused_total(&self) -> u64 {
         self.refused.iter().map(|count| count.load(Ordering::Relaxed)).sum()
     }
 

@@ -20,7 +20,7 @@ pub struct SigningKey {
 
 impl SigningKey {
     /// Reads two PEM files. `None`: the key is not RSA.
-    pub fn read(certificate: &Path, key: &Path) -> Result<Option<Self>, TlsError> {
+    pub(crate) fn read(certificate: &Path, key: &Path) -> Result<Option<Self>, TlsError> {
         let (chain, pem) = (certificates(&read_pem(certificate)?, certificate)?, read_pem(key)?);
         FileForm::of_key(&pem).map_err(|form| TlsError::Form { path: key.to_owned(), form })?;
         let der =
@@ -31,7 +31,7 @@ impl SigningKey {
     }
 
     /// PS256 (RFC 7518 §3.5).
-    pub fn sign(&self, message: &[u8]) -> Result<Vec<u8>, TlsError> {
+    pub(crate) fn sign(&self, message: &[u8]) -> Result<Vec<u8>, TlsError> {
         Ok(self.signer.sign(message)?)
     }
 }

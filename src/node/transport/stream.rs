@@ -101,15 +101,6 @@ impl Stream {
         (near.into(), far.into())
     }
 
-    pub fn is_secure(&self) -> bool {
-        match &self.io {
-            Io::Tcp(_) | Io::Unproven(..) | Io::Local(_) | Io::Memory(_) => false,
-            Io::Tls(_) => true,
-            #[cfg(feature = "legacy-tls")]
-            Io::Legacy(_) => true,
-        }
-    }
-
     pub(super) fn socket(&self) -> Option<&TcpStream> {
         match &self.io {
             Io::Tcp(socket) | Io::Unproven(socket, _) => Some(socket),
@@ -131,7 +122,8 @@ impl Stream {
     }
 
     /// [`read_with`] on this stream.
-    pub async fn read_with<T>(&mut self, take: impl FnMut(&[u8]) -> T) -> io::Result<T> {
+    #[cfg(test)]
+    pub(crate) async fn read_with<T>(&mut self, take: impl FnMut(&[u8]) -> T) -> io::Result<T> {
         read_with(self, take).await
     }
 }

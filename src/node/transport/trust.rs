@@ -41,7 +41,7 @@ impl Trust {
     }
 
     /// Blocks on the file system.
-    pub fn client_config(&self) -> Result<Arc<ClientConfig>, TlsError> {
+    pub(crate) fn client_config(&self) -> Result<Arc<ClientConfig>, TlsError> {
         Ok(Arc::new(self.verifier()?.into_builder()?.with_no_client_auth()))
     }
 

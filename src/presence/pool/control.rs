@@ -30,7 +30,7 @@ impl Control {
     }
 
     /// Ends the pauses of all connections and people.
-    pub fn retry(&self) {
+    pub(crate) fn retry(&self) {
         self.retries.send_replace(());
     }
 

@@ -232,7 +232,7 @@ impl Site {
             count: Box::new(|_| {}),
             state: state.clone(),
         };
-        let running = spawn_local(async move { match run(setup).await {} });
+        let running = spawn_local(crate::worker::run_until(setup, std::future::pending()));
         Node { records, state, is_leaving, running }
     }
 

@@ -26,7 +26,7 @@ pub enum Security {
 }
 
 impl Security {
-    pub fn scheme(self) -> &'static str {
+    pub(crate) fn scheme(self) -> &'static str {
         match self {
             Self::Tcp => "tcp",
             Self::Tls => "tls",
@@ -106,7 +106,7 @@ impl CtiAddress {
         format!("{}; {} for TLS; \"{UNIX}/path\" for a Unix socket", each("://host:port"), each("s://"))
     }
 
-    pub fn is_loopback(&self) -> bool {
+    pub(crate) fn is_loopback(&self) -> bool {
         self.socket.is_some() || is_loopback(&self.host)
     }
 
@@ -204,7 +204,7 @@ impl Network {
         self.0.prefix_len()
     }
 
-    pub fn is_everything(&self) -> bool {
+    pub(crate) fn is_everything(&self) -> bool {
         self.prefix_bits() == 0
     }
 }

@@ -35,7 +35,7 @@ impl AstDb {
         *self == Self::auto()
     }
 
-    pub const FORMS: &str = "\"auto\", \"none\", \"freepbx\", or family names such as \"always=CF busy=CFB no_answer=CFU do_not_disturb=DND\"";
+    pub(crate) const FORMS: &str = "\"auto\", \"none\", \"freepbx\", or family names such as \"always=CF busy=CFB no_answer=CFU do_not_disturb=DND\"";
 }
 
 impl FromStr for AstDb {

@@ -57,7 +57,7 @@ impl Field {
         }
     }
 
-    pub fn is_file(&self) -> bool {
+    pub(crate) fn is_file(&self) -> bool {
         matches!(self.kind, Kind::File | Kind::Password)
     }
 }

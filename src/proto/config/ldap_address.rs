@@ -23,7 +23,7 @@ impl LdapAddress {
     pub(super) const FORMS: &'static str =
         "\"ldaps://host\", or \"ldap://host\" for StartTLS; the host is a name or an IPv4 address";
 
-    pub fn is_loopback(&self) -> bool {
+    pub(crate) fn is_loopback(&self) -> bool {
         is_loopback(&self.host)
     }
 

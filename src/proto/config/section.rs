@@ -228,13 +228,14 @@ impl Config {
     }
 
     /// The settings for a client: the profile with the longest matching prefix, else the defaults.
-    pub fn profile_for(&self, user_agent: &str) -> Profile {
+    #[cfg(test)]
+    pub(crate) fn profile_for(&self, user_agent: &str) -> Profile {
         let matching = self.profile.iter().filter(|profile| user_agent.starts_with(&profile.user_agent));
         matching.max_by_key(|profile| profile.user_agent.len()).cloned().unwrap_or_default()
     }
 
     /// Makes relative paths start at `folder`.
-    pub fn rebase(&mut self, folder: &Path) {
+    pub(crate) fn rebase(&mut self, folder: &Path) {
         let tls = &mut self.sip.tls;
         let voter = &mut self.cluster.tls;
         let admin = &mut self.admin;

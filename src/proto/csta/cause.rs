@@ -127,7 +127,7 @@ pub(super) fn known_cause(cause: &str) -> Option<&'static str> {
 impl EventBody {
     /// The cause to write for this event: its own, or the usual one if the switch has sent none that is in the
     /// schema. `None`: the event needs no cause.
-    pub fn written_cause(&self) -> Option<&'static str> {
+    pub(crate) fn written_cause(&self) -> Option<&'static str> {
         self.cause().and_then(known_cause).or_else(|| self.usual_cause())
     }
 

@@ -185,7 +185,7 @@ pub enum EventBody {
 impl EventBody {
     /// Sets the connection's device to the one that rings or has answered, as in ECMA-269 (Delivered, Offered,
     /// Established). Some switches send the caller's device instead, on the monitors of both parties.
-    pub fn name_connection_after_its_device(&mut self) {
+    pub(crate) fn name_connection_after_its_device(&mut self) {
         let (Self::Delivered { connection, alerting: device, calling, .. }
         | Self::Offered { connection, offered: device, calling, .. }
         | Self::Established { connection, answering: device, calling, .. }) = self

@@ -339,12 +339,12 @@ impl<'a> Builder<'a> {
 }
 
 /// XML 1.0 §2.2, Char.
-pub fn is_character(character: char) -> bool {
+pub(crate) fn is_character(character: char) -> bool {
     matches!(character, '\t' | '\n' | '\r' | ' '..='\u{d7ff}' | '\u{e000}'..='\u{fffd}' | '\u{10000}'..)
 }
 
 /// XML 1.0 §2.3 without the colon; all characters beyond ASCII are accepted.
-pub fn is_name(name: &str) -> bool {
+pub(crate) fn is_name(name: &str) -> bool {
     let is_start = |byte: u8| byte.is_ascii_alphabetic() || byte == b'_' || !byte.is_ascii();
     let is_part = |byte: u8| is_start(byte) || byte.is_ascii_digit() || byte == b'-' || byte == b'.';
     name.bytes().next().is_some_and(is_start) && name.bytes().all(is_part)

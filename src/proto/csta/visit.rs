@@ -66,7 +66,7 @@ impl EventBody {
     }
 
     /// The state of the monitored device's own connection.
-    pub fn local(&self) -> Option<LocalState> {
+    pub(crate) fn local(&self) -> Option<LocalState> {
         self.local_field().copied().flatten()
     }
 

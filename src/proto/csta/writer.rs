@@ -75,12 +75,12 @@ impl Writer {
         self.text(name, if on { "true" } else { "false" });
     }
 
-    pub fn empty(&mut self, name: &str) {
+    pub(crate) fn empty(&mut self, name: &str) {
         self.element(name, |_| {});
     }
 
     /// Character data. Characters that XML 1.0 does not allow become U+FFFD, so the document stays well-formed.
-    pub fn escaped(&mut self, text: &str) {
+    pub(crate) fn escaped(&mut self, text: &str) {
         let is_plain = |byte: u8| (byte >= b' ' && byte != 0xef) && !matches!(byte, b'&' | b'<' | b'>' | b'"');
         if text.bytes().all(is_plain) {
             return self.raw(text);

@@ -15,7 +15,7 @@ pub const CALLS_MAX: usize = 32;
 pub const PARTIES_MAX: usize = 32;
 
 /// The id that clients get instead of this one of the PBX. `None`: they accept it (printable, at most 32 characters).
-pub fn replaced_id(native: &str) -> Option<String> {
+pub(crate) fn replaced_id(native: &str) -> Option<String> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-:+@".contains(c);
     let is_accepted = native.len() <= 32 && native.chars().all(is_plain);
     (!is_accepted).then(|| format!("c{:x}", super::transaction::fingerprint(native.as_bytes())))

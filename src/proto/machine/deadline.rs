@@ -16,7 +16,7 @@ pub fn set(request: &mut Message, deadline: Moment) {
 }
 
 /// `None`: the request has no deadline, or an unreadable one.
-pub fn of(request: &Message, now: Moment) -> Option<Moment> {
+pub(crate) fn of(request: &Message, now: Moment) -> Option<Moment> {
     let value = request.headers.get(HEADER)?;
     let ms = value.parse().ok()?;
     Some(if value.starts_with('+') { now.after_ms(ms) } else { Moment(ms) })

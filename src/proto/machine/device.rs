@@ -50,12 +50,12 @@ impl DeviceId {
     }
 
     /// The key in tables of devices: the extension if there is one, else the number or name.
-    pub fn key(&self) -> &str {
+    pub(crate) fn key(&self) -> &str {
         self.ext.as_deref().unwrap_or(&self.name)
     }
 
     /// Whether both mean one device. Device, partition and host are compared only if both have them.
-    pub fn is(&self, other: &Self) -> bool {
+    pub(crate) fn is(&self, other: &Self) -> bool {
         let is_number =
             self.key() == other.key() && (self.ext.is_none() || other.ext.is_none() || self.name == other.name);
         let fits = |one: &Option<String>, two: &Option<String>| match (one, two) {
@@ -76,7 +76,7 @@ pub fn is_same_device(one: &str, other: &str) -> bool {
 }
 
 /// The device id without the switching function representation around it: `N<5101>Bob` → `5101`.
-pub fn plain(text: &str) -> &str {
+pub(crate) fn plain(text: &str) -> &str {
     match super::tel::representation(text) {
         Some((inner, _)) => inner,
         None => text.trim(),
@@ -84,7 +84,7 @@ pub fn plain(text: &str) -> &str {
 }
 
 /// The name in a switching function representation: `N<5101>Bob` → `Bob`.
-pub fn name_in(text: &str) -> Option<String> {
+pub(crate) fn name_in(text: &str) -> Option<String> {
     let (_, rest) = text.trim_start().strip_prefix("N<")?.split_once('>')?;
     let name = rest.split(';').next()?.trim();
     is_name(name).then(|| name.chars().take(NAME_CHARS_MAX).collect())

@@ -12,14 +12,14 @@ pub use crate::sip::dialog::ROUTES_MAX;
 use crate::sip::dialog::{self, DialogId, Request};
 use crate::sip::{Malformed, Message, transaction};
 
-pub const ALLOW: &str = "INVITE, ACK, BYE, CANCEL, INFO, UPDATE, OPTIONS";
-pub const CSTA_TYPE: &str = "application/csta+xml";
-pub const DISPOSITION: &str = "signal;handling=required";
+pub(crate) const ALLOW: &str = "INVITE, ACK, BYE, CANCEL, INFO, UPDATE, OPTIONS";
+pub(crate) const CSTA_TYPE: &str = "application/csta+xml";
+pub(crate) const DISPOSITION: &str = "signal;handling=required";
 /// Our Supported header. A front end that has lost its route answers 430 only to requests with the second tag,
 /// and such a route can be repaired. Other requests get 481, which ends the dialog (MS-SIPRE 3.7.4.1, 3.7.5.1).
-pub const SUPPORTED: &str = "timer, ms-dialog-route-set-update";
+pub(crate) const SUPPORTED: &str = "timer, ms-dialog-route-set-update";
 /// Option tags we understand in Require.
-pub const UNDERSTOOD: [&str; 2] = ["timer", "ms-dialog-route-set-update"];
+pub(crate) const UNDERSTOOD: [&str; 2] = ["timer", "ms-dialog-route-set-update"];
 
 /// The replicated state of a dialog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,7 +80,7 @@ pub enum NotADialog {
 
 impl Dialog {
     /// Begins the dialog an INVITE asks for (RFC 3261 §12.1.1).
-    pub fn begin(invite: &Message, local_tag: &str, rules: &Rules, now: Moment) -> Result<Self, NotADialog> {
+    pub(crate) fn begin(invite: &Message, local_tag: &str, rules: &Rules, now: Moment) -> Result<Self, NotADialog> {
         let from = invite.headers.from()?;
         let target = dialog::remote_target(invite)?.ok_or(NotADialog::NoContact)?;
         let remote_tag = from.tag().ok_or(NotADialog::NoFromTag)?.to_owned();
@@ -127,7 +127,7 @@ impl Dialog {
 
     /// Updates route set, target and expiry from a target refresh (UPDATE, re-INVITE). If the request has
     /// Record-Route, the route set is replaced: this is how Lync repairs it.
-    pub fn refresh(&mut self, request: &Message, rules: &Rules, now: Moment) -> Result<(), NotADialog> {
+    pub(crate) fn refresh(&mut self, request: &Message, rules: &Rules, now: Moment) -> Result<(), NotADialog> {
         self.reroute(request)?;
         self.agree_expiry(request, rules, now);
         Ok(())
@@ -135,7 +135,7 @@ impl Dialog {
 
     /// Updates route set, target and expiry from the 2xx to our UPDATE. We are the caller in that transaction, so the
     /// order of the routes (RFC 3261 §12.1.2) and the roles of the session timer (RFC 4028 §7.2) are reversed.
-    pub fn refreshed_by(&mut self, response: &Message, rules: &Rules, now: Moment) -> Result<(), NotADialog> {
+    pub(crate) fn refreshed_by(&mut self, response: &Message, rules: &Rules, now: Moment) -> Result<(), NotADialog> {
         self.reroute(response)?;
         let mut agreed = self.agreed();
         if let Ok(Some((seconds, refresher))) = response.headers.session_expires() {
@@ -174,7 +174,7 @@ impl Dialog {
     }
 
     /// Restarts the expiry with the agreed interval.
-    pub fn expire_as(&mut self, agreed: Option<Agreed>, rules: &Rules, now: Moment) {
+    pub(crate) fn expire_as(&mut self, agreed: Option<Agreed>, rules: &Rules, now: Moment) {
         self.session_expires_s = agreed.map(|agreed| agreed.interval_s);
         let is_ours = |agreed: &Agreed| agreed.refresher == Refresher::Uas;
         // RFC 4028 §10: when half of the interval has passed.
@@ -189,7 +189,13 @@ impl Dialog {
     }
 
     /// The 200 to INVITE or UPDATE (RFC 4028 §9): Record-Route of the request, Contact, Allow and the session timer.
-    pub fn accept(&self, open: &OpenRequest, record_routes: &[String], rules: &Rules, body: Option<&str>) -> Message {
+    pub(crate) fn accept(
+        &self,
+        open: &OpenRequest,
+        record_routes: &[String],
+        rules: &Rules,
+        body: Option<&str>,
+    ) -> Message {
         let mut message = open.response_along(record_routes, 200, "OK", Some(&self.local_tag));
         message.headers.push("Server", &rules.product);
         message.headers.push("Contact", &rules.contact);
@@ -207,7 +213,14 @@ impl Dialog {
     }
 
     /// The final answer to an INFO, BYE or OPTIONS.
-    pub fn answer(&self, open: &OpenRequest, status: u16, reason: &str, rules: &Rules, body: Option<&str>) -> Message {
+    pub(crate) fn answer(
+        &self,
+        open: &OpenRequest,
+        status: u16,
+        reason: &str,
+        rules: &Rules,
+        body: Option<&str>,
+    ) -> Message {
         let mut message = open.response(status, reason, Some(&self.local_tag));
         message.headers.push("Server", &rules.product);
         with_csta(&mut message, body);
@@ -216,7 +229,13 @@ impl Dialog {
 
     /// A request with the next local CSeq (RFC 3261 §12.2.1.1). `routed` is false for the repair UPDATE:
     /// without Route, the proxies record a new route set.
-    pub fn request(&mut self, method: &str, rules: &Rules, body: Option<&str>, routed: bool) -> (Message, NextHop) {
+    pub(crate) fn request(
+        &mut self,
+        method: &str,
+        rules: &Rules,
+        body: Option<&str>,
+        routed: bool,
+    ) -> (Message, NextHop) {
         self.local_cseq += 1;
         let request = Request {
             method,

@@ -3,7 +3,7 @@
 use crate::sip::Message;
 
 /// Begins our tag in a voice dialog, so that its later requests show their kind. A session's tag is its id.
-pub const VOICE_TAG: &str = "voice-";
+pub(crate) const VOICE_TAG: &str = "voice-";
 
 /// The purpose of a dialog. All kinds arrive at the same listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -17,7 +17,7 @@ pub enum DialogKind {
 }
 
 impl DialogKind {
-    pub fn of(request: &Message) -> Self {
+    pub(crate) fn of(request: &Message) -> Self {
         let to = request.headers.to().ok();
         let our_tag = to.as_ref().and_then(|to| to.tag());
         match request.method() {

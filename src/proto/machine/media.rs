@@ -5,7 +5,7 @@ use crate::sip::Message;
 
 /// The header of a 415 that names the accepted encoding or type, and its value. `None`: the body is CSTA
 /// without an encoding and can be read.
-pub fn unreadable(request: &Message) -> Option<(&'static str, &'static str)> {
+pub(crate) fn unreadable(request: &Message) -> Option<(&'static str, &'static str)> {
     let is_plain = |encoding: &str| encoding.eq_ignore_ascii_case("identity");
     if !request.headers.values("Content-Encoding").all(is_plain) {
         return Some(("Accept-Encoding", "identity"));
@@ -15,7 +15,7 @@ pub fn unreadable(request: &Message) -> Option<(&'static str, &'static str)> {
 
 /// Whether to answer the request as if it had no body: it has none, or the sender marked an unreadable one as
 /// optional.
-pub fn is_ignored(request: &Message) -> bool {
+pub(crate) fn is_ignored(request: &Message) -> bool {
     let handling = |disposition: &str| {
         let params = disposition.split(';').skip(1).filter_map(|param| param.split_once('='));
         let mut named = params.filter(|(name, _)| name.trim().eq_ignore_ascii_case("handling"));

@@ -41,7 +41,6 @@ pub mod refusal;
 pub mod restore;
 pub mod routing;
 pub mod rules;
-pub mod selection;
 pub mod server_choice;
 pub mod service_request;
 pub mod session;

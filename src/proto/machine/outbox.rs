@@ -26,14 +26,14 @@ use crate::id::Moment;
 pub const WAITING_MAX: usize = 64;
 /// After this many unanswered requests in a row, the gateway no longer waits for the client's answers. For a
 /// client that has never answered, the first one is enough.
-pub const UNANSWERED_IN_A_ROW_MAX: u8 = 3;
+pub(crate) const UNANSWERED_IN_A_ROW_MAX: u8 = 3;
 /// Most unanswered events kept; the oldest is dropped first.
-pub const UNANSWERED_MAX: usize = 16;
+pub(crate) const UNANSWERED_MAX: usize = 16;
 /// An unanswered event counts as delivered this long after its wait has ended, if its flow is still open. The
 /// transport closes a flow after 5 s without an acknowledgement; the other 5 s are for a takeover.
 const ARRIVED_AFTER_MS: u64 = 10_000;
 /// How long an event is repeated while its client is temporarily unavailable.
-pub const REST_TOTAL_MAX_MS: u64 = 64_000;
+pub(crate) const REST_TOTAL_MAX_MS: u64 = 64_000;
 
 /// One request to be sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,7 +48,7 @@ pub enum Outgoing {
 
 impl Outgoing {
     /// The call the event is about.
-    pub fn call(&self) -> Option<&str> {
+    pub(crate) fn call(&self) -> Option<&str> {
         match self {
             Self::Event { body, .. } => body.call(),
             Self::KeepAlive | Self::RepairRoute => None,
@@ -118,13 +118,13 @@ pub struct Outbox {
 
 impl Outbox {
     /// The outbox of a new session.
-    pub fn new(is_answering: bool) -> Self {
+    pub(crate) fn new(is_answering: bool) -> Self {
         Self { is_answering, unanswered_in_a_row: UNANSWERED_IN_A_ROW_MAX - 1, ..Self::default() }
     }
 
     /// Queues a request; `false`: the queue overflowed. All events of calls are then dropped, because a
     /// reconciliation replaces them. Nothing replaces the others, so only the oldest of them is dropped.
-    pub fn push(&mut self, outgoing: Outgoing) -> bool {
+    pub(crate) fn push(&mut self, outgoing: Outgoing) -> bool {
         if self.is_stale && outgoing.call().is_some() {
             return true;
         }
@@ -150,13 +150,13 @@ impl Outbox {
     }
 
     /// Drops the events of calls. A reconciliation replaces them when the lane is free.
-    pub fn make_stale(&mut self) {
+    pub(crate) fn make_stale(&mut self) {
         self.waiting.retain(|waiting| waiting.call().is_none());
         self.is_stale = true;
     }
 
     /// The next request to send. A route repair comes first, because nothing else is delivered without it.
-    pub fn pop(&mut self) -> Option<Outgoing> {
+    pub(crate) fn pop(&mut self) -> Option<Outgoing> {
         if self.waiting.front() == Some(&Outgoing::RepairRoute) {
             return self.waiting.pop_front();
         }
@@ -167,7 +167,7 @@ impl Outbox {
     }
 
     /// Drops the events of stopped monitors.
-    pub fn drop_events(&mut self, is_gone: impl Fn(&Outgoing) -> bool) {
+    pub(crate) fn drop_events(&mut self, is_gone: impl Fn(&Outgoing) -> bool) {
         self.waiting.retain(|waiting| !is_gone(waiting));
         self.returned_next.retain(|returned| !is_gone(returned));
         self.unanswered.retain(|sent| !is_gone(&sent.outgoing));
@@ -180,14 +180,14 @@ impl Outbox {
     }
 
     /// Nothing waits, and no failure is pending.
-    pub fn is_quiet(&self) -> bool {
+    pub(crate) fn is_quiet(&self) -> bool {
         let is_empty = self.waiting.is_empty() && self.returned.is_none() && self.returned_next.is_empty();
         let has_all_arrived = self.unanswered.is_empty() && !self.is_stale && !self.is_flow_lost;
         is_empty && has_all_arrived && !self.is_numbered && !self.is_repaired && self.rested_ms == 0
     }
 
     /// Whether a request of the client changes nothing here: it neither releases a request of ours nor sends one.
-    pub fn is_at_rest(&self) -> bool {
+    pub(crate) fn is_at_rest(&self) -> bool {
         let is_empty = self.waiting.is_empty() && self.returned.is_none() && self.returned_next.is_empty();
         match self.lane {
             Lane::Idle => is_empty && !self.is_stale && !self.is_flow_lost,
@@ -196,16 +196,16 @@ impl Outbox {
         }
     }
 
-    pub fn has_call_events(&self) -> bool {
+    pub(crate) fn has_call_events(&self) -> bool {
         self.waiting.iter().any(|waiting| waiting.call().is_some())
     }
 
-    pub fn room(&self) -> usize {
+    pub(crate) fn room(&self) -> usize {
         WAITING_MAX.saturating_sub(self.waiting.len())
     }
 
     /// Keeps an event that was sent to a client whose answers are not awaited.
-    pub fn leave_unanswered(&mut self, sent: InFlight) {
+    pub(crate) fn leave_unanswered(&mut self, sent: InFlight) {
         if !matches!(sent.outgoing, Outgoing::Event { .. }) {
             return;
         }
@@ -216,7 +216,7 @@ impl Outbox {
     }
 
     /// The client has answered this request, so it has also received all earlier ones.
-    pub fn answered(&mut self, cseq: u32) {
+    pub(crate) fn answered(&mut self, cseq: u32) {
         self.unanswered.retain(|sent| sent.cseq > cseq);
         self.unanswered_in_a_row = 0;
         self.is_answering = true;
@@ -225,7 +225,7 @@ impl Outbox {
     }
 
     /// Drops unanswered events that count as delivered by now. True if there were any.
-    pub fn forget_arrived(&mut self, now: Moment) -> bool {
+    pub(crate) fn forget_arrived(&mut self, now: Moment) -> bool {
         let before = self.unanswered.len();
         if !self.is_flow_lost {
             self.unanswered.retain(|sent| now < sent.wait_until.after_ms(ARRIVED_AFTER_MS));
@@ -234,12 +234,12 @@ impl Outbox {
     }
 
     /// Whether one more time-out shows that this client does not answer events. A wrong conclusion does no harm.
-    pub fn is_in_doubt(&self) -> bool {
+    pub(crate) fn is_in_doubt(&self) -> bool {
         self.unanswered_in_a_row + 1 >= UNANSWERED_IN_A_ROW_MAX
     }
 
     /// A request has timed out. True if this shows that the client does not answer events.
-    pub fn is_silent_now(&mut self) -> bool {
+    pub(crate) fn is_silent_now(&mut self) -> bool {
         let was_silent = self.unanswered_in_a_row >= UNANSWERED_IN_A_ROW_MAX;
         self.unanswered_in_a_row = (self.unanswered_in_a_row + 1).min(UNANSWERED_IN_A_ROW_MAX);
         let is_silent = self.unanswered_in_a_row >= UNANSWERED_IN_A_ROW_MAX;
@@ -249,7 +249,7 @@ impl Outbox {
 
     /// An event was not delivered, and neither were those sent after it. Returns the event; the others are sent
     /// again after it. `None`: it was answered or dropped.
-    pub fn take_back(&mut self, cseq: u32) -> Option<Outgoing> {
+    pub(crate) fn take_back(&mut self, cseq: u32) -> Option<Outgoing> {
         let at = self.unanswered.iter().position(|sent| sent.cseq == cseq)?;
         let mut back = self.unanswered.split_off(at);
         match std::mem::take(&mut self.lane) {
@@ -264,7 +264,7 @@ impl Outbox {
     }
 
     /// Whether a later event reports a newer state of the same phone feature.
-    pub fn is_outdated(&self, sent: &InFlight) -> bool {
+    pub(crate) fn is_outdated(&self, sent: &InFlight) -> bool {
         let in_flight = match &self.lane {
             Lane::InFlight(flight) => Some(flight),
             _ => None,
@@ -278,7 +278,7 @@ impl Outbox {
         unsent.any(|later| is_same_feature(&sent.outgoing, later))
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub(crate) fn deadline(&self) -> Option<Moment> {
         match &self.lane {
             Lane::Idle | Lane::Held => None,
             Lane::InFlight(flight) => Some(flight.wait_until),
@@ -287,7 +287,7 @@ impl Outbox {
     }
 
     /// The client can be reached again: a held or delayed event is sent next.
-    pub fn release(&mut self) {
+    pub(crate) fn release(&mut self) {
         match std::mem::take(&mut self.lane) {
             Lane::Resting { outgoing, .. } => self.returned = Some(outgoing),
             Lane::Idle | Lane::Held => {}

@@ -19,7 +19,7 @@ use super::dial_plan::Origin;
 use super::tel::Tel;
 
 /// The `phone-context` of digits that may mean two parties. Such a number is shown, but never dialled without a choice.
-pub const UNCERTAIN: &str = "uncertain.invalid";
+pub(crate) const UNCERTAIN: &str = "uncertain.invalid";
 const CONTEXT: &str = ";phone-context=";
 const EXTERNAL_HOST: &str = ";external-host=";
 /// Longer digits are a public number, whichever host they have.
@@ -95,7 +95,7 @@ pub(super) fn split_external_host(device: &str) -> Option<(&str, &str)> {
 }
 
 /// The URI that clients get for digits without a single reading.
-pub fn uncertain(tel: Tel) -> String {
+pub(crate) fn uncertain(tel: Tel) -> String {
     Tel { phone_context: Some(UNCERTAIN.to_owned()), ..tel }.shown()
 }
 

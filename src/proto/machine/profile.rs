@@ -21,7 +21,7 @@ impl Profile {
 
     /// Reads the User-Agent. The build number distinguishes R2 from Lync: `UCCAPI/3.5` is R2, `4.0` is 2010, `15.0` is
     /// 2013, `16.0` is Skype for Business.
-    pub fn of_user_agent(text: &str) -> Self {
+    pub(crate) fn of_user_agent(text: &str) -> Self {
         const PREFIXES: [(&str, Profile); 8] = [
             ("LCC/1.", Profile::Lcs2005),
             ("RTC/1.", Profile::Lcs2005),
@@ -37,7 +37,7 @@ impl Profile {
 
     /// Microsoft's clients answer the INFO of every event (RFC 3261 §8.2.6). Other clients may not; the first
     /// answer shows that they do.
-    pub fn answers_events(self) -> bool {
+    pub(crate) fn answers_events(self) -> bool {
         self != Self::Generic
     }
 

@@ -78,7 +78,7 @@ impl Refusal {
 
     /// The SIP status of the refused INVITE: 404 if the line does not exist, else 403. After a 5xx, clients
     /// would stop permanently.
-    pub fn status(self) -> u16 {
+    pub(crate) fn status(self) -> u16 {
         match self {
             Self::LineUnknown => 404,
             _ => 403,
@@ -115,7 +115,8 @@ pub enum TryLater {
 }
 
 impl TryLater {
-    pub const ALL: [Self; 9] = [
+    #[cfg(test)]
+    pub(crate) const ALL: [Self; 9] = [
         Self::NoQuorum,
         Self::NotCommitted,
         Self::Overloaded,
@@ -128,7 +129,7 @@ impl TryLater {
     ];
 
     /// The status, and Retry-After in seconds.
-    pub fn status(self) -> (u16, Option<u32>) {
+    pub(crate) fn status(self) -> (u16, Option<u32>) {
         match self {
             Self::NoQuorum | Self::Overloaded => (503, Some(1)),
             Self::NotCommitted => (503, Some(5)),

@@ -92,7 +92,7 @@ pub const INFO_TIMEOUT_MS: u64 = 28_000;
 pub const IDLE_EXPIRES_S: u32 = 25 * 3600;
 
 /// RFC 3261 timers (§17.1.1.1), milliseconds.
-pub const T1_MS: u64 = 500;
-pub const T2_MS: u64 = 4_000;
+pub(crate) const T1_MS: u64 = 500;
+pub(crate) const T2_MS: u64 = 4_000;
 /// 64 × T1: Timer B, F, H.
 pub const TIMER_F_MS: u64 = 32_000;

@@ -24,7 +24,7 @@ impl Refresher {
         }
     }
 
-    pub fn read(text: &str) -> Option<Self> {
+    pub(crate) fn read(text: &str) -> Option<Self> {
         [Self::Uac, Self::Uas].into_iter().find(|one| one.name().eq_ignore_ascii_case(text))
     }
 }

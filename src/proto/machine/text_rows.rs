@@ -12,7 +12,7 @@ pub struct TextRows {
 
 impl TextRows {
     /// Adds a row. Control characters become blanks. All rows together must be shorter than 4 GiB.
-    pub fn push<'t>(&mut self, fields: impl IntoIterator<Item = &'t str>) {
+    pub(crate) fn push<'t>(&mut self, fields: impl IntoIterator<Item = &'t str>) {
         for (n, field) in fields.into_iter().enumerate() {
             if n > 0 {
                 self.texts.push(SEPARATOR);
@@ -25,7 +25,7 @@ impl TextRows {
         self.ends.push(u32::try_from(self.texts.len()).expect("the rows are shorter than 4 GiB"));
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.ends.len()
     }
 
@@ -34,22 +34,17 @@ impl TextRows {
     }
 
     /// A row with its separators; empty if there is no such row.
-    pub fn text(&self, row: usize) -> &str {
+    pub(crate) fn text(&self, row: usize) -> &str {
         let Some(&end) = self.ends.get(row) else { return "" };
         let start = row.checked_sub(1).map_or(0, |previous| self.ends[previous]);
         &self.texts[start as usize..end as usize]
     }
 
-    pub fn fields(&self, row: usize) -> impl Iterator<Item = &str> {
+    pub(crate) fn fields(&self, row: usize) -> impl Iterator<Item = &str> {
         self.text(row).split(SEPARATOR)
     }
 
-    /// Bytes on the heap.
-    pub fn heap_bytes(&self) -> usize {
-        self.texts.capacity() + self.ends.capacity() * size_of::<u32>()
-    }
-
-    pub fn shrink_to_fit(&mut self) {
+    pub(crate) fn shrink_to_fit(&mut self) {
         self.texts.shrink_to_fit();
         self.ends.shrink_to_fit();
     }

@@ -27,7 +27,7 @@ impl DialogId<'_> {
     }
 
     /// Whether a request repeats or cancels the INVITE that began this dialog. Like that INVITE, it lacks our tag.
-    pub fn matches_first_invite(self, request: &Message) -> bool {
+    pub(crate) fn matches_first_invite(self, request: &Message) -> bool {
         matches!(request.method(), Some("INVITE" | "CANCEL")) && Self { local_tag: "", ..self }.matches(request)
     }
 }

@@ -114,7 +114,7 @@ impl Headers {
         self.fields.iter().position(|field| is_named(field.name(&self.text), name))
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.fields.len()
     }
 

@@ -27,7 +27,7 @@ pub struct DomainGroups {
 
 impl DomainGroups {
     /// `None`: there is no Active Directory.
-    pub fn from_config(config: &Config, accounts: Arc<SiteAccounts>) -> Option<Arc<Self>> {
+    pub(crate) fn from_config(config: &Config, accounts: Arc<SiteAccounts>) -> Option<Arc<Self>> {
         let settings = &config.active_directory;
         let groups = [
             (&settings.viewer_group, Role::Viewer),

@@ -66,21 +66,21 @@ pub struct Review {
 
 impl Review {
     /// For a node without Active Directory: no domain account exists.
-    pub fn without_domain() -> Self {
+    pub(crate) fn without_domain() -> Self {
         Self { people: Ok(BTreeMap::new()), now_ms: now_ms(), grace_ms: 0 }
     }
 
-    pub fn is_answered(&self) -> bool {
+    pub(crate) fn is_answered(&self) -> bool {
         self.people.is_ok()
     }
 
     /// `None`: it is deleted, or there was no answer.
-    pub fn person(&self, id: &str) -> Option<&Person> {
+    pub(crate) fn person(&self, id: &str) -> Option<&Person> {
         self.people.as_ref().ok()?.get(id)
     }
 
     /// Whether a sign-in continues. `password_set_ms`: the account's at the sign-in; older versions did not store it.
-    pub fn keeps(&self, id: &str, began_ms: u64, password_set_ms: Option<u64>) -> bool {
+    pub(crate) fn keeps(&self, id: &str, began_ms: u64, password_set_ms: Option<u64>) -> bool {
         let is_in_grace = |checked_ms: u64| self.now_ms.saturating_sub(checked_ms) < self.grace_ms;
         let person = match &self.people {
             Ok(people) => people.get(id),
@@ -101,14 +101,14 @@ impl Review {
     }
 
     /// The same for a sign-in through the provider. That has a time limit of its own, so only a known fact ends it.
-    pub fn keeps_provided(&self, id: &str, password_set_ms: Option<u64>) -> bool {
+    pub(crate) fn keeps_provided(&self, id: &str, password_set_ms: Option<u64>) -> bool {
         self.keeps(id, self.now_ms, password_set_ms)
     }
 }
 
 impl DomainSignIns {
     /// `None`: there is no Active Directory.
-    pub fn from_config(config: &Config, book: Arc<SiteAccounts>) -> Option<Arc<Self>> {
+    pub(crate) fn from_config(config: &Config, book: Arc<SiteAccounts>) -> Option<Arc<Self>> {
         let settings = &config.active_directory;
         settings.is_used().then(|| {
             let accounts = DomainAccounts::new(settings.clone(), tls(config));
@@ -130,18 +130,18 @@ impl DomainSignIns {
     }
 
     /// Whether the last question had no answer.
-    pub fn is_down(&self) -> bool {
+    pub(crate) fn is_down(&self) -> bool {
         self.is_down.load(Ordering::Relaxed)
     }
 
     /// `None`: there is no such account, or no answer.
-    pub async fn find(&self, name: &str) -> Option<FoundAccount> {
+    pub(crate) async fn find(&self, name: &str) -> Option<FoundAccount> {
         let Person { account, password_set_ms, .. } = self.accounts.find(name).await.ok()??;
         Some(FoundAccount { id: account.id, password_set_ms })
     }
 
     /// See [`DomainAccounts::sign_in_if`]. `on_refusal` gets the reason before it becomes a text.
-    pub async fn sign_in_if<T>(
+    pub(crate) async fn sign_in_if<T>(
         &self,
         (name, password): (&str, &Secret),
         groups: &[String],
@@ -159,7 +159,13 @@ impl DomainSignIns {
 
     /// Looks these accounts up, with their membership in `groups`. `is_anybody_signed_in`: a failure starts the time of
     /// grace.
-    pub async fn review(&self, check: Check, ids: &[String], groups: &[String], is_anybody_signed_in: bool) -> Review {
+    pub(crate) async fn review(
+        &self,
+        check: Check,
+        ids: &[String],
+        groups: &[String],
+        is_anybody_signed_in: bool,
+    ) -> Review {
         let stored_ms = self.unchecked_since_ms(check);
         let is_needed = !ids.is_empty() || !groups.is_empty() || stored_ms.is_some();
         let people = if is_needed { self.look_up(ids, groups).await } else { Some(BTreeMap::new()) };
@@ -201,7 +207,7 @@ impl DomainSignIns {
     }
 
     /// Ends the troubles of accounts that can be read again. They have no sign-in, so no review has them.
-    pub async fn look_up_unreadable(&self) {
+    pub(crate) async fn look_up_unreadable(&self) {
         let ids: Vec<String> = self.faults().unreadable.keys().cloned().collect();
         if !ids.is_empty() {
             self.look_up(&ids, &[]).await;
@@ -209,11 +215,11 @@ impl DomainSignIns {
     }
 
     /// Another node looks for the groups now.
-    pub fn forget_groups(&self) {
+    pub(crate) fn forget_groups(&self) {
         self.faults().lost_groups.clear();
     }
 
-    pub fn alerts(&self) -> Vec<TroubleView> {
+    pub(crate) fn alerts(&self) -> Vec<TroubleView> {
         let alert =
             |says: String, hint: &str| TroubleView { what: AlertName::DomainSignIns.into(), says, remedy: hint.into() };
         let faults = self.faults();

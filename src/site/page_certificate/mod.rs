@@ -173,7 +173,7 @@ impl PageCertificate {
     }
 
     /// Installs the certificate of a backup, unless this site has one or the saved one has expired.
-    pub async fn restore(&self, record: &Record) -> Result<Tally, NotDone> {
+    pub(crate) async fn restore(&self, record: &Record) -> Result<Tally, NotDone> {
         let saved = part_of::<Stored, Stored>(record).map_err(NotDone::failed)?;
         let key = self.keys.as_ref().and_then(|keys| keys.open(&saved.key));
         let certificate = key.map(|key| ServerCertificate::from_pem(saved.chain.as_bytes(), &key));

@@ -196,7 +196,7 @@ impl PairAddress {
     }
 
     /// Whether the pair could begin to use this address.
-    pub async fn examine(&self, address: IpAddr) -> Result<(), AgentError> {
+    pub(crate) async fn examine(&self, address: IpAddr) -> Result<(), AgentError> {
         let request = Request::Examine(self.placement(address).await);
         let answer = async { AgentLink::open(&self.socket).await?.ask(&request).await };
         match answer.await {

@@ -149,12 +149,12 @@ impl NameTest {
         }
     }
 
-    pub fn urls(&self) -> Vec<String> {
+    pub(crate) fn urls(&self) -> Vec<String> {
         self.targets.lock().iter().map(|target| target.url.to_string()).collect()
     }
 
     /// Whether the name leads to a page now.
-    pub fn works(&self) -> bool {
+    pub(crate) fn works(&self) -> bool {
         self.targets.lock().iter().filter(|target| !target.is_address).any(|target| {
             let state = target.state.lock();
             state.has_worked && state.failure.is_none()

@@ -43,11 +43,11 @@ struct WithheldCalls {
 
 impl PassedCalls {
     /// Whether this entry of a journal is one of these calls.
-    pub fn includes(&self, call: &PhoneCall) -> bool {
+    pub(crate) fn includes(&self, call: &PhoneCall) -> bool {
         call.people.contains(&self.person) && self.has_time_and_line_of(call)
     }
 
-    pub fn has_time_and_line_of(&self, call: &PhoneCall) -> bool {
+    pub(crate) fn has_time_and_line_of(&self, call: &PhoneCall) -> bool {
         (self.stay.from_ms..=self.stay.until_ms).contains(&call.started_ms) && !self.other_lines.contains(&call.line)
     }
 }
@@ -58,7 +58,7 @@ impl DisputedCalls {
     }
 
     /// Whether a call that began at this time, and is credited to these people, is hidden from this person.
-    pub fn withholds(&self, started_ms: u64, people: &[&PersonId]) -> bool {
+    pub(crate) fn withholds(&self, started_ms: u64, people: &[&PersonId]) -> bool {
         self.withheld.iter().any(|calls| {
             (calls.from_ms..=calls.until_ms).contains(&started_ms)
                 && people.iter().any(|person| calls.newcomers.contains(person))
@@ -66,12 +66,12 @@ impl DisputedCalls {
     }
 
     /// Whether an answer has marked this person as having left. See [`super::leavers`].
-    pub fn has_left(&self) -> bool {
+    pub(crate) fn has_left(&self) -> bool {
         !self.left_phones.is_empty()
     }
 
     /// Hides all calls that were credited to this person until now.
-    pub fn withhold_calls_of(&mut self, person: PersonId, now_ms: u64) {
+    pub(crate) fn withhold_calls_of(&mut self, person: PersonId, now_ms: u64) {
         self.withheld.push(WithheldCalls { from_ms: 0, until_ms: now_ms, newcomers: vec![person] });
     }
 }

@@ -113,7 +113,7 @@ impl People {
     }
 
     /// The address of the person whom this token invites now.
-    pub fn invitee(&self, token: &str) -> Result<Address, PhoneError> {
+    pub(crate) fn invitee(&self, token: &str) -> Result<Address, PhoneError> {
         let Some(user) = user_of_token(TOKEN_PREFIX, token) else {
             return Err(PhoneProblem::InvitationInvalid.refused());
         };
@@ -133,7 +133,7 @@ impl People {
     }
 
     /// Uses an invitation up, and gives the person's account this hash of a password. Returns the account's name.
-    pub async fn accept(&self, token: &str, password: String) -> Result<String, PhoneError> {
+    pub(crate) async fn accept(&self, token: &str, password: String) -> Result<String, PhoneError> {
         if self.serves_alone {
             return Err(PhoneProblem::TryAgain.failed());
         }

@@ -163,23 +163,23 @@ impl Holder {
     }
 
     /// Whether sign-ins and tokens are refused although the person may be listed, as they are for an unreadable record.
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.closed_since_ms.is_some() || self.disputed.has_left()
     }
 
     /// All addresses with their times, the present one last.
-    pub fn stays(&self, present: &Address) -> impl Iterator<Item = AddressPeriod> {
+    pub(crate) fn stays(&self, present: &Address) -> impl Iterator<Item = AddressPeriod> {
         let present = AddressPeriod { address: present.clone(), from_ms: self.since_ms, until_ms: u64::MAX };
         self.former.iter().cloned().chain([present])
     }
 
     /// The periods whose journals may have this person's calls, including inherited ones.
-    pub fn stays_with_calls(&self, present: &Address) -> impl Iterator<Item = AddressPeriod> {
+    pub(crate) fn stays_with_calls(&self, present: &Address) -> impl Iterator<Item = AddressPeriod> {
         self.stays(present).chain(self.disputed.passed.iter().map(|passed| passed.stay.clone()))
     }
 
     /// Whether a call at this period's address is this person's. If the call names no person, its time decides.
-    pub fn has_made(&self, call: &PhoneCall, stay: &AddressPeriod) -> bool {
+    pub(crate) fn has_made(&self, call: &PhoneCall, stay: &AddressPeriod) -> bool {
         if self.disputed.withholds(call.started_ms, &Vec::from_iter(&call.people)) {
             return false;
         }
@@ -220,14 +220,14 @@ impl Holder {
         before.name.split_whitespace().all(|word| words.contains(&word))
     }
 
-    pub fn has_id(&self, person: &PersonId) -> bool {
+    pub(crate) fn has_id(&self, person: &PersonId) -> bool {
         self.id == *person || self.aliases.contains(person)
     }
 }
 
 impl AddressRecord {
     /// The entry for an address without a record.
-    pub fn first(address: Address, state: State) -> Self {
+    pub(crate) fn first(address: Address, state: State) -> Self {
         Self {
             holder: Holder::new(&address, 0, state),
             address,
@@ -249,7 +249,7 @@ impl AddressRecord {
     }
 
     /// Whether its first holder has never left.
-    pub fn is_first(&self) -> bool {
+    pub(crate) fn is_first(&self) -> bool {
         self.generation == 0 && self.holder.id.first_address == self.address
     }
 

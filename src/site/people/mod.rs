@@ -167,7 +167,7 @@ impl People {
     }
 
     /// Requests a review, because another person may now have an account or calls.
-    pub fn request_review(&self) {
+    pub(crate) fn request_review(&self) {
         self.notices.fetch_add(1, Ordering::Relaxed);
     }
 
@@ -191,7 +191,7 @@ impl People {
     }
 
     /// Call it before a sign-in, because the address may just have passed to this person.
-    pub async fn catch_up(&self) -> Result<(), NotDone> {
+    pub(crate) async fn catch_up(&self) -> Result<(), NotDone> {
         if self.is_current().await { Ok(()) } else { self.review().await }
     }
 

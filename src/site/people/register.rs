@@ -65,35 +65,35 @@ impl Register {
     }
 
     /// Reads every record, and skips unreadable ones.
-    pub fn all(&self) -> impl Iterator<Item = AddressRecord> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = AddressRecord> {
         self.0.load_all::<AddressRecord>(PREFIX).flatten().map(|stored| stored.value)
     }
 
     /// The records that bind or bar this account of single sign-on. Reads every record, on another thread.
-    pub async fn naming(&self, subject: &str) -> Vec<AddressRecord> {
+    pub(crate) async fn naming(&self, subject: &str) -> Vec<AddressRecord> {
         let (register, subject) = (self.clone(), subject.to_owned());
         run_blocking(move || register.all().filter(|one| one.is_bound_to(&subject) || one.bars(&subject)).collect())
             .await
     }
 
-    pub fn person_at(&self, address: &Address) -> PersonId {
+    pub(crate) fn person_at(&self, address: &Address) -> PersonId {
         self.address_record(address).holder.id
     }
 
     /// `None`: the person was removed, or is untraceable.
-    pub fn address_of(&self, person: &PersonId) -> Option<Address> {
+    pub(crate) fn address_of(&self, person: &PersonId) -> Option<Address> {
         let mut places = self.places(&person.first_address);
         places.find(|address| self.address_record(address).holder.has_id(person))
     }
 
     /// This address, and those that its former holders have now.
-    pub fn places(&self, address: &Address) -> impl Iterator<Item = Address> + use<> {
+    pub(crate) fn places(&self, address: &Address) -> impl Iterator<Item = Address> + use<> {
         let moved = self.address_record(address).moved.into_iter().map(|(_, to)| to);
         [address.clone()].into_iter().chain(moved)
     }
 
     /// The record that is stored at this address, or an empty one if it belongs to a former holder.
-    pub fn own_record(&self, address: &Address, stored: PersonalPhone) -> PersonalPhone {
+    pub(crate) fn own_record(&self, address: &Address, stored: PersonalPhone) -> PersonalPhone {
         if let Some(person) = &stored.person
             && !self.address_record(address).holder.has_id(person)
         {
@@ -125,7 +125,7 @@ impl Register {
     }
 
     /// Changes the address records of listed addresses, all or none.
-    pub async fn edit<E>(
+    pub(crate) async fn edit<E>(
         &self,
         addresses: &[Address],
         change: impl Fn(&mut AddressRecord) -> Result<(), E>,

@@ -71,7 +71,7 @@ impl Handler<FromLink> for Inbox {
 
 impl Conversation {
     /// Connects and logs in once. Returns the first error.
-    pub async fn begin(config: &Cti) -> Result<Self, Trouble> {
+    pub(crate) async fn begin(config: &Cti) -> Result<Self, Trouble> {
         Self::begin_with(config, |password| driver(config, password)).await
     }
 
@@ -150,7 +150,7 @@ impl Conversation {
     }
 
     /// The features that the phone system reports. `None`: it reports none.
-    pub async fn features(&mut self) -> Option<Features> {
+    pub(crate) async fn features(&mut self) -> Option<Features> {
         self.features_of(None).await
     }
 
@@ -167,7 +167,7 @@ impl Conversation {
         timeout(time_max, self.phones.recv()).await.ok()?
     }
 
-    pub async fn monitor(&mut self, device: &str) -> Result<String, NotDone> {
+    pub(crate) async fn monitor(&mut self, device: &str) -> Result<String, NotDone> {
         let service = Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };
         match self.ask(service).await? {
             Outcome::MonitorStart { xref, .. } => Ok(xref),
@@ -176,7 +176,7 @@ impl Conversation {
     }
 
     /// Sends a service to the phone system and waits for the result.
-    pub async fn ask(&mut self, service: Service) -> Result<Outcome, NotDone> {
+    pub(crate) async fn ask(&mut self, service: Service) -> Result<Outcome, NotDone> {
         self.requests_sent += 1;
         let ask = ServiceId(self.requests_sent);
         let deadline_ms = self.request_timeout.as_millis() as u64;
@@ -205,7 +205,7 @@ impl Conversation {
 
     /// Returns the next event that `select` accepts, including events that have already arrived. Events before it
     /// are dropped.
-    pub async fn event<T>(&mut self, time_max: Duration, select: impl Fn(&Event) -> Option<T>) -> Option<T> {
+    pub(crate) async fn event<T>(&mut self, time_max: Duration, select: impl Fn(&Event) -> Option<T>) -> Option<T> {
         let selecting = async {
             loop {
                 while let Some(event) = self.events.pop_front() {
@@ -224,7 +224,7 @@ impl Conversation {
     }
 
     /// Stops the monitors and logs out.
-    pub async fn end(self) {
+    pub(crate) async fn end(self) {
         self.link.unbind.do_send(Unbind { session: self.session.clone() });
         let Some(link) = &self.own_link else { return };
         let ending = async {
@@ -258,7 +258,7 @@ pub(super) fn refusal_at(link: &Cti, failure: &Failure, phone: &str) -> Trouble 
 
 impl NotDone {
     /// The cause and its remedy, for the report.
-    pub fn trouble(&self, phone: &str) -> Trouble {
+    pub(crate) fn trouble(&self, phone: &str) -> Trouble {
         let failure = match self {
             Self::Failed(error) => {
                 return Trouble::new(
@@ -303,7 +303,7 @@ impl NotDone {
         Trouble::new(cause, hint)
     }
 
-    pub fn is_not_supported(&self) -> bool {
+    pub(crate) fn is_not_supported(&self) -> bool {
         *self == Self::Refused(Failure::service_not_supported())
     }
 }

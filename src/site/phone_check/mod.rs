@@ -131,13 +131,13 @@ pub struct LinkTests {
 }
 
 impl LinkTests {
-    pub fn from_config(config: &Config) -> Self {
+    pub(crate) fn from_config(config: &Config) -> Self {
         let links = config.cti.iter().map(|link| (link.clone(), config.system_of(link))).collect();
         Self { links, running: Vec::new(), permit: Arc::new(Semaphore::new(1)) }
     }
 
     /// For other links, with the same limit of one test at a time.
-    pub fn with_links_of(&self, config: &Config) -> Self {
+    pub(crate) fn with_links_of(&self, config: &Config) -> Self {
         Self { permit: self.permit.clone(), ..Self::from_config(config) }
     }
 
@@ -153,13 +153,13 @@ impl LinkTests {
     }
 
     /// The settings of a link, and its phone system.
-    pub fn link(&self, name: &str) -> Result<(Cti, Option<String>), admin::NotDone> {
+    pub(crate) fn link(&self, name: &str) -> Result<(Cti, Option<String>), admin::NotDone> {
         let found = self.links.iter().find(|(config, _)| config.name == name).cloned();
         found.ok_or_else(|| Refusal::NoSuchLink { link: name.to_owned() }.into())
     }
 
     /// Runs a conversation with a phone system, unless another one is running.
-    pub async fn exclusively<T: Send + 'static, F: Future<Output = T>>(
+    pub(crate) async fn exclusively<T: Send + 'static, F: Future<Output = T>>(
         &self,
         converse: impl FnOnce() -> F + Send + 'static,
     ) -> Result<T, admin::NotDone> {

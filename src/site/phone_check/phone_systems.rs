@@ -31,7 +31,7 @@ type Mails = BTreeMap<String, Result<String, &'static str>>;
 
 impl PhoneCheck {
     /// The default one first.
-    pub fn list(&self) -> Vec<PhoneSystemView> {
+    pub(crate) fn list(&self) -> Vec<PhoneSystemView> {
         let rules = self.node.rules.load();
         let mut systems: BTreeMap<Option<String>, Vec<String>> = BTreeMap::new();
         for link in self.node.links.iter() {
@@ -41,7 +41,7 @@ impl PhoneCheck {
     }
 
     /// The phones that the phone system has now, in the order of their numbers.
-    pub async fn extensions(&self, link: String) -> Result<Vec<ExtensionView>, NotDone> {
+    pub(crate) async fn extensions(&self, link: String) -> Result<Vec<ExtensionView>, NotDone> {
         let (link, system) = self.link_tests.link(&link)?;
         let (mut phones, mails) =
             self.link_tests.exclusively(move || list_phones_and_mails(link)).await?.map_err(refused)?;
@@ -65,7 +65,13 @@ impl PhoneCheck {
     }
 
     /// Lets a phone call a number, which is translated as a user's is.
-    pub async fn call(&self, link: String, phone: String, number: String, source: Source) -> Result<Done, NotDone> {
+    pub(crate) async fn call(
+        &self,
+        link: String,
+        phone: String,
+        number: String,
+        source: Source,
+    ) -> Result<Done, NotDone> {
         let (link, _) = self.link_tests.link(&link)?;
         let rules = self.node.rules.load_full();
         let number = digits_to_dial(rules.numbers(&link.name), &number, source).map_err(NotDone::refused)?;

@@ -68,7 +68,7 @@ impl InnerFrontEnd {
     }
 
     /// Keeps a connection open over which the other nodes reach the clients of this one.
-    pub async fn stay_reachable(&self, node: &Arc<Node>) {
+    pub(crate) async fn stay_reachable(&self, node: &Arc<Node>) {
         loop {
             let hop = NextHop { host: self.host.clone(), port: PORT, secure: false };
             // Err: never, it is in memory.
@@ -78,7 +78,7 @@ impl InnerFrontEnd {
     }
 
     /// Opens connections to the node if they are missing.
-    pub fn connect(&self, node: &Arc<Node>, threads: &WorkerThreads) {
+    pub(crate) fn connect(&self, node: &Arc<Node>, threads: &WorkerThreads) {
         while self.front_end.flows().len() < FLOWS {
             let (near, far) = Stream::memory(UNREAD_BYTES_MAX);
             if self.front_end.attach(far).is_err() {
@@ -91,7 +91,7 @@ impl InnerFrontEnd {
     }
 
     /// A client for one person's phone, not signed in.
-    pub fn user(&self, user: &str, line: &str) -> RccUser {
+    pub(crate) fn user(&self, user: &str, line: &str) -> RccUser {
         // The same on each node, so that a sign-in replaces the session of a lost node's client.
         self.client(user, line, "phone-page", super::USER_AGENT)
     }

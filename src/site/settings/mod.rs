@@ -64,7 +64,7 @@ impl Feature for Settings {
 }
 
 impl Settings {
-    pub fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+    pub(crate) fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
         backend.feature().map_err(|error| match error {
             NotDone::Refused(_) => NotDone::refused(SettingsRefusal::NoSettings),
             not_yet => not_yet,
@@ -95,7 +95,7 @@ impl Settings {
 }
 
 impl Settings {
-    pub async fn view(&self) -> Result<SettingsView, SettingsError> {
+    pub(crate) async fn view(&self) -> Result<SettingsView, SettingsError> {
         let settings = self.node_settings()?;
         let in_use = settings.in_use();
         let error = settings.error();
@@ -118,7 +118,7 @@ impl Settings {
     }
 
     /// Newest first.
-    pub fn versions(&self) -> Vec<SettingsVersionView> {
+    pub(crate) fn versions(&self) -> Vec<SettingsVersionView> {
         let all = versions::all(&self.node.records);
         let none = Version::default();
         let view = |(n, version): (usize, &Version)| SettingsVersionView {
@@ -133,17 +133,21 @@ impl Settings {
     }
 
     /// The result of a change, without storing it and without a connection to a phone system.
-    pub async fn check(&self, change: SettingsChange) -> Result<SettingsChangedView, SettingsError> {
+    pub(crate) async fn check(&self, change: SettingsChange) -> Result<SettingsChangedView, SettingsError> {
         Ok(self.draft(&change).await?.view())
     }
 
     /// Returns when the change is stored. The nodes apply it afterwards.
-    pub async fn change(&self, change: SettingsChange, author: String) -> Result<SettingsChangedView, SettingsError> {
+    pub(crate) async fn change(
+        &self,
+        change: SettingsChange,
+        author: String,
+    ) -> Result<SettingsChangedView, SettingsError> {
         self.store_settings(change, author).await
     }
 
     /// Stores the content of an earlier version as a new one.
-    pub async fn restore_version(
+    pub(crate) async fn restore_version(
         &self,
         number: u64,
         force: bool,
@@ -161,7 +165,7 @@ impl Settings {
     }
 
     /// Tests a link as it would be after a change.
-    pub async fn try_link(
+    pub(crate) async fn try_link(
         &self,
         change: SettingsChange,
         link: String,
@@ -187,19 +191,19 @@ impl Settings {
     }
 
     /// A person has used the phone page from this address. A change must not exclude it by mistake.
-    pub fn note_page_visitor(&self, address: std::net::IpAddr) {
+    pub(crate) fn note_page_visitor(&self, address: std::net::IpAddr) {
         if let Some(settings) = &self.process {
             settings.visitors.add(address);
         }
     }
 
     /// The configuration that this change would give. Nothing is stored.
-    pub async fn trial(&self, change: &SettingsChange) -> Result<Arc<Merged>, SettingsError> {
+    pub(crate) async fn trial(&self, change: &SettingsChange) -> Result<Arc<Merged>, SettingsError> {
         Ok(self.draft(change).await?.merged)
     }
 
     /// Reads Active Directory as after a change.
-    pub async fn try_directory(&self, change: SettingsChange) -> Result<DirectoryTestView, SettingsError> {
+    pub(crate) async fn try_directory(&self, change: SettingsChange) -> Result<DirectoryTestView, SettingsError> {
         Ok(directory_test::run(self.trial(&change).await?).await?)
     }
 }

@@ -56,7 +56,7 @@ impl NodeSettings {
         }
     }
 
-    pub fn in_use(&self) -> Arc<Merged> {
+    pub(crate) fn in_use(&self) -> Arc<Merged> {
         self.in_use.lock().clone()
     }
 
@@ -97,7 +97,7 @@ impl NodeSettings {
     }
 
     /// `name`: this node. Viewers read alerts, so these name no values.
-    pub fn alerts(&self, name: &str) -> Vec<TroubleView> {
+    pub(crate) fn alerts(&self, name: &str) -> Vec<TroubleView> {
         let alert =
             |what: AlertName, says, remedy: &str| TroubleView { what: what.into(), says, remedy: remedy.into() };
         let hint = "the previous settings stay in use; correct the setting, or restore an earlier version";

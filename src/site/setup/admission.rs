@@ -82,7 +82,7 @@ pub enum JoinRefusal {
 }
 
 /// Tests the way back to a new machine, which could otherwise never catch up.
-pub async fn check_reachable(voter: SocketAddr) -> Result<(), JoinRefusal> {
+pub(crate) async fn check_reachable(voter: SocketAddr) -> Result<(), JoinRefusal> {
     match tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(voter)).await {
         Ok(Ok(_)) => Ok(()),
         _ => Err(JoinRefusal::Unreachable(voter)),
@@ -92,7 +92,7 @@ pub async fn check_reachable(voter: SocketAddr) -> Result<(), JoinRefusal> {
 /// The number of a new machine: a free one of its role, or else that of a machine that does not answer.
 ///
 /// Nothing is reserved. If two machines get one number, the leader admits only the first.
-pub fn choose_number(
+pub(crate) fn choose_number(
     role: MachineRole,
     address: IpAddr,
     machines: &[Machine],

@@ -11,7 +11,7 @@ use rcgen::{
 
 use super::random_bytes;
 
-pub const DAY_S: u64 = 86_400;
+pub(crate) const DAY_S: u64 = 86_400;
 
 #[derive(Debug, thiserror::Error)]
 pub enum CertificateError {

@@ -23,11 +23,11 @@ pub struct Credentials {
 
 impl Credentials {
     /// `None`: the administrator provides the certificates.
-    pub fn from_config(config: &Config) -> Option<Self> {
+    pub(crate) fn from_config(config: &Config) -> Option<Self> {
         PairFolder::of(config).map(|folder| Self { folder })
     }
 
-    pub fn key(&self) -> Result<KeyPair, CertificateError> {
+    pub(crate) fn key(&self) -> Result<KeyPair, CertificateError> {
         Ok(KeyPair::from_pem(&self.folder.read(PairFile::MachineKey)?)?)
     }
 
@@ -40,7 +40,7 @@ impl Credentials {
     }
 
     /// Fails on a witness.
-    pub fn authority(&self) -> Result<Authority, CertificateError> {
+    pub(crate) fn authority(&self) -> Result<Authority, CertificateError> {
         Authority::from_pem(self.folder.read(PairFile::Authority)?, self.folder.read(PairFile::AuthorityKey)?)
     }
 
@@ -49,7 +49,7 @@ impl Credentials {
         self.authority()?.issue(&SubjectPublicKeyInfo::from_pem(public_key)?, &[node_name(number.into())], VALID_DAYS)
     }
 
-    pub fn is_voter_due(&self) -> bool {
+    pub(crate) fn is_voter_due(&self) -> bool {
         self.days_left(PairFile::VoterCertificate, &[]) < RENEW_DAYS
     }
 
@@ -63,7 +63,7 @@ impl Credentials {
     }
 
     /// Whether a certificate begins later than this machine's clock shows.
-    pub fn is_early(&self, file: PairFile) -> bool {
+    pub(crate) fn is_early(&self, file: PairFile) -> bool {
         let begins_in_s = |pem: String| {
             let (_, pem) = parse_x509_pem(pem.as_bytes()).ok()?;
             Some(seconds_until(pem.parse_x509().ok()?.validity().not_before.timestamp()))
@@ -72,7 +72,7 @@ impl Credentials {
     }
 
     /// 0: the certificate cannot be read, is not valid now, or lacks one of the names.
-    pub fn days_left(&self, file: PairFile, names: &[String]) -> u64 {
+    pub(crate) fn days_left(&self, file: PairFile, names: &[String]) -> u64 {
         if self.is_early(file) && !mutant(Mutant::EarlyCertificateKept) {
             return 0;
         }

@@ -120,7 +120,7 @@ impl Setup {
 }
 
 impl Setup {
-    pub async fn create_token(&self, role: MachineRole, valid_for: Duration) -> Result<JoinTokenView, NotDone> {
+    pub(crate) async fn create_token(&self, role: MachineRole, valid_for: Duration) -> Result<JoinTokenView, NotDone> {
         let authority = self.credentials()?.authority().map_err(NotDone::failed)?.certificate;
         let token = JoinToken::new(role, self.pair()?.own_address(), &authority).map_err(NotDone::failed)?;
         let expires_at_ms = now_ms() + valid_for.as_secs() * 1_000;
@@ -134,7 +134,7 @@ impl Setup {
     }
 
     /// Uses up the request's token.
-    pub async fn admit(&self, request: JoinRequest) -> Result<Admission, NotDone> {
+    pub(crate) async fn admit(&self, request: JoinRequest) -> Result<Admission, NotDone> {
         let token: JoinToken = request.token.parse().map_err(NotDone::refused)?;
         let machine = Fingerprint::of([request.retry_secret.as_ref(), request.public_key.as_bytes()].concat());
         let redeem = |tokens: Option<&IssuedTokens>| {
@@ -152,7 +152,7 @@ impl Setup {
         }
     }
 
-    pub fn balancer(&self) -> Result<BalancerView, NotDone> {
+    pub(crate) fn balancer(&self) -> Result<BalancerView, NotDone> {
         let machines = self.pair()?.machines();
         let balancer = Balancer::new(&self.config, &machines).map_err(NotDone::refused)?;
         Ok(BalancerView { haproxy: balancer.haproxy(), address: balancer.address() })

@@ -8,7 +8,7 @@ use super::admission::JoinRefusal;
 use super::token::Fingerprint;
 
 /// A restore skips it: a used token would work again.
-pub const KEY: &str = RecordType::JoinTokens.prefix();
+pub(crate) const KEY: &str = RecordType::JoinTokens.prefix();
 /// A further token replaces the oldest one.
 const TOKENS_MAX: usize = 32;
 
@@ -30,13 +30,13 @@ impl RecordBody for IssuedTokens {
 }
 
 impl IssuedTokens {
-    pub fn add(&mut self, token: Fingerprint, expires_at_ms: u64) {
+    pub(crate) fn add(&mut self, token: Fingerprint, expires_at_ms: u64) {
         self.tokens.push(Issued { token, expires_at_ms, used_by: None });
         self.tokens.drain(..self.tokens.len().saturating_sub(TOKENS_MAX));
     }
 
     /// Marks the token as used. The same machine may repeat this until the token expires: the response may be lost.
-    pub fn redeem(&mut self, token: Fingerprint, machine: Fingerprint, now_ms: u64) -> Result<(), JoinRefusal> {
+    pub(crate) fn redeem(&mut self, token: Fingerprint, machine: Fingerprint, now_ms: u64) -> Result<(), JoinRefusal> {
         let issued = self.tokens.iter_mut().find(|issued| issued.token == token).ok_or(JoinRefusal::Unknown)?;
         if issued.used_by.is_some_and(|first| first != machine) {
             return Err(JoinRefusal::Used);

@@ -34,7 +34,7 @@ pub const PHONE_PAGE_PORT: u16 = 8443;
 pub const SIP_PORT: u16 = 5065;
 
 /// With brackets around an IPv6 address.
-pub fn host_and_port(host: &str, port: u16) -> String {
+pub(crate) fn host_and_port(host: &str, port: u16) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 

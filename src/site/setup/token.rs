@@ -63,7 +63,7 @@ pub struct JoinToken {
 pub struct MalformedToken;
 
 impl JoinToken {
-    pub fn new(role: MachineRole, node: IpAddr, authority_pem: &str) -> io::Result<Self> {
+    pub(crate) fn new(role: MachineRole, node: IpAddr, authority_pem: &str) -> io::Result<Self> {
         Ok(Self { role, node, authority: Fingerprint::of(authority_pem), secret: super::random_bytes()? })
     }
 
@@ -72,7 +72,7 @@ impl JoinToken {
     }
 
     /// Covers every field: a token whose role was changed is unknown.
-    pub fn fingerprint(&self) -> Fingerprint {
+    pub(crate) fn fingerprint(&self) -> Fingerprint {
         Fingerprint::of(self.to_string())
     }
 

@@ -162,7 +162,7 @@ impl SignOn {
         }
     }
 
-    pub async fn begin(node: &dyn Backend, request: SignOnRequest) -> Result<SignOnView, PhoneError> {
+    pub(crate) async fn begin(node: &dyn Backend, request: SignOnRequest) -> Result<SignOnView, PhoneError> {
         let sign_on = node.feature::<Self>()?;
         if sign_on.outage.lock().is_some() {
             return Err(PhoneProblem::ProviderDown.failed());

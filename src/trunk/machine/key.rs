@@ -24,7 +24,7 @@ impl Key {
     }
 
     /// The id of a call begins with the mark of its first INVITE. So each node finds the call if that is repeated.
-    pub fn mark(&self) -> String {
+    pub(crate) fn mark(&self) -> String {
         format!("{:08x}", fingerprint(self.0.as_bytes()) as u32)
     }
 }

@@ -71,7 +71,7 @@ pub enum Side {
 }
 
 impl Side {
-    pub fn other(self) -> Self {
+    pub(crate) fn other(self) -> Self {
         match self {
             Self::Lync => Self::Phones,
             Self::Phones => Self::Lync,
@@ -272,7 +272,7 @@ pub struct View<'c> {
 
 impl Call {
     /// The first part of our tags, and the key of the record.
-    pub fn id(&self) -> &str {
+    pub(crate) fn id(&self) -> &str {
         &self.names.id
     }
 
@@ -282,14 +282,14 @@ impl Call {
     }
 
     /// Whether a phone that was called may still answer.
-    pub fn is_in_set_up(&self) -> bool {
+    pub(crate) fn is_in_set_up(&self) -> bool {
         let is_open = |attempt: &attempt::Attempt| attempt.stage != attempt::Stage::Answered;
         !self.view().is_answered && self.attempts.iter().any(is_open)
     }
 
     /// Whether the call has ended at every side. If it was answered, its record stays for other phones that answer late
     /// (RFC 3261 §13.2.2.4).
-    pub fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         self.peers().is_empty()
     }
 
@@ -299,7 +299,7 @@ impl Call {
     }
 
     /// The peers that have this call, each once.
-    pub fn peers(&self) -> Vec<&str> {
+    pub(crate) fn peers(&self) -> Vec<&str> {
         let of_setup = self.setup.iter().map(|setup| setup.caller_at.0.as_str());
         let of_attempts = self.attempts.iter().filter(|attempt| attempt.is_live()).map(|attempt| attempt.peer.as_str());
         let mut peers: Vec<&str> =

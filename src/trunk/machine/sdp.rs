@@ -39,7 +39,7 @@ impl Description {
     }
 
     /// Makes this description the whole body of a message.
-    pub fn put_into(&self, message: &mut Message) {
+    pub(crate) fn put_into(&self, message: &mut Message) {
         message.headers.set("Content-Type", SDP_TYPE);
         message.body = self.to_bytes();
     }
@@ -111,7 +111,7 @@ impl Description {
     }
 
     /// The answer that rejects each stream of this offer (RFC 3264 §6).
-    pub fn rejection(&self) -> Self {
+    pub(crate) fn rejection(&self) -> Self {
         let head = "v=0\r\no=- 0 0 IN IP4 0.0.0.0\r\ns=-\r\nc=IN IP4 0.0.0.0\r\nt=0 0\r\n".to_owned();
         Self(self.streams().fold(head, |answer, stream| answer + &stream.disabled()))
     }

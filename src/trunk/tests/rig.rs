@@ -73,7 +73,7 @@ impl Peers for Cluster {
     fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let trunk = self.trunks.lock().get(to).cloned();
         Box::pin(async move {
-            let (peer_message, text) = PeerMessage::read(&message)?;
+            let (peer_message, text) = PeerMessage::parse(&message).map_err(|error| error.to_string())?;
             let answer = trunk.ok_or("it does not answer")?.handle(peer_message, text).await;
             Ok(serde_json::to_vec(&answer).unwrap())
         })

@@ -42,18 +42,18 @@ pub struct ActiveDirectory(Reader<Connection>);
 
 impl ActiveDirectory {
     /// `tls` is called for every connection, so that it uses the present authorities.
-    pub fn new(config: &Config, tls: LoadTls) -> Self {
+    pub(crate) fn new(config: &Config, tls: LoadTls) -> Self {
         Self(Reader::new(config, Connection::new(config.active_directory.clone(), tls)))
     }
 
     /// The number of users that an earlier run has read. If there are now less than half of them, two reads must
     /// agree.
-    pub fn expect(&mut self, users: usize) {
+    pub(crate) fn expect(&mut self, users: usize) {
         self.0.expect(users);
     }
 
     /// Keeps copies of the last good attribute file in this folder.
-    pub fn keep_copies(&mut self, copies: LastGood) {
+    pub(crate) fn keep_copies(&mut self, copies: LastGood) {
         self.0.mapping.people.keep_copies(copies);
     }
 

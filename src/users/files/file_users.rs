@@ -17,7 +17,7 @@ pub struct FileUsers {
 
 impl FileUsers {
     /// A digest of the entries, like [`digest`], and also of the names. Both are the same if the file has none.
-    pub fn digest(&self) -> u64 {
+    pub(crate) fn digest(&self) -> u64 {
         let entries = self.directory.iter().enumerate();
         let people = entries.filter_map(|(row, entry)| Some(digest_of_person(&entry, self.people.texts(row)?)));
         people.fold(digest(self.directory.iter()), u64::wrapping_add)

@@ -144,7 +144,7 @@ impl<'t> Table<'t> {
     }
 
     /// The field of a column, counted from 0.
-    pub fn field(&self, column: usize) -> Option<usize> {
+    pub(crate) fn field(&self, column: usize) -> Option<usize> {
         self.fields[column].map(|(field, _)| field)
     }
 
@@ -160,12 +160,12 @@ impl<'t> Table<'t> {
     }
 
     /// Whether the header uses the name of another program for this column.
-    pub fn is_alias(&self, column: usize) -> bool {
+    pub(crate) fn is_alias(&self, column: usize) -> bool {
         self.fields[column].is_some_and(|(_, is_alias)| is_alias)
     }
 
     /// Number of columns in the header, supported or not.
-    pub fn width(&self) -> usize {
+    pub(crate) fn width(&self) -> usize {
         self.header.len()
     }
 

@@ -200,7 +200,7 @@ impl DirectoryWatch {
     }
 
     /// Faults of the present file while an older user list is in use; empty if there are none.
-    pub fn problems(&self) -> Arc<Vec<Problem>> {
+    pub(crate) fn problems(&self) -> Arc<Vec<Problem>> {
         self.problems.load_full()
     }
 
@@ -221,7 +221,7 @@ impl DirectoryWatch {
         if self.config.user.is_empty() { modified_ms } else { None }
     }
 
-    pub fn list(&self) -> UsersList {
+    pub(crate) fn list(&self) -> UsersList {
         let replaced = *self.replaced.lock();
         UsersList {
             count: self.current.load().directory.len(),
@@ -231,7 +231,7 @@ impl DirectoryWatch {
     }
 
     /// Checks the file once, and reads it if it has changed and is no longer being written. Blocks while it reads.
-    pub fn look(&self) -> Reload {
+    pub(crate) fn look(&self) -> Reload {
         let mut seen = self.seen.lock();
         if seen.held.is_some_and(|after| self.loss(&seen, after).is_none()) {
             // The loss was accepted at another node.
@@ -242,7 +242,7 @@ impl DirectoryWatch {
     }
 
     /// Reads the file now, changed or not, because an administrator asked for it. Blocks while it reads.
-    pub fn reload(&self) -> Reload {
+    pub(crate) fn reload(&self) -> Reload {
         let mut seen = self.seen.lock();
         let polled = seen.file.read(self.config.users.file.as_deref(), || self.load_next());
         self.take(&mut seen, polled)

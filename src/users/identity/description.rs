@@ -52,7 +52,7 @@ impl From<&ListedUser> for Description {
 }
 
 impl Description {
-    pub fn new(entry: &Appearance, person: &Person) -> Self {
+    pub(crate) fn new(entry: &Appearance, person: &Person) -> Self {
         let phone = match &entry.system {
             Some(system) => format!("{} at {system}", entry.device_in_partition()),
             None => entry.device_in_partition().to_string(),
@@ -180,7 +180,7 @@ impl Description {
         other.names.iter().any(|name| self.names.iter().any(|own| is_same_name(own, name)))
     }
 
-    pub fn shares_phone(&self, other: &Self) -> bool {
+    pub(crate) fn shares_phone(&self, other: &Self) -> bool {
         overlap(&self.phones, &other.phones)
     }
 

@@ -29,7 +29,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    pub fn of_change(before: &Description, now: &Description) -> Self {
+    pub(crate) fn of_change(before: &Description, now: &Description) -> Self {
         if before.shares_phone(now) && before.differs_only_in_domains(now) {
             return Self::MailDomain;
         }
@@ -51,7 +51,7 @@ impl Kind {
     }
 
     /// The name for scripts, such as `mail_domain`.
-    pub fn word(self) -> String {
+    pub(crate) fn word(self) -> String {
         serde_json::json!(self).as_str().unwrap_or_default().to_owned()
     }
 
@@ -60,7 +60,7 @@ impl Kind {
     }
 
     /// `250 people have a new mail domain`
-    pub fn title(self, count: usize) -> String {
+    pub(crate) fn title(self, count: usize) -> String {
         let change = match self {
             Self::Phone => "only the phone in common with a new row",
             Self::SharedPhone => "a further person at the phone",

@@ -59,7 +59,12 @@ pub enum Answer {
 }
 
 impl Question {
-    pub fn new(address: Address, before: Description, candidates: Vec<(Address, Description)>, kind: Kind) -> Self {
+    pub(crate) fn new(
+        address: Address,
+        before: Description,
+        candidates: Vec<(Address, Description)>,
+        kind: Kind,
+    ) -> Self {
         let rows = WaitingRows::default();
         Self { address, before, candidates, is_listed: false, kind, is_held_back: false, since_ms: 0, rows }
     }

@@ -138,7 +138,7 @@ pub struct Reply {
 }
 
 impl Reply {
-    pub fn send(self, answer: Answer) {
+    pub(crate) fn send(self, answer: Answer) {
         let Self { net, from, to, is_sent_again, reply_slot } = self;
         net.carry(machine_of(from), machine_of(to), 0, is_sent_again, move || settle(&reply_slot, Ok(answer)));
     }
@@ -156,7 +156,7 @@ pub struct Conditions {
 }
 
 /// The machine that a voter runs on. A voter with a new id stays on its machine.
-pub fn machine_of(id: u64) -> u64 {
+pub(crate) fn machine_of(id: u64) -> u64 {
     id % 10
 }
 
@@ -184,7 +184,7 @@ struct State {
 }
 
 impl Net {
-    pub fn new(conditions: Conditions) -> Self {
+    pub(crate) fn new(conditions: Conditions) -> Self {
         let (inboxes, cut, lines, narrow, held) = Default::default();
         Self(Arc::new(Mutex::new(State {
             conditions,
@@ -203,23 +203,23 @@ impl Net {
     }
 
     /// Puts two machines at different sites.
-    pub fn lay_line(&self, (one, other): (u64, u64), speed: LineSpeed) {
+    pub(crate) fn lay_line(&self, (one, other): (u64, u64), speed: LineSpeed) {
         self.lock().lines.extend([(one, other), (other, one)].map(|route| (route, Line::new(speed))));
     }
 
-    pub fn packets(&self) -> u64 {
+    pub(crate) fn packets(&self) -> u64 {
         self.lock().packets
     }
 
     /// Starts to listen for a node.
-    pub fn open(&self, id: u64) -> mpsc::UnboundedReceiver<Arrived> {
+    pub(crate) fn open(&self, id: u64) -> mpsc::UnboundedReceiver<Arrived> {
         let (inbox, arriving) = mpsc::unbounded_channel();
         self.lock().inboxes.insert(machine_of(id), (id, inbox));
         arriving
     }
 
     /// Stops listening: the kernel refuses connections, and resets the streams.
-    pub fn close(&self, machine: u64) {
+    pub(crate) fn close(&self, machine: u64) {
         let asked = {
             let mut state = self.lock();
             state.inboxes.remove(&machine);
@@ -230,36 +230,36 @@ impl Net {
         }
     }
 
-    pub fn cut(&self, from: u64, to: u64) {
+    pub(crate) fn cut(&self, from: u64, to: u64) {
         self.lock().cut.insert((from, to));
     }
 
-    pub fn lose_large(&self, from: u64, to: u64) {
+    pub(crate) fn lose_large(&self, from: u64, to: u64) {
         self.lock().narrow.insert((from, to));
     }
 
-    pub fn repair(&self, from: u64, to: u64) {
+    pub(crate) fn repair(&self, from: u64, to: u64) {
         self.lock().narrow.remove(&(from, to));
         self.lock().cut.remove(&(from, to));
     }
 
-    pub fn is_cut(&self, from: u64, to: u64) -> bool {
+    pub(crate) fn is_cut(&self, from: u64, to: u64) -> bool {
         self.lock().cut.contains(&(from, to))
     }
 
-    pub fn hold(&self, from: u64, to: u64) {
+    pub(crate) fn hold(&self, from: u64, to: u64) {
         self.lock().held.entry((from, to)).or_default();
     }
 
     /// Delivers the packets held back, in an order that depends on the seed.
-    pub fn release(&self, from: u64, to: u64) {
+    pub(crate) fn release(&self, from: u64, to: u64) {
         let packets = self.lock().held.remove(&(from, to)).unwrap_or_default();
         for packet in packets {
             self.after(random::within(0..20_000), from, to, packet);
         }
     }
 
-    pub fn stop_faults(&self) {
+    pub(crate) fn stop_faults(&self) {
         let mut state = self.lock();
         state.conditions =
             Conditions { delay_us: 200..1_500, late_permille: 0, late_us: 1..2, lost_permille: 0, twice_permille: 0 };
@@ -306,7 +306,13 @@ impl Net {
         });
     }
 
-    pub async fn ask(&self, from: u64, to: u64, question: Question, within: Duration) -> Result<Answer, NoAnswer> {
+    pub(crate) async fn ask(
+        &self,
+        from: u64,
+        to: u64,
+        question: Question,
+        within: Duration,
+    ) -> Result<Answer, NoAnswer> {
         let (reply_slot, receiver) = oneshot::channel();
         let reply_slot = Arc::new(Mutex::new(Some(reply_slot)));
         let twice = random::happens(self.lock().conditions.twice_permille);
@@ -348,7 +354,7 @@ impl Net {
     }
 
     /// The network as this node sees it.
-    pub fn of(&self, id: u64) -> Links {
+    pub(crate) fn of(&self, id: u64) -> Links {
         Links { net: self.clone(), own: id }
     }
 }

@@ -52,7 +52,7 @@ pub struct HttpConnector {
 }
 
 impl HttpConnector {
-    pub fn new(link: &Cti, network: Arc<dyn Connector>) -> Self {
+    pub(crate) fn new(link: &Cti, network: Arc<dyn Connector>) -> Self {
         let accounts = Arc::new(Accounts::new(link.accounts_file.clone().unwrap_or_default(), link.accounts_encoding));
         Self { link: link.clone(), network, accounts, refusals: Arc::default() }
     }

@@ -25,7 +25,7 @@ impl GraphClient {
         Self { http: HttpClient::new(trust, settings.proxy_keys().proxy(), TIMEOUT), settings: settings.clone() }
     }
 
-    pub fn behind(self, gate: Gate) -> Self {
+    pub(crate) fn behind(self, gate: Gate) -> Self {
         Self { http: self.http.behind(gate), ..self }
     }
 
@@ -59,7 +59,7 @@ impl GraphClient {
         }
     }
 
-    pub async fn execute(&self, token: &Token, action: &Action) -> Result<Outcome, EntraError> {
+    pub(crate) async fn execute(&self, token: &Token, action: &Action) -> Result<Outcome, EntraError> {
         match action {
             Action::Find(user) => {
                 Ok(self.find(token, user).await?.map_or(Outcome::NoAccount, |person| Outcome::Found(person.id)))

@@ -10,7 +10,7 @@ use lyncpin_proto::id::Moment;
 pub struct ObjectId(pub(super) u128);
 
 impl ObjectId {
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let id = Self(u128::from_str_radix(&text.replace('-', ""), 16).ok()?);
         id.to_string().eq_ignore_ascii_case(text).then_some(id)
     }

@@ -18,7 +18,7 @@ impl SigningKey {
     }
 
     /// One entry of the header `webhook-signature`.
-    pub fn sign(&self, id: &str, unix_s: u64, body: &str) -> String {
+    pub(crate) fn sign(&self, id: &str, unix_s: u64, body: &str) -> String {
         format!("v1,{}", BASE64_STANDARD.encode(hmac::sign(&self.0, format!("{id}.{unix_s}.{body}").as_bytes())))
     }
 }

@@ -59,7 +59,7 @@ impl CheckConfig {
 
 impl Report {
     /// Checks the file and everything that it names.
-    pub fn of_file(path: &Path) -> Self {
+    pub(crate) fn of_file(path: &Path) -> Self {
         Self::read(path).0
     }
 
@@ -77,7 +77,7 @@ impl Report {
 
     /// Like `of_file`, but also returns what was read, because many users take long to load. The user list is
     /// `None` if it has faults.
-    pub fn read(path: &Path) -> (Self, Config, Option<DirectoryWatch>) {
+    pub(crate) fn read(path: &Path) -> (Self, Config, Option<DirectoryWatch>) {
         Self::from_checked(path, load(path))
     }
 
@@ -132,14 +132,14 @@ impl Report {
         (report, checked.config, users_file)
     }
 
-    pub fn new(file: impl Into<String>, mut problems: Vec<Problem>) -> Self {
+    pub(crate) fn new(file: impl Into<String>, mut problems: Vec<Problem>) -> Self {
         sort(&mut problems);
         let faults = problems.iter().filter(|problem| problem.is_fault()).count();
         let warnings = problems.len() - faults;
         Self { file: file.into(), faults, warnings, links: None, users: None, problems }
     }
 
-    pub fn is_good(&self) -> bool {
+    pub(crate) fn is_good(&self) -> bool {
         self.faults == 0
     }
 }

@@ -56,7 +56,7 @@ pub struct Prepared {
 impl Serve {
     /// Serves until a signal stops the node. Returns exit status 1 if it did not start, or if a part failed
     /// permanently.
-    pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+    pub(crate) fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
         take_inherited_sockets();
         let read = || {
             let merged = self.config.as_deref().map(Merged::load).map(Arc::new);

@@ -92,7 +92,7 @@ fn set_drained(node: &Node, is_drained: bool) {
 
 impl NodeBackend {
     /// Hands the users over because the process is being stopped. This cannot be cancelled.
-    pub async fn leave(&self) -> Result<Done, NotDone> {
+    pub(crate) async fn leave(&self) -> Result<Done, NotDone> {
         self.drain_state.is_stopping.store(true, Ordering::Relaxed);
         let _lock = self.drain_state.in_progress.lock().await;
         self.drain(|| true).await

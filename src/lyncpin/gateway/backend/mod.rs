@@ -132,7 +132,7 @@ impl NodeBackend {
     }
 
     /// Whether every session thread accepts work and answers.
-    pub async fn threads_answer(&self) -> bool {
+    pub(crate) async fn threads_answer(&self) -> bool {
         let answers = join_all(self.arbiters.iter().map(probe_thread)).await;
         !answers.contains(&false)
     }

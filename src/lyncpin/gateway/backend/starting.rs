@@ -40,7 +40,7 @@ pub struct StartingBackend {
 }
 
 impl StartingBackend {
-    pub fn of(config: &Config) -> Arc<Self> {
+    pub(crate) fn of(config: &Config) -> Arc<Self> {
         // Err: the voter reports it when it starts.
         let unlisted = config.unlisted_voters().unwrap_or_default();
         let others = config.cluster.voter.iter().chain(&unlisted).filter(|voter| voter.id != config.node.id);
@@ -62,7 +62,7 @@ impl StartingBackend {
     }
 
     /// Polls the other voters until dropped. Calls `on_change` when the node waits for something else.
-    pub async fn poll_voters(&self, on_change: impl Fn(&str)) {
+    pub(crate) async fn poll_voters(&self, on_change: impl Fn(&str)) {
         loop {
             sleep(POLL_INTERVAL).await;
             let pending = self.others.iter().map(|(id, address)| async move {

@@ -53,7 +53,7 @@ pub struct WitnessBackend {
 
 impl WitnessBackend {
     /// Creates the witness's backend, which also reports its status to the other nodes.
-    pub fn of(pair: ClusterNode, config: &Config) -> Arc<Self> {
+    pub(crate) fn of(pair: ClusterNode, config: &Config) -> Arc<Self> {
         let certificates = Arc::new(Certificates::new(config, None));
         let alerts = MachineAlerts::new(None, false, Some(&pair));
         let renewal = Renewal::new(config, Some(&pair), &certificates);

@@ -127,7 +127,7 @@ impl<V: LocalVoter> Modes<V> {
     }
 
     /// Resolves when the mode changes. Unlike [`Modes::serve`], it does not make idle clients sign in again.
-    pub async fn until_over(&mut self, node: &Node) {
+    pub(crate) async fn until_over(&mut self, node: &Node) {
         let Self { voter, clock, timer, copy, joined, join_after, merge, .. } = self;
         if copy.is_none() {
             let finishing = async {

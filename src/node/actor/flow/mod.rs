@@ -48,7 +48,7 @@ impl FlowEnd {
 
 /// Runs a flow until it ends. `on_message` receives each message in order. Answers are sent through
 /// `handle.outgoing`.
-pub async fn run<S>(
+pub(crate) async fn run<S>(
     stream: S,
     handle: &FlowHandle,
     mut options: FlowOptions,

@@ -39,7 +39,7 @@ fn register_flow(node: &Node, hop: NextHop, flow: FlowId) {
 
 /// Sends a message over an open flow or a new one. Returns the flow. `None`: the session is notified of the
 /// result later.
-pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted) -> Option<FlowId> {
+pub(crate) fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted) -> Option<FlowId> {
     if let Some(flow) = node.flows.to_hop(&hop)
         && node.flows.send(flow, wanted.message.clone())
     {

@@ -27,7 +27,7 @@ pub struct FeatureProbe {
 
 impl FeatureProbe {
     /// Creates the probe for one run of the link's actor. It ends with that run.
-    pub fn new(entry: Arc<LinkEntry>, link_handle: Arc<LinkMail>) -> Self {
+    pub(crate) fn new(entry: Arc<LinkEntry>, link_handle: Arc<LinkMail>) -> Self {
         Self { entry, link_handle }
     }
 

@@ -179,19 +179,10 @@ impl LinkActor {
         }
     }
 
-    /// Counts in `times_up` how often the link comes up.
-    pub fn counting(self, times_up: Arc<AtomicU64>) -> Self {
-        Self { times_up, ..self }
-    }
-
-    /// `on_unreadable` is called for everything from the phone system that cannot be decoded.
-    pub fn on_unreadable(self, on_unreadable: Arc<dyn Fn() + Send + Sync>) -> Self {
-        Self { on_unreadable, ..self }
-    }
-
     /// Checked before each service of a session is sent. While the service waited here, or the process was
     /// frozen, another node may have taken the session over.
-    pub fn while_it_may(self, may_act: Arc<dyn Fn() -> bool + Send + Sync>) -> Self {
+    #[cfg(test)]
+    pub(crate) fn while_it_may(self, may_act: Arc<dyn Fn() -> bool + Send + Sync>) -> Self {
         Self { may_act, ..self }
     }
 
@@ -200,14 +191,9 @@ impl LinkActor {
         Self { queued, ..self }
     }
 
-    /// Copies the messages of sessions to `tap`.
-    pub fn tapped(self, tap: Arc<Tap>) -> Self {
-        Self { tap, ..self }
-    }
-
     /// The state and its changes. Call this before the actor starts. A closed watch means that the actor has
     /// ended.
-    pub fn watch_state(&self) -> watch::Receiver<LinkState> {
+    pub(crate) fn watch_state(&self) -> watch::Receiver<LinkState> {
         self.state.subscribe()
     }
 

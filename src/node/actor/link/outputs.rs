@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use actix::prelude::*;
-use lyncpin_cti::centre::CentreReport;
 use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{LinkBroken, Output};
 use lyncpin_proto::machine::link::{Input, Received, Ticket, Trouble};
@@ -18,11 +17,6 @@ const UNREADABLE_KINDS_MAX: usize = 100;
 pub(super) type OnPhones = Arc<dyn Fn(Vec<NamedPhone>, bool) + Send + Sync>;
 
 impl LinkActor {
-    /// `on_centre` is called for each report about people's statuses.
-    pub fn on_centre(self, on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>) -> Self {
-        Self { on_centre, ..self }
-    }
-
     pub fn on_phones(self, on_phones: OnPhones) -> Self {
         Self { on_phones, ..self }
     }

@@ -52,13 +52,13 @@ impl FarFlows {
     }
 
     /// Closes all flows of a failed node. Returns those that sessions here have used.
-    pub fn lost(&self, name: &str, flows: &Flows) -> Vec<FlowId> {
+    pub(crate) fn lost(&self, name: &str, flows: &Flows) -> Vec<FlowId> {
         self.keep_only(|node| node != name, flows)
     }
 
     /// Closes all flows of the nodes for which `is_member` is false. Returns those that sessions here have
     /// used.
-    pub fn keep_only(&self, is_member: impl Fn(&str) -> bool, flows: &Flows) -> Vec<FlowId> {
+    pub(crate) fn keep_only(&self, is_member: impl Fn(&str) -> bool, flows: &Flows) -> Vec<FlowId> {
         let mut used = Vec::new();
         self.lock().retain(|(node, _), handle| {
             let is_kept = is_member(node);

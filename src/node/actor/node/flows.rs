@@ -25,7 +25,7 @@ pub struct FlowHandle {
 }
 
 impl FlowHandle {
-    pub fn ends(&self) -> Ends {
+    pub(crate) fn ends(&self) -> Ends {
         Ends { flow: self.id.0, local: self.local, peer: self.peer, is_secure: self.secure }
     }
 }
@@ -63,17 +63,17 @@ impl Flows {
     }
 
     /// The peer's address, and whether the flow is secure.
-    pub fn peer_of(&self, id: FlowId) -> Option<(SocketAddr, bool)> {
+    pub(crate) fn peer_of(&self, id: FlowId) -> Option<(SocketAddr, bool)> {
         self.lock().flows.get(&id).map(|handle| (handle.peer, handle.secure))
     }
 
     /// `None`: it has closed.
-    pub fn handle(&self, id: FlowId) -> Option<FlowHandle> {
+    pub(crate) fn handle(&self, id: FlowId) -> Option<FlowHandle> {
         self.lock().flows.get(&id).cloned()
     }
 
     /// The flow's id, or [`FlowId::GONE`] if it has closed.
-    pub fn if_open(&self, id: FlowId) -> FlowId {
+    pub(crate) fn if_open(&self, id: FlowId) -> FlowId {
         if self.lock().flows.contains_key(&id) { id } else { FlowId::GONE }
     }
 
@@ -101,7 +101,7 @@ impl Flows {
     }
 
     /// Requests to this hop may use this flow from now on. False: it has closed.
-    pub fn leads_to(&self, id: FlowId, hop: NextHop) -> bool {
+    pub(crate) fn leads_to(&self, id: FlowId, hop: NextHop) -> bool {
         let mut table = self.lock();
         let is_there = table.flows.contains_key(&id);
         if is_there {
@@ -110,7 +110,7 @@ impl Flows {
         is_there
     }
 
-    pub fn to_hop(&self, hop: &NextHop) -> Option<FlowId> {
+    pub(crate) fn to_hop(&self, hop: &NextHop) -> Option<FlowId> {
         self.lock().hops.get(hop).copied()
     }
 

@@ -66,7 +66,7 @@ impl Hops {
 
     /// Queues a message until a connection is open. `Ok(true)`: the caller must open one. `Err`: no connection
     /// is opened now, and the message is returned.
-    pub fn wait(&self, hop: &NextHop, wanted: Wanted) -> Result<bool, Wanted> {
+    pub(crate) fn wait(&self, hop: &NextHop, wanted: Wanted) -> Result<bool, Wanted> {
         let mut hops = self.lock();
         let connecting = hops.entry(hop.clone()).or_default();
         match &mut connecting.opening {
@@ -82,7 +82,7 @@ impl Hops {
     }
 
     /// Ends an attempt to open a connection. Returns the messages that waited for it.
-    pub fn opened(&self, hop: &NextHop, is_open: bool) -> Vec<Wanted> {
+    pub(crate) fn opened(&self, hop: &NextHop, is_open: bool) -> Vec<Wanted> {
         let mut hops = self.lock();
         let Some(connecting) = hops.get_mut(hop) else { return Vec::new() };
         connecting.retry_at = (!is_open).then(|| Instant::now() + Duration::from_millis(RETRY_AFTER_MS));
@@ -91,12 +91,12 @@ impl Hops {
 
     /// No node can send this session's message to the hop. [`Hops::served`] returns its inbox when the hop is
     /// reachable.
-    pub fn unserved(&self, hop: &NextHop, session: SessionId, inbox: Recipient<DeliveryStatus>) {
+    pub(crate) fn unserved(&self, hop: &NextHop, session: SessionId, inbox: Recipient<DeliveryStatus>) {
         self.lock().entry(hop.clone()).or_default().unserved.insert(session, inbox);
     }
 
     /// The hop is reachable. Returns the sessions to notify.
-    pub fn served(&self, hop: &NextHop) -> Vec<Recipient<DeliveryStatus>> {
+    pub(crate) fn served(&self, hop: &NextHop) -> Vec<Recipient<DeliveryStatus>> {
         let mut hops = self.lock();
         let Some(connecting) = hops.get_mut(hop) else { return Vec::new() };
         let unserved = std::mem::take(&mut connecting.unserved).into_values().collect();

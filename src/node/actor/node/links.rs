@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use actix::Recipient;
 use arc_swap::{ArcSwap, ArcSwapOption};
+use lyncpin_proto::config::LINKS_MAX;
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::handover::{Handover, Reach, Track};
 use lyncpin_proto::machine::link::Contact;
-use lyncpin_proto::machine::selection::{LinkCountRefused, Selection};
-use lyncpin_proto::machine::server_choice::{LinkHealth, Seeker};
+use lyncpin_proto::machine::server_choice::LinkHealth;
 use lyncpin_proto::machine::whole_call::FrontDesk;
 use parking_lot::Mutex;
 
@@ -100,7 +100,7 @@ impl LinkEntry {
     }
 
     /// The link's actor has started, for the first time or again.
-    pub fn register(&self, link_handle: Arc<LinkMail>) {
+    pub(crate) fn register(&self, link_handle: Arc<LinkMail>) {
         self.handle.store(Some(link_handle));
     }
 
@@ -222,14 +222,14 @@ impl LinkEntry {
         self.is_up.load(Ordering::Relaxed)
     }
 
-    pub fn set_up(&self, is_up: bool) {
+    pub(crate) fn set_up(&self, is_up: bool) {
         self.is_up.store(is_up, Ordering::Relaxed);
         if is_up {
             self.is_given_up.store(false, Ordering::Relaxed);
         }
     }
 
-    pub fn give_up(&self) {
+    pub(crate) fn give_up(&self) {
         self.is_given_up.store(true, Ordering::Relaxed);
     }
 
@@ -248,7 +248,7 @@ impl LinkEntry {
         self.features.load_full()
     }
 
-    pub fn set_features(&self, features: Option<Arc<Features>>) {
+    pub(crate) fn set_features(&self, features: Option<Arc<Features>>) {
         self.features.store(features);
     }
 
@@ -260,6 +260,13 @@ impl LinkEntry {
     pub(crate) fn set_features_by_phone(&self, by_phone: bool) {
         self.has_features_by_phone.store(by_phone, Ordering::Relaxed);
     }
+}
+
+/// There are too many CTI addresses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{count} CTI addresses are configured; 1 to {LINKS_MAX} are possible")]
+pub struct LinkCountRefused {
+    count: usize,
 }
 
 /// All links, in configured order.
@@ -304,8 +311,8 @@ impl Links {
             grouped.entry(system).or_default().push(entry);
         }
         // The limit also applies to the links of all phone systems together.
-        if !entries.is_empty() {
-            Selection::new(entries.len())?;
+        if entries.len() > LINKS_MAX {
+            return Err(LinkCountRefused { count: entries.len() });
         }
 
         let systems = grouped.into_iter().map(|(system, links)| PhoneLinks::new(system, links)).collect();
@@ -394,13 +401,6 @@ impl Links {
         Some(self.system(system)?.for_new_session())
     }
 
-    /// The link that a session moves to, because its own is not configured here, or is given up while another one
-    /// to its phone system is up. `None`: it stays.
-    pub fn instead_of(&self, name: &str, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
-        let Some(present) = self.position(name) else { return self.pick(system) };
-        self.system(system)?.choose("", Seeker::Running(present), 0).filter(|link| link.position != present)
-    }
-
     /// The number of phones at each separate server that has a sibling, by the name of its link. `None`: at no server.
     pub fn phones_by_server(&self) -> Vec<(Option<String>, usize)> {
         self.systems.iter().flat_map(PhoneLinks::phones_by_server).collect()
@@ -429,6 +429,8 @@ impl Links {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::machine::server_choice::Seeker;
+
     use super::*;
 
     fn picked(links: &Links, system: Option<&str>) -> Option<String> {
@@ -457,7 +459,11 @@ mod tests {
     fn sessions_leave_a_link_that_is_given_up_while_another_one_of_its_system_is_up() {
         let link = |name: &str, system: Option<&str>| (name.to_owned(), system.map(str::to_owned));
         let links = Links::new([link("a1", None), link("a2", None), link("p1", Some("plant"))]).expect("three links");
-        let instead_of = |name: &str| links.instead_of(name, None).map(|entry| entry.name.clone());
+        let instead_of = |name: &str| {
+            let present = links.position(name).expect("a link");
+            let chosen = links.system(None)?.choose("", Seeker::Running(present), 0);
+            chosen.filter(|link| link.position != present).map(|link| link.name.clone())
+        };
         let of = |name: &str| links.by_name(name).expect("a link");
         of("p1").set_up(true);
         of("a1").give_up();
@@ -465,7 +471,6 @@ mod tests {
         of("a2").set_up(true);
         assert_eq!(instead_of("a1").as_deref(), Some("a2"));
         assert_eq!(instead_of("a2"), None);
-        assert_eq!(instead_of("removed").as_deref(), Some("a2"));
         of("a1").set_up(true);
         assert_eq!(instead_of("a1"), None);
     }

@@ -21,7 +21,7 @@ impl LiveCalls {
     }
 
     /// Replaces the session's calls. Cheap if they have not changed. Returns how many of them no session had.
-    pub fn replace<'a>(&self, had: &mut CallsOfOne, now: impl Iterator<Item = &'a str> + Clone) -> usize {
+    pub(crate) fn replace<'a>(&self, had: &mut CallsOfOne, now: impl Iterator<Item = &'a str> + Clone) -> usize {
         if had.0.iter().map(AsRef::as_ref).eq(now.clone()) {
             return 0;
         }

@@ -46,7 +46,7 @@ pub struct Refusals {
 
 impl Refusals {
     /// `invite`: the refused request.
-    pub fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message, cause: String) {
+    pub(crate) fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message, cause: String) {
         let agent = cut(invite.headers.get("User-Agent").unwrap_or_default());
         self.push(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, cause, agent });
     }
@@ -82,7 +82,7 @@ pub(crate) fn cut(text: &str) -> String {
 }
 
 /// The line that a client requests. Empty: none.
-pub fn line_of(invite: &Message) -> String {
+pub(crate) fn line_of(invite: &Message) -> String {
     match decode(&invite.body).map(|document| document.payload) {
         Ok(Payload::Service(Service::RequestSystemStatus { line: Some(line) })) => line,
         _ => String::new(),

@@ -72,7 +72,7 @@ impl Routes {
 
     /// Registers a session, or its new address after a restart. `is_new`: the user has just signed in. If two
     /// sessions have the same endpoint, the one that began later stays.
-    pub fn enter(&self, session: &Session, recipients: SessionMail, is_new: bool) -> Entered {
+    pub(crate) fn enter(&self, session: &Session, recipients: SessionMail, is_new: bool) -> Entered {
         let mut table = self.write();
         let previous = table.former(&session.id);
         let last_flows = previous.as_ref().map(|handle| handle.last_flows.clone()).unwrap_or_default();
@@ -115,7 +115,7 @@ impl Routes {
         }
     }
 
-    pub fn leave(&self, session: &Session) {
+    pub(crate) fn leave(&self, session: &Session) {
         let mut table = self.write();
         let _former = table.former(&session.id);
         table.router.stopped(&session.id, dialog(session));
@@ -131,13 +131,13 @@ impl Routes {
 
     /// Removes a session like [`Routes::leave`], if it may start here again. Its last flow is kept for the answer to
     /// its pending request.
-    pub fn rest(&self, session: &Session, flow: FlowId) {
+    pub(crate) fn rest(&self, session: &Session, flow: FlowId) {
         self.leave(session);
         self.write().router.keep_flow(&session.id, flow);
     }
 
     /// For a session that has stopped here and now belongs to another node.
-    pub fn forget_flow(&self, session: &SessionId) {
+    pub(crate) fn forget_flow(&self, session: &SessionId) {
         self.write().router.forget_flow(session);
     }
 
@@ -159,11 +159,11 @@ impl Routes {
     }
 
     /// The session that a message belongs to. It may run here or not.
-    pub fn session_of(&self, message: &Message) -> Option<SessionId> {
+    pub(crate) fn session_of(&self, message: &Message) -> Option<SessionId> {
         self.read().router.session_of(message)
     }
 
-    pub fn switches_over(&self, session: &SessionId, is_under_way: bool) {
+    pub(crate) fn switches_over(&self, session: &SessionId, is_under_way: bool) {
         self.write().router.switches_over(session, is_under_way);
     }
 
@@ -174,21 +174,14 @@ impl Routes {
     }
 
     /// The link has a new actor: its sessions bind again.
-    pub fn bind_again(&self, link: &str) {
+    pub(crate) fn bind_again(&self, link: &str) {
         for session in self.read().router.running().values() {
             session.notify(SessionNotice::BindAgain { link: link.into() });
         }
     }
 
-    /// The link has been down for too long: its sessions move to another one, if one is up.
-    pub fn leave_link(&self, link: &str) {
-        for session in self.read().router.running().values() {
-            session.notify(SessionNotice::LeaveLink { link: link.into() });
-        }
-    }
-
     /// `key`: of the record of a phone page's user. `None`: any user may have chosen another phone.
-    pub fn phone_chosen(&self, key: Option<&str>) {
+    pub(crate) fn phone_chosen(&self, key: Option<&str>) {
         let key: Option<Arc<str>> = key.map(Arc::from);
         // A watch stays at its phone.
         for (_, session) in self.read().router.running().iter().filter(|(id, _)| !id.is_watch()) {
@@ -197,7 +190,7 @@ impl Routes {
     }
 
     /// The session controls another phone. A later sign-in at its endpoint must still replace it.
-    pub fn phone_changed(&self, session: &Session, previous: &Appearance) {
+    pub(crate) fn phone_changed(&self, session: &Session, previous: &Appearance) {
         self.write().set_system(session);
         let Some(before) = endpoint_of(session, &previous.device) else { return };
         let Some(now) = endpoint_key(session) else { return };
@@ -211,7 +204,7 @@ impl Routes {
 
     /// Sessions that sent their last answer or last request to the client over this flow. Sorted by id, so that the
     /// simulator can repeat a run.
-    pub fn sent_over(&self, flow: FlowId) -> Vec<SessionHandle> {
+    pub(crate) fn sent_over(&self, flow: FlowId) -> Vec<SessionHandle> {
         let table = self.read();
         let running = table.router.running().iter();
         let mut sessions: Vec<_> = running.filter(|(_, session)| session.last_flows.have_sent_over(flow)).collect();
@@ -232,7 +225,12 @@ impl Routes {
     }
 
     /// The session at this endpoint that `by` replaces. It began at the same time or earlier.
-    pub fn older_at_endpoint(&self, endpoint: &str, by: &SessionId, started_at: Moment) -> Option<SessionHandle> {
+    pub(crate) fn older_at_endpoint(
+        &self,
+        endpoint: &str,
+        by: &SessionId,
+        started_at: Moment,
+    ) -> Option<SessionHandle> {
         let table = self.read();
         let held = table.endpoints.get(endpoint)?;
         if held.session == *by || held.began > started_at {
@@ -252,7 +250,7 @@ impl Routes {
 
     /// Whether this is the first answer to its request on this connection. A relayed request can be answered
     /// more than once.
-    pub fn may_answer(&self, now: Moment, flow: FlowId, response: &Message) -> bool {
+    pub(crate) fn may_answer(&self, now: Moment, flow: FlowId, response: &Message) -> bool {
         !self.has_relayed() || self.write().router.may_answer(now, flow, response)
     }
 
@@ -323,7 +321,7 @@ fn dialog(session: &Session) -> (&str, &str) {
 }
 
 /// `None` without an epid: a second computer of the user cannot be distinguished from an old endpoint.
-pub fn endpoint_key(session: &Session) -> Option<String> {
+pub(crate) fn endpoint_key(session: &Session) -> Option<String> {
     endpoint_of(session, &session.appearance.device)
 }
 

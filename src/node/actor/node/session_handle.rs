@@ -72,32 +72,32 @@ struct DialogFlows {
 }
 
 impl LastFlows {
-    pub fn set(&self, flow: FlowId) {
+    pub(crate) fn set(&self, flow: FlowId) {
         self.0.received.store(flow.0, Ordering::Relaxed);
     }
 
-    pub fn received(&self) -> FlowId {
+    pub(crate) fn received(&self) -> FlowId {
         FlowId(self.0.received.load(Ordering::Relaxed))
     }
 
-    pub fn set_sent(&self, flow: FlowId) {
+    pub(crate) fn set_sent(&self, flow: FlowId) {
         self.0.sent.store(flow.0, Ordering::Relaxed);
     }
 
-    pub fn sent(&self) -> FlowId {
+    pub(crate) fn sent(&self) -> FlowId {
         FlowId(self.0.sent.load(Ordering::Relaxed))
     }
 
-    pub fn set_requested(&self, flow: FlowId) {
+    pub(crate) fn set_requested(&self, flow: FlowId) {
         self.set_sent(flow);
         self.0.requested.store(flow.0, Ordering::Relaxed);
     }
 
-    pub fn requested(&self) -> FlowId {
+    pub(crate) fn requested(&self) -> FlowId {
         FlowId(self.0.requested.load(Ordering::Relaxed))
     }
 
-    pub fn have_sent_over(&self, flow: FlowId) -> bool {
+    pub(crate) fn have_sent_over(&self, flow: FlowId) -> bool {
         self.sent() == flow || self.requested() == flow
     }
 }
@@ -134,12 +134,12 @@ pub enum NotTaken {
 }
 
 impl SessionHandle {
-    pub fn new(recipients: Arc<SessionMail>, last_flows: LastFlows) -> Self {
+    pub(crate) fn new(recipients: Arc<SessionMail>, last_flows: LastFlows) -> Self {
         Self { recipients, permits: Permits::default(), last_flows }
     }
 
     /// Puts a message of the dialog into the session's mailbox.
-    pub fn deliver(
+    pub(crate) fn deliver(
         &self,
         node: &Arc<Node>,
         sequence: Sequence,
@@ -164,7 +164,7 @@ impl SessionHandle {
     }
 
     /// Asks the session to stop for another node.
-    pub async fn stop_for_switchover(&self, at_once: bool) -> StopOutcome {
+    pub(crate) async fn stop_for_switchover(&self, at_once: bool) -> StopOutcome {
         // Err: its actor has exited.
         self.recipients.stop_for_switchover.send(StopForSwitchover { at_once }).await.unwrap_or(StopOutcome::Gone)
     }

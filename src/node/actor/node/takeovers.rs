@@ -33,13 +33,13 @@ pub struct Lost {
 }
 
 impl Takeovers {
-    pub fn request(&self) {
+    pub(crate) fn request(&self) {
         self.wanted.notify_one();
         // Woken sessions may belong to this node now.
         self.is_woken.notify_one();
     }
 
-    pub async fn requested(&self) {
+    pub(crate) async fn requested(&self) {
         self.wanted.notified().await;
     }
 
@@ -71,11 +71,11 @@ impl Takeovers {
     }
 
     /// This node inherits the sessions of a fenced one.
-    pub fn add_lost(&self, lost: Lost) {
+    pub(crate) fn add_lost(&self, lost: Lost) {
         self.lock().push(lost);
     }
 
-    pub fn take_lost(&self) -> Vec<Lost> {
+    pub(crate) fn take_lost(&self) -> Vec<Lost> {
         std::mem::take(&mut *self.lock())
     }
 

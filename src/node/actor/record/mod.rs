@@ -46,7 +46,7 @@ pub fn claims(session: &Session) -> Claims {
 
 /// Starts the commit that the effects of a session's last step depend on: it writes the record or removes it. If the
 /// step has not changed the record, it only confirms that this node owns it.
-pub fn write(records: &Records, session: &Session, version: u64, effects: &[Effect]) -> Commit {
+pub(crate) fn write(records: &Records, session: &Session, version: u64, effects: &[Effect]) -> Commit {
     let key = key(&session.id);
     let is_act = |effect: &Effect| matches!(effect, Effect::Invoke { .. });
     if effects.iter().any(|effect| matches!(effect, Effect::End(_))) {
@@ -62,7 +62,7 @@ pub fn write(records: &Records, session: &Session, version: u64, effects: &[Effe
 
 /// Removes the record of a session that does not run. Its client receives 481 for its next request and signs in
 /// again.
-pub fn forget(node: &Arc<Node>, session: &Session, version: u64) {
+pub(crate) fn forget(node: &Arc<Node>, session: &Session, version: u64) {
     let removed = node.records.remove(&key(&session.id), version);
     let id = session.id.clone();
     tasks::spawn("end of a record", async move {

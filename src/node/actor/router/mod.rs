@@ -71,7 +71,7 @@ impl View for Node {
 }
 
 /// Routes one message from a connection. Never waits.
-pub fn receive(node: &Arc<Node>, flow: FlowId, mut message: Box<Message>) {
+pub(crate) fn receive(node: &Arc<Node>, flow: FlowId, mut message: Box<Message>) {
     let is_request = message.method().is_some();
     if is_request && (message.headers.cseq().is_err() || message.headers.call_id().is_err()) {
         // Without these headers an answer cannot be matched to the request.
@@ -97,7 +97,7 @@ pub fn receive(node: &Arc<Node>, flow: FlowId, mut message: Box<Message>) {
 }
 
 /// Routes a message that its session's actor has not handled, or that cannot be delivered directly.
-pub fn returned(node: &Arc<Node>, sequence: Sequence, flow: FlowId, message: Box<Message>) {
+pub(crate) fn returned(node: &Arc<Node>, sequence: Sequence, flow: FlowId, message: Box<Message>) {
     // Err: the node's threads are ending, and no session starts again.
     if Handle::try_current().is_ok() {
         let effects = node.routes.write().router.receive(&**node, sequence, flow, message);
@@ -161,7 +161,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId) {
 }
 
 /// A flow has closed: sessions that sent something over it may have to send it again.
-pub fn flow_closed(node: &Node, flow: FlowId, is_broken: bool) {
+pub(crate) fn flow_closed(node: &Node, flow: FlowId, is_broken: bool) {
     for session in node.routes.sent_over(flow) {
         session.notify(SessionNotice::FlowClosed { flow, is_broken });
     }

@@ -98,7 +98,7 @@ pub(crate) enum RelayError {
 }
 
 /// A connection of this node has closed. Sessions here and at the other nodes check what they sent over it.
-pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
+pub(crate) fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
     if node.flows.closed(flow) {
         router::flow_closed(node, flow, is_broken);
     }
@@ -162,7 +162,7 @@ pub async fn is_taken(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> bool
 
 /// Relays a sign-in to another node, because this one cannot serve the user. False: that node has refused it, or was
 /// fenced before it answered. The caller must then answer, because over TCP the client does not repeat its INVITE.
-pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Message) -> bool {
+pub(crate) async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Message) -> bool {
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.relayed().insert(flow);
     let Some(bytes) = (PeerMessage::SignIn { flow: flow.0, peer, secure }).with(&invite.to_bytes()) else {
@@ -214,7 +214,7 @@ pub(crate) async fn send_to_successor(
 }
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.
-pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, started_at: Moment) {
+pub(crate) fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, started_at: Moment) {
     let Some(peers) = node.peers.clone() else { return };
     let Some(bytes) = (PeerMessage::Supersede { endpoint, by, began: started_at }).with(&[]) else { return };
     let node = node.clone();

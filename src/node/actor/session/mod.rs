@@ -133,7 +133,7 @@ impl Drop for SessionActor {
 
 impl SessionActor {
     /// For a session just committed, or loaded from its record.
-    pub fn new(
+    pub(crate) fn new(
         node: Arc<Node>,
         session: Session,
         version: u64,
@@ -173,7 +173,7 @@ impl SessionActor {
         }
     }
 
-    pub fn mail(addr: &Addr<Self>) -> SessionMail {
+    pub(crate) fn mail(addr: &Addr<Self>) -> SessionMail {
         SessionMail {
             inbound: addr.clone().recipient(),
             notices: addr.clone().recipient(),

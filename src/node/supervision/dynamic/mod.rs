@@ -91,7 +91,7 @@ impl<K: Key> Plan<K> {
     }
 
     /// At least one.
-    pub fn executors(self, executors: Vec<Executor>) -> Self {
+    pub(crate) fn executors(self, executors: Vec<Executor>) -> Self {
         assert!(!executors.is_empty(), "children need an executor");
         Self { executors, ..self }
     }
@@ -165,7 +165,8 @@ impl<K: Key> DynamicSupervisor<K> {
     }
 
     /// Stops a child permanently. `false`: there is none.
-    pub fn stop(&self, key: &K) -> bool {
+    #[cfg(test)]
+    pub(crate) fn stop(&self, key: &K) -> bool {
         let kill_at = Instant::now() + Duration::from_millis(self.0.stop_timeout_ms);
         let found = self.children().stop(key, kill_at);
         // The time-out may be earlier than the supervisor's next timer.

@@ -65,28 +65,6 @@ impl Supervisor {
     }
 }
 
-impl ChildSpec {
-    /// A supervisor as a child. Its long time-outs leave time to stop its own children. If it escalates, it
-    /// counts as failed.
-    pub fn supervisor(id: &'static str, mut supervisor: impl FnMut() -> Supervisor + 'static) -> Self {
-        Self::new(id, move |starter| {
-            let supervisor = supervisor();
-            async move {
-                let supervisor = supervisor.start().await.map_err(StartFailed::because)?;
-                starter.local_task(|stop, _| async move {
-                    match supervisor.run(stop).await {
-                        Ended::Stopped => Exit::Normal,
-                        Ended::Escalated => Exit::Failed,
-                    }
-                });
-                Ok(())
-            }
-        })
-        .stop_timeout_ms(600_000)
-        .start_timeout_ms(600_000)
-    }
-}
-
 impl RunningSupervisor {
     async fn start(plan: Supervisor) -> Result<Self, SupervisorNotStarted> {
         let mut supervisor = Self {

@@ -280,27 +280,6 @@ async fn restarts_spread_over_more_than_the_period_are_not_too_many() {
 }
 
 #[tokio::test]
-async fn a_child_supervisor_that_escalates_is_restarted_by_its_parent_with_its_children() {
-    local(async {
-        let fixture = Fixture::default();
-        let inner = fixture.clone();
-        let supervisor = fixture.supervisor(Strategy::OneForOne).child(ChildSpec::supervisor("inner", move || {
-            three(&inner, Strategy::OneForOne).intensity(Intensity { restarts_max: 0, period_ms: 1_000 })
-        }));
-        let running = fixture.run(supervisor).await;
-        fixture.taken();
-        fixture.send("b", Do::Panic);
-        pass_ms(100).await;
-        assert_eq!(fixture.taken(), ["b stopped", "c stopped", "a stopped", "a started", "b started", "c started"]);
-        let on_exit = SupervisorEvent::Exited { child: "inner", exit: Exit::Failed };
-        assert!(fixture.events().contains(&on_exit));
-        running.stop().await;
-        assert_eq!(fixture.taken(), ["c stopped", "b stopped", "a stopped"]);
-    })
-    .await;
-}
-
-#[tokio::test]
 async fn a_child_that_does_not_stop_in_time_is_killed_and_the_others_still_stop() {
     local(async {
         let fixture = Fixture::default();

@@ -152,7 +152,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
     }
 
     /// The flow waits for a frozen peer as long as the connection is open.
-    pub fn without_timeouts(self) -> Self {
+    pub(crate) fn without_timeouts(self) -> Self {
         Self { has_timeouts: false, ..self }
     }
 
@@ -161,13 +161,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
     }
 
     /// Runs the flow until it ends, and shuts the connection down.
-    pub async fn run(&mut self, mut on_event: impl FnMut(Event<'_>)) -> Closed {
+    pub(crate) async fn run(&mut self, mut on_event: impl FnMut(Event<'_>)) -> Closed {
         let closed = poll_fn(|cx| self.poll(cx, &mut on_event)).await;
         self.shut_down().await;
         closed
     }
 
-    pub async fn shut_down(&mut self) {
+    pub(crate) async fn shut_down(&mut self) {
         // Err: the peer is gone.
         let _ = timeout(Duration::from_secs(1), poll_fn(|cx| Pin::new(&mut self.stream).poll_shutdown(cx))).await;
     }

@@ -111,7 +111,7 @@ impl Outgoing {
     }
 
     /// Whether the flow was closed because its peer reads too slowly.
-    pub fn is_cut(&self) -> bool {
+    pub(crate) fn is_cut(&self) -> bool {
         self.lock().is_cut
     }
 

@@ -99,17 +99,17 @@ struct Mapping {
 
 impl Rules {
     /// The rules that apply if no file is configured.
-    pub fn built_in() -> Self {
+    pub(crate) fn built_in() -> Self {
         read(BUILT_IN).expect("a test reads them").0
     }
 
     /// Whether the person is synchronised at all.
-    pub fn apply_to(&self, person: &Person) -> bool {
+    pub(crate) fn apply_to(&self, person: &Person) -> bool {
         self.profile(person).is_some()
     }
 
     /// Whether a presence may ever be published for the person, in any of their states.
-    pub fn may_publish_for(&self, person: &Person) -> bool {
+    pub(crate) fn may_publish_for(&self, person: &Person) -> bool {
         let mut configurations = self.profile(person).into_iter().flat_map(|profile| &profile.configurations);
         configurations.any(|configuration| configuration.mappings.iter().any(|mapping| mapping.to_lync.is_some()))
     }

@@ -155,7 +155,7 @@ pub struct Context<'c> {
 
 impl Sync {
     /// The last presence in Lync. `None`: it is not known, or Lync finds it out by itself.
-    pub fn shown(&self) -> Option<&LyncPresence> {
+    pub(crate) fn shown(&self) -> Option<&LyncPresence> {
         self.displayed.as_ref().or(self.lync.as_ref()).filter(|shown| class_of(shown.availability) > 0)
     }
 
@@ -169,7 +169,7 @@ impl Sync {
     }
 
     /// Whether the contact centre's status must be looked at again, although it is the same.
-    pub fn is_behind(&self) -> bool {
+    pub(crate) fn is_behind(&self) -> bool {
         self.is_behind
     }
 
@@ -180,11 +180,11 @@ impl Sync {
     }
 
     /// When [`Input::Tick`] is due.
-    pub fn deadline(&self) -> Option<Moment> {
+    pub(crate) fn deadline(&self) -> Option<Moment> {
         self.being_set.last().map(|last| last.sent_at.after_ms(CONFIRM_TIMEOUT_MS))
     }
 
-    pub fn step(&mut self, input: Input, context: &Context<'_>) -> Vec<Effect> {
+    pub(crate) fn step(&mut self, input: Input, context: &Context<'_>) -> Vec<Effect> {
         let mut effects = Vec::new();
         self.take_back_chosen_call(context, &mut effects);
         match input {

@@ -37,7 +37,7 @@ impl SettingsFolder {
     }
 
     /// Version 0 if there is no copy, or if it belongs to another user.
-    pub fn current(&self) -> io::Result<Version> {
+    pub(crate) fn current(&self) -> io::Result<Version> {
         use ErrorKind::{NotADirectory, NotFound, PermissionDenied};
         match fs::read(self.0.join(CURRENT)) {
             Err(error) if matches!(error.kind(), NotFound | NotADirectory | PermissionDenied) => Ok(Version::default()),

@@ -72,7 +72,7 @@ impl Merged {
     }
 
     /// For a command that uses one configuration: the stored files stay open until the process ends.
-    pub fn into_checked(self) -> Checked {
+    pub(crate) fn into_checked(self) -> Checked {
         std::mem::forget(self.files);
         self.checked
     }

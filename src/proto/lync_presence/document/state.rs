@@ -60,7 +60,7 @@ pub struct State {
 
 impl State {
     /// Reads `state`. Of several activities, the first counts whose range holds the availability (MS-PRES).
-    pub fn read(element: Element<'_, '_>) -> Self {
+    pub(crate) fn read(element: Element<'_, '_>) -> Self {
         let availability = element.child("availability").and_then(|child| child.token().parse().ok()).unwrap_or(0);
         let is_shown = |activity: &Element<'_, '_>| {
             let bound = |name| super::number(*activity, name);
@@ -76,7 +76,7 @@ impl State {
         }
     }
 
-    pub fn write(&self, writer: &mut Writer) {
+    pub(crate) fn write(&self, writer: &mut Writer) {
         let is_manual = if self.kind == StateKind::User { "true" } else { "false" };
         let attributes = [("xmlns", STATE), ("xmlns:xsi", XSI), ("xsi:type", self.kind.name()), ("manual", is_manual)];
         // Only the server writes aggregated states, and without the last one.

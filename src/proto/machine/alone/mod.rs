@@ -24,7 +24,7 @@ use crate::sip::{Message, StartLine};
 
 /// Time without a quorum before a node serves alone. An election or a takeover takes much less. The rest of 15 s is
 /// left for the log-in to the phone system.
-pub const ALONE_AFTER_MS: u64 = 5_000;
+pub(crate) const ALONE_AFTER_MS: u64 = 5_000;
 /// A quorum that is lost again within this time is unsteady.
 const STEADY_AFTER_MS: u64 = 60_000;
 /// An unsteady quorum must last this long before the node rejoins. Each further loss costs every user a dialog.

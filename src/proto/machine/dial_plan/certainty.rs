@@ -57,7 +57,7 @@ impl DialPlan {
     }
 
     /// Whether the digits are one party if they were dialled, and another one as a caller.
-    pub fn depends_on_origin(&self, tel: &Tel, link: &str) -> bool {
+    pub(crate) fn depends_on_origin(&self, tel: &Tel, link: &str) -> bool {
         let Some(site) = self.site_that_reads(tel, link) else { return false };
         let Some(called) = site.as_called(tel, self.called_numbers(link)) else { return false };
         site.caller_readings(&tel.number).iter().any(|caller| caller.global != called.global)

@@ -40,9 +40,9 @@ const BACKTRACK_MAX: usize = 10_000;
 const EMERGENCY_ANYWHERE: [&str; 2] = ["112", "911"];
 
 /// The `phone-context` that a driver gives a number whose type is national (ITU-T Q.931, type of number).
-pub const NATIONAL: &str = "national";
+pub(crate) const NATIONAL: &str = "national";
 /// The `phone-context` that a driver gives a number whose type is subscriber: it lacks its area code.
-pub const SUBSCRIBER: &str = "subscriber";
+pub(crate) const SUBSCRIBER: &str = "subscriber";
 
 /// Where the digits of a number come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -211,7 +211,7 @@ impl DialPlan {
     }
 
     /// [`Self::dialled`] for a number that is complete.
-    pub fn digits_for(&self, tel: &Tel, link: &str) -> Translated {
+    pub(crate) fn digits_for(&self, tel: &Tel, link: &str) -> Translated {
         if let Some(translated) = self.by_rules(&self.rules, tel, Direction::Dialled, link, By::Rule) {
             return translated;
         }

@@ -175,7 +175,7 @@ impl Directory {
     }
 
     /// Whether a user who is signed in may go on with this appearance.
-    pub fn may_keep(&self, appearance: &Appearance) -> Result<(), Refusal> {
+    pub(crate) fn may_keep(&self, appearance: &Appearance) -> Result<(), Refusal> {
         match self.entry_of(&appearance.sip, &Choice::of(appearance)) {
             Some(_) => Ok(()),
             None => self.appearance(&appearance.sip, Some(&appearance.line)).map(drop),

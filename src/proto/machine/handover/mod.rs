@@ -105,7 +105,7 @@ impl Report {
         self.systems.iter().find(|(candidate, _)| candidate == system).map(|(_, reach)| *reach)
     }
 
-    pub fn serves(&self, system: &System) -> bool {
+    pub(crate) fn serves(&self, system: &System) -> bool {
         self.takes_users && self.reach(system).is_some_and(Reach::is_served)
     }
 

@@ -26,7 +26,7 @@ pub enum Beat {
 }
 
 impl Heartbeat {
-    pub fn new(interval_ms: u64, misses_max: u32, now: Moment) -> Self {
+    pub(crate) fn new(interval_ms: u64, misses_max: u32, now: Moment) -> Self {
         let interval_ms = interval_ms.max(1);
         Self {
             interval_ms,
@@ -37,22 +37,22 @@ impl Heartbeat {
         }
     }
 
-    pub fn received(&mut self, now: Moment) {
+    pub(crate) fn received(&mut self, now: Moment) {
         self.due = now.after_ms(self.interval_ms);
         self.unanswered = 0;
     }
 
     /// A heartbeat was answered. Returns the round-trip time in ms, if one was open.
-    pub fn answered(&mut self, now: Moment) -> Option<u64> {
+    pub(crate) fn answered(&mut self, now: Moment) -> Option<u64> {
         self.requested_at.take().map(|requested_at| now.ms_from(requested_at))
     }
 
     /// A request was sent for another reason than silence. Its round-trip time is measured too.
-    pub fn asked(&mut self, now: Moment) {
+    pub(crate) fn asked(&mut self, now: Moment) {
         self.requested_at = Some(now);
     }
 
-    pub fn beat(&mut self, now: Moment) -> Beat {
+    pub(crate) fn beat(&mut self, now: Moment) -> Beat {
         if now < self.due {
             return Beat::Quiet;
         }
@@ -65,7 +65,7 @@ impl Heartbeat {
         Beat::Ask
     }
 
-    pub fn deadline(&self) -> Moment {
+    pub(crate) fn deadline(&self) -> Moment {
         self.due
     }
 }

@@ -14,7 +14,8 @@ pub struct Ticket(pub u64);
 pub struct Jitter(u16);
 
 impl Jitter {
-    pub const NONE: Jitter = Jitter(1000);
+    #[cfg(test)]
+    pub(crate) const NONE: Jitter = Jitter(1000);
 
     /// Accepts any number and uses its remainder.
     pub fn from_random(random: u64) -> Self {
@@ -22,7 +23,7 @@ impl Jitter {
     }
 
     /// Between half of `ms` and all of it.
-    pub fn spread(self, ms: u64) -> u64 {
+    pub(crate) fn spread(self, ms: u64) -> u64 {
         ms / 2 + (ms - ms / 2) * u64::from(self.0) / 1000
     }
 }

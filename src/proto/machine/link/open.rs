@@ -14,25 +14,25 @@ pub struct OpenAsks {
 }
 
 impl OpenAsks {
-    pub fn put(&mut self, ticket: Ticket, kind: ServiceKind, deadline: Moment) {
+    pub(crate) fn put(&mut self, ticket: Ticket, kind: ServiceKind, deadline: Moment) {
         self.take(ticket);
         self.open.insert(ticket, (deadline, kind));
         self.order.insert((deadline, ticket));
     }
 
     /// `None`: it is no longer open.
-    pub fn take(&mut self, ticket: Ticket) -> Option<ServiceKind> {
+    pub(crate) fn take(&mut self, ticket: Ticket) -> Option<ServiceKind> {
         let (deadline, kind) = self.open.remove(&ticket)?;
         self.order.remove(&(deadline, ticket));
         Some(kind)
     }
 
-    pub fn kind(&self, ticket: Ticket) -> Option<ServiceKind> {
+    pub(crate) fn kind(&self, ticket: Ticket) -> Option<ServiceKind> {
         self.open.get(&ticket).map(|(_, kind)| *kind)
     }
 
     /// Removes an expired ticket, the one with the earliest deadline first.
-    pub fn take_expired(&mut self, now: Moment) -> Option<(Ticket, ServiceKind)> {
+    pub(crate) fn take_expired(&mut self, now: Moment) -> Option<(Ticket, ServiceKind)> {
         let (deadline, ticket) = *self.order.first()?;
         if deadline > now {
             return None;
@@ -41,16 +41,16 @@ impl OpenAsks {
     }
 
     /// All of them, oldest ticket first.
-    pub fn take_all(&mut self) -> Vec<Ticket> {
+    pub(crate) fn take_all(&mut self) -> Vec<Ticket> {
         self.order.clear();
         std::mem::take(&mut self.open).into_keys().collect()
     }
 
-    pub fn deadline(&self) -> Option<Moment> {
+    pub(crate) fn deadline(&self) -> Option<Moment> {
         self.order.first().map(|(deadline, _)| *deadline)
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.open.len()
     }
 

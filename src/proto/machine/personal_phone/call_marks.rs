@@ -24,7 +24,7 @@ impl CallMarks {
         *self == Self::default()
     }
 
-    pub fn of_former_holder() -> Self {
+    pub(crate) fn of_former_holder() -> Self {
         Self { is_of_former_holder: true, ..Self::default() }
     }
 }

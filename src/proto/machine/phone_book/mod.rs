@@ -107,13 +107,6 @@ impl PhoneBook {
         self.people.is_empty()
     }
 
-    /// Bytes on the heap.
-    pub fn heap_bytes(&self) -> usize {
-        let names: usize = self.shared_names.iter().map(|(_, name)| name.len()).sum();
-        let indexes = size_of_val(&*self.keys) + size_of_val(&*self.shared_names) + size_of_val(&*self.users);
-        self.people.heap_bytes() + self.folded.heap_bytes() + indexes + names
-    }
-
     /// The people whose names, departments, addresses or numbers have every word of `search`: at most `max`, and the
     /// number of all. Those with words that begin so come first, each in order of names.
     pub fn find(&self, search: &str, max: usize) -> (Vec<Contact>, usize) {

@@ -39,7 +39,7 @@ impl Search {
     }
 
     /// Whether a folded text has every word. It begins with a blank, and one stands between its words.
-    pub fn finds(&self, text: &str) -> bool {
+    pub(crate) fn finds(&self, text: &str) -> bool {
         self.0.iter().all(|word| word.0.iter().any(|one| one.anywhere.find(text.as_bytes()).is_some()))
     }
 
@@ -49,7 +49,7 @@ impl Search {
     }
 
     /// Whether each of them begins a word of the text.
-    pub fn finds_beginnings(&self, text: &str) -> bool {
+    pub(crate) fn finds_beginnings(&self, text: &str) -> bool {
         self.0.iter().all(|word| word.0.iter().any(|one| one.at_the_beginning.find(text.as_bytes()).is_some()))
     }
 }

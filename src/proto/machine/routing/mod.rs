@@ -29,7 +29,7 @@ use crate::id::{Moment, SessionId};
 use crate::sip::Message;
 
 /// Messages queued for one session. The next ones are refused.
-pub const QUEUED_MAX: usize = 64;
+pub(crate) const QUEUED_MAX: usize = 64;
 /// Longest time that a message waits for its session. Over UDP, the client would have sent it twice more by then.
 const QUEUED_MAX_MS: u64 = 2_000;
 /// Longest time that a message waits for its call. The call's peer does not repeat a refused BYE, and waits until Timer
@@ -180,7 +180,7 @@ impl<H: Clone> Router<H> {
         self.queues.sessions_count()
     }
 
-    pub fn location(&self, view: &dyn View, session: &SessionId) -> Location<H> {
+    pub(crate) fn location(&self, view: &dyn View, session: &SessionId) -> Location<H> {
         if self.sign_ins.is_committing(session) {
             return Location::SigningIn;
         }

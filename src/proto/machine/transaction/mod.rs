@@ -16,7 +16,7 @@ use crate::sip::{Malformed, Message, Via, transaction};
 /// Most other flows kept for one open request.
 const REPLY_PATHS_MAX: usize = 4;
 /// Responses kept for retransmitted requests.
-pub const ANSWERED_MAX: usize = 8;
+pub(crate) const ANSWERED_MAX: usize = 8;
 
 /// An open request: what is needed to answer it later, on this node or after a takeover.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,7 +74,7 @@ impl OpenRequest {
 
     /// The same request was received on another flow. A client repeats a request when its flow is lost. The
     /// copies may arrive in any order, so each is answered.
-    pub fn comes_again(&mut self, later: &OpenRequest) {
+    pub(crate) fn comes_again(&mut self, later: &OpenRequest) {
         self.ways.retain(|way| way.flow != later.flow);
         let vias = std::mem::replace(&mut self.vias, later.vias.clone());
         let flow = std::mem::replace(&mut self.flow, later.flow);
@@ -86,7 +86,7 @@ impl OpenRequest {
     }
 
     /// Whether `later` is a retransmission of this request.
-    pub fn is_repeated_by(&self, later: &OpenRequest) -> bool {
+    pub(crate) fn is_repeated_by(&self, later: &OpenRequest) -> bool {
         self.id().is_repeated_by(later.id(), self.is_past)
     }
 
@@ -190,7 +190,7 @@ impl RemoteCSeq {
     }
 
     /// Whether this number is known to have been received.
-    pub fn has_seen(&self, number: u32) -> bool {
+    pub(crate) fn has_seen(&self, number: u32) -> bool {
         match self.highest.checked_sub(number) {
             Some(0) => true,
             Some(gap @ 1..=64) => self.below & (1 << (gap - 1)) != 0,
@@ -198,7 +198,7 @@ impl RemoteCSeq {
         }
     }
 
-    pub fn see(&mut self, number: u32) {
+    pub(crate) fn see(&mut self, number: u32) {
         if number > self.highest {
             let gap = number - self.highest;
             self.below = if gap >= 64 { 0 } else { (self.below << gap) | (1 << (gap - 1)) };
@@ -218,20 +218,20 @@ pub struct AnsweredRing(VecDeque<Answered>);
 
 impl AnsweredRing {
     /// The response that this request has been given before.
-    pub fn find(&self, later: &OpenRequest) -> Option<&Answered> {
+    pub(crate) fn find(&self, later: &OpenRequest) -> Option<&Answered> {
         self.0.iter().rev().find(|answered| answered.is_repeated_by(later))
     }
 
     /// The client has restarted its CSeq.
-    pub fn become_past(&mut self) {
+    pub(crate) fn become_past(&mut self) {
         self.0.iter_mut().for_each(|answered| answered.is_past = true);
     }
 
-    pub fn shrink(&mut self) {
+    pub(crate) fn shrink(&mut self) {
         self.0.shrink_to_fit();
     }
 
-    pub fn remember(&mut self, answer: Answered) {
+    pub(crate) fn remember(&mut self, answer: Answered) {
         if self.0.len() == ANSWERED_MAX {
             self.0.pop_front();
         }

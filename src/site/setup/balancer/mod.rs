@@ -34,7 +34,7 @@ pub struct Balancer<'a> {
 
 impl<'a> Balancer<'a> {
     /// All nodes must use the ports of `config`.
-    pub fn new(config: &'a Config, machines: &'a [Machine]) -> Result<Self, BalancerError> {
+    pub(crate) fn new(config: &'a Config, machines: &'a [Machine]) -> Result<Self, BalancerError> {
         let name = config.sip.fqdn.as_str();
         if name == "localhost" || machines.iter().any(|machine| machine.host() == name) {
             return Err(BalancerError::NoName);
@@ -44,11 +44,11 @@ impl<'a> Balancer<'a> {
     }
 
     /// The URL of the admin page.
-    pub fn address(&self) -> String {
+    pub(crate) fn address(&self) -> String {
         format!("https://{}/", host_and_port(self.config.sip.fqdn.as_str(), self.admin_port))
     }
 
-    pub fn haproxy(&self) -> String {
+    pub(crate) fn haproxy(&self) -> String {
         // Several trials on one machine differ in their loopback address.
         let alive = self.own_address().filter(IpAddr::is_loopback).unwrap_or(IpAddr::from([127, 0, 0, 1]));
         let alive = sections::alive(&alive.to_string(), &["admin_page"]);

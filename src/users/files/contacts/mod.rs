@@ -135,17 +135,17 @@ pub struct NewContacts {
 }
 
 impl ContactsFile {
-    pub fn new(config: &Config, plan: Arc<DialPlan>) -> Self {
+    pub(crate) fn new(config: &Config, plan: Arc<DialPlan>) -> Self {
         Self { config: config.clone(), plan, seen: SeenFile::default(), text_digest: 0 }
     }
 
-    /// Reads the file if it has changed since the last call; `is_ordered`: in any case. `None`: nothing new. Blocks
-    /// while it reads.
-    pub fn look(&mut self, is_ordered: bool) -> Option<Result<NewContacts, Vec<Problem>>> {
+    #[cfg(test)]
+    pub(crate) fn look(&mut self, is_ordered: bool) -> Option<Result<NewContacts, Vec<Problem>>> {
         self.poll_replacing(is_ordered, 0)
     }
 
-    /// Reads the file like [`Self::look`], at a node that holds this many people of a former file.
+    /// Reads the file if it has changed since the last call; `is_ordered`: in any case. `None`: nothing new. Blocks
+    /// while it reads. The node holds this many `people` of a former file.
     pub(crate) fn poll_replacing(
         &mut self,
         is_ordered: bool,

@@ -54,7 +54,7 @@ pub enum WorkbookError {
 
 impl WorkbookError {
     /// Whether the file is damaged, encrypted, or no workbook.
-    pub fn is_damaged(&self) -> bool {
+    pub(crate) fn is_damaged(&self) -> bool {
         matches!(self, Self::Excel(_) | Self::Zip(_) | Self::Xml(_) | Self::Io(_))
     }
 }
