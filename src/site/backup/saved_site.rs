@@ -20,7 +20,7 @@ use crate::page_certificate;
 pub struct SavedSite {
     /// The newest version. It is version 0 if the site was configured by files.
     pub settings: Version,
-    /// Its machines, without the witness. An old backup has none.
+    /// Its machines, without the witness. Empty: the backup does not list them.
     pub nodes: Vec<Machine>,
     /// The ids of the recovery keys that have encrypted its secrets.
     pub key_ids: BTreeSet<String>,

@@ -64,7 +64,7 @@ async fn update(records: &Records, apply: impl Fn(&mut StoreMark) + Send + Sync)
     records.edit(KEY, change).await
 }
 
-/// Whether this store has had the sessions of a backup. `saved`: its mark; older versions wrote none.
+/// Whether this store has had the sessions of a backup. `saved`: its mark, if it has one.
 pub(super) fn has_had(records: &Records, saved: Option<&Record>, backup: u64) -> bool {
     let Ok(Some(stored)) = records.load::<StoreMark>(KEY) else { return false };
     if let Some(record) = saved

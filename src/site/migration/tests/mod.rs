@@ -3,6 +3,7 @@
 mod missed_calls;
 mod questions;
 
+use lyncpin_cluster::compression::expand;
 use lyncpin_node::calls::CALL_BACKS;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{Command, CommitError, FencedStore, Member, MemoryStore, Pending, Reply, Watch};
@@ -113,10 +114,11 @@ async fn upgrade(fill: impl AsyncFn(&People), check: impl AsyncFn(&People)) {
     }
 }
 
-/// The bytes of all records with this prefix.
+/// The bytes of all records with this prefix, uncompressed.
 fn stored_text(people: &People, prefix: &str) -> String {
     let records = people.register.0.store().scan(prefix);
-    String::from_iter(records.iter().map(|record| String::from_utf8_lossy(&record.body)))
+    let bodies = records.iter().map(|record| expand(&record.body, Journal::DICTIONARY).unwrap());
+    String::from_iter(bodies.map(|body| String::from_utf8_lossy(&body).into_owned()))
 }
 
 async fn put<const KIND: u8>(people: &People, key: &str, body: Value) {
