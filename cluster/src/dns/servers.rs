@@ -7,12 +7,13 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use hickory_resolver::TokioResolver;
-use hickory_resolver::config::{LookupIpStrategy, NameServerConfig, ResolverConfig, ResolverOpts};
+use hickory_resolver::config::{LookupIpStrategy, NameServerConfig, ResolveHosts, ResolverConfig, ResolverOpts};
 use hickory_resolver::net::NetError;
 use hickory_resolver::net::runtime::TokioRuntimeProvider;
-use hickory_resolver::proto::rr::RData;
+use hickory_resolver::proto::op::Query;
+use hickory_resolver::proto::rr::{Name, RData, RecordType};
 use hickory_resolver::system_conf::read_system_conf;
+use hickory_resolver::{Hosts, TokioResolver};
 use tokio::time::{sleep, timeout};
 
 use super::{Answer, DnsError};
@@ -53,11 +54,29 @@ pub async fn lookup_srv(name: &str, servers: &[SocketAddr]) -> Result<Vec<SrvRec
     if records.is_empty() { Err(DnsError::NoRecord) } else { Ok(records) }
 }
 
-/// The hosts file and the search domains apply.
+/// The hosts file comes first. Otherwise the search domains apply.
 pub(super) async fn lookup_addresses(host: &str) -> Answer {
+    // Err: there is no such file.
+    let listed = in_hosts_file(&std::fs::read("/etc/hosts").unwrap_or_default(), host);
+    if !listed.is_empty() {
+        return Ok(listed);
+    }
     let found = first_answer(&[], |resolver| async move { resolver.lookup_ip(host).await }).await?;
     let addresses: Vec<SocketAddr> = found.iter().map(|address| SocketAddr::new(address, 0)).collect();
     if addresses.is_empty() { Err(DnsError::NoRecord) } else { Ok(addresses) }
+}
+
+/// The name's addresses in a hosts file, with IPv4 first.
+///
+/// A resolver would ignore a file with a remark in a code page, and would prefer DNS's IPv4 address to the file's IPv6.
+fn in_hosts_file(file: &[u8], host: &str) -> Vec<SocketAddr> {
+    let Ok(name) = Name::from_utf8(host) else { return Vec::new() };
+    let mut hosts = Hosts::default();
+    hosts.read_hosts_conf(String::from_utf8_lossy(file).as_bytes()).expect("valid text in memory can be read");
+    let of_type = |kind| hosts.lookup_static_host(&Query::query(name.clone(), kind));
+    let found = [RecordType::A, RecordType::AAAA].map(of_type);
+    let records = found.iter().flatten().flat_map(|lookup| lookup.answers());
+    records.filter_map(|record| Some(SocketAddr::new(record.data.ip_addr()?, 0))).collect()
 }
 
 /// The first positive answer. Earlier servers have a head start, because a later one may be a public one that has
@@ -112,6 +131,7 @@ fn resolver(server: SocketAddr, system: &ResolverConfig, mut options: ResolverOp
         connection.port = server.port();
     }
     options.cache_size = 0;
+    options.use_hosts_file = ResolveHosts::Never;
     options.os_port_selection = true;
     // Some firewalls drop questions for IPv6 addresses.
     options.ip_strategy = LookupIpStrategy::Ipv4thenIpv6;
@@ -124,6 +144,15 @@ mod tests {
     use tokio::net::UdpSocket;
 
     use super::*;
+
+    #[test]
+    fn the_hosts_file_gives_both_kinds_of_address_despite_a_remark_in_a_code_page() {
+        let file = b"# B\xfcro\n2001:db8::1 pbx.contoso.com six\n192.0.2.1 PBX.contoso.com # S\xfcd\n";
+        let found = |host| Vec::from_iter(in_hosts_file(file, host).iter().map(|address| address.ip().to_string()));
+        assert_eq!(found("pbx.Contoso.com"), ["192.0.2.1", "2001:db8::1"]);
+        assert_eq!(found("six"), ["2001:db8::1"]);
+        assert!(found("contoso.com").is_empty());
+    }
 
     /// Answers each question with one SRV record whose target is this letter, or else with NXDOMAIN.
     async fn name_server(target: Option<u8>) -> SocketAddr {
