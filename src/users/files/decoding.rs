@@ -29,9 +29,11 @@ impl Decoding {
             Some((section, key)) => format!("({key} = \"NAME\" in [{section}], and restart the node)"),
             None => "(--encoding NAME, in the API encoding=NAME)".to_owned(),
         };
+        let names =
+            if matches!(error, NotText::Zero { .. }) { "which on Windows is utf-16le" } else { USUAL_ENCODINGS };
         Problem::fault(ENCODING, self.setting.unwrap_or(ENCODING))
             .at(error.line())
             .allowed(format!("{error}, so the file is not read"))
-            .remedy(format!("{save}, or state its encoding {how}, {USUAL_ENCODINGS}"))
+            .remedy(format!("{save}, or state its encoding {how}, {names}"))
     }
 }
