@@ -45,7 +45,8 @@ mod tests {
             "voters": { "1": { "name": "node1", "address": "10.0.0.1:7400", "role": "data" } },
         });
         let sent = json!({
-            "name": "node1", "version": "0.9.0", "feature_level_max": 4, "uptime_s": 5, "voter": voter, "service": null,
+            "name": "node1", "version": "0.9.0", "commit": "3028f06", "feature_level_max": 4, "uptime_s": 5,
+            "voter": voter, "service": null,
             "troubles": [], "refusals": [], "memory_limit": { "voter": "node1", "is_witness": false, "bytes": 1024 },
             "user_ports": [{ "purpose": "SIP", "host": "10.0.0.1", "port": 5061 }],
         });

@@ -28,6 +28,7 @@ struct Newer(Value);
 
 impl RecordBody for Newer {
     const KIND: u8 = Session::KIND;
+    const DICTIONARY: &'static [u8] = Session::DICTIONARY;
 }
 
 fn sample(name: &str) -> Message {
