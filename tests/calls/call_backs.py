@@ -3,6 +3,7 @@
 import signal
 import time
 from collections.abc import Callable
+from contextlib import suppress
 
 from cases import FOR_SALES, GIVES_UP_AFTER_S, calls_back
 from office import RIGHTS, A, B, C, D, E, F, Office
@@ -197,7 +198,11 @@ def customer_hangs_up_on_hold(office: Office) -> None:
     def gives_up(caller: str, *team: str) -> None:
         office.ask(f"outside:{caller} hangup")
         office.crm.gets("ended", A, number=f"+49{caller[1:]}", result="answered")
-        office.hang_up(*(phone for phone in (A, B) if office.ask(f"{phone} state")["calls"]))
+        for phone in (A, B):
+            # KeyError: the phone has no call, or Asterisk has just ended it.
+            with suppress(KeyError):
+                office.ask(f"{phone} hangup")
+        office.hang_up()
         office.crm.gets("completed", number=f"+49{caller[1:]}", joined=None)
         office.owes(f"+49{caller[1:]}", *team)
         office.page_shows(A, calls=[])
