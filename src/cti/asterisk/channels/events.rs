@@ -52,6 +52,8 @@ impl Channels {
             "ParkedCall" | "ParkedCallSwap" => |channels, _, block, now| channels.set_parking_space(block, now),
             "OriginateResponse" => Self::originated,
             "SoftHangupRequest" => |channels, id, _, _| channels.note_ending(id),
+            // It changes no channel, but is the only sign of a caller in a queue that rings no phone.
+            "MusicOnHoldStart" => |_, _, _, _| {},
             _ => return None,
         };
         let ids = [id, block.get("DestUniqueid"), block.get("TransfereeUniqueid")];
