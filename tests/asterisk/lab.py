@@ -15,6 +15,7 @@ the Unix socket that the first line of output names; its answer is a line of JSO
   storm 5100 100, calm    hundred phones call each other at the same moment, later they hang up
   dialled                 how often each outside number was called
   relayed                 the actions, functions and applications that were sent to the manager's second port, see relay.py
+  logins                  the fields of each log-in at that port
   actions                 how many actions of each kind that port has had, and how many have named each number
   damage Hangup 5101      at that port, the phone's next event of this kind lacks its channel's id
   states                  what every phone's calls are doing

@@ -182,6 +182,8 @@ class Node:
                 return self.wire.dialled
             case "relayed", []:
                 return {"names": sorted(self.relay.names), "without_channel": sorted(self.relay.without_channel)}
+            case "logins", []:
+                return self.relay.logins
             case "actions", []:
                 return {"kinds": self.relay.counts, "extensions": self.relay.extensions}
             case "expire", [*names] if not self.process:

@@ -24,6 +24,8 @@ class Relay:
         # The number of actions, by their kind and by the extensions that they name.
         self.counts: Counter[str] = Counter()
         self.extensions: Counter[str] = Counter()
+        # The fields of each log-in.
+        self.logins: list[dict[str, str]] = []
         # For each connection, how the event that it is to damage begins.
         self.to_damage: dict[asyncio.StreamWriter, re.Pattern[bytes] | None] = {}
 
@@ -40,6 +42,8 @@ class Relay:
     def note(self, action: str) -> None:
         fields = [line.partition(": ")[::2] for line in action.split("\r\n")]
         self.counts[dict(fields).get("Action", "")] += 1
+        if dict(fields).get("Action") == "Login":
+            self.logins.append(dict(fields))
         self.extensions.update({one for key, value in fields if key != "ActionID" for one in EXTENSION.findall(value)})
         for key, value in fields:
             functions = FUNCTION.findall(value) if key in ("Variable", "Variables", "Data", "ApplicationData") else []

@@ -1,10 +1,14 @@
 //! Log-in at the manager interface. It checks the user's permissions and Asterisk's modules, and lists the channels
 //! before the link may serve.
+//!
+//! The password is never sent, whatever the server answers. It gets the MD5 digest of its challenge and the password.
 
 use std::collections::BTreeSet;
 
+use lyncpin_proto::config::Secret;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::LoginRefusal;
+use md5::{Digest, Md5};
 
 use super::actions::{NO_MODULE, check_module};
 use super::block::{Action, Block};
@@ -13,6 +17,7 @@ use super::modules::Module;
 use super::{LinkRequest, Output, Received, SystemStatus};
 
 /// ActionIDs of the link's own actions.
+pub const CHALLENGE: &str = "challenge";
 const LOGIN: &str = "login";
 pub const STATUS: &str = "status";
 pub const BRIDGES: &str = "bridges";
@@ -56,12 +61,11 @@ impl Login {
         Self { reports_boot: self.reports_boot, ..Self::default() }
     }
 
-    pub fn send_own(&mut self, request: LinkRequest, user: &str, secret: &str, now: Moment) -> Option<Output> {
+    pub fn send_own(&mut self, request: LinkRequest, now: Moment) -> Option<Output> {
         let (action, id) = match request {
             LinkRequest::Login => {
                 self.boots_until = (!self.reports_boot).then(|| now.after_ms(BOOT_TIMEOUT_MS));
-                let login = Action::new("Login").with("Username", user).with("Secret", secret);
-                (login.with("Events", "system,call"), LOGIN)
+                (Action::new("Challenge").with("AuthType", "MD5"), CHALLENGE)
             }
             LinkRequest::AskStatus => (Action::new("Ping"), PING),
             LinkRequest::Logout => (Action::new("Logoff"), LOGOFF),
@@ -79,12 +83,7 @@ impl Login {
                 let list = Action::new("Status").with("Variables", VARIABLES).written(STATUS);
                 Some(Output::Write(rights.chain(Action::new("BridgeList").written(BRIDGES)).chain(list).collect()))
             }
-            LOGIN => Some(Output::Received(Received::LoginRefused(match block.get("Message") {
-                "" => LoginRefusal::Unspecified,
-                // Asterisk does not report which of them is wrong, or whether the user may not log in from here.
-                "Authentication failed" => LoginRefusal::InvalidApplicationInfo,
-                text => LoginRefusal::Application(text.into()),
-            }))),
+            LOGIN => Some(refused(block)),
             STATUS if !is_success => Some(self.finished()),
             LISTED => Some(self.finished()),
             MODULES_CHECKED => self.set_ready(),
@@ -155,4 +154,24 @@ impl Login {
             outputs.push(self.check_modules());
         }
     }
+}
+
+/// Logs in with the challenge in this response. Asterisk's `authenticate` in `manager.c` computes the same digest.
+pub fn answer_challenge(response: &Block, user: &str, password: &Secret) -> Output {
+    let challenge = response.get("Challenge");
+    if challenge.is_empty() {
+        return refused(response);
+    }
+    let key = Md5::new().chain(challenge).chain(password.reveal()).finalize();
+    let login = Action::new("Login").with("AuthType", "MD5").with("Username", user).with("Key", &format!("{key:x}"));
+    Output::Write(login.with("Events", "system,call").written(LOGIN))
+}
+
+fn refused(response: &Block) -> Output {
+    Output::Received(Received::LoginRefused(match response.get("Message") {
+        "" => LoginRefusal::Unspecified,
+        // Asterisk does not report which of them is wrong, or whether the user may not log in from here.
+        "Authentication failed" => LoginRefusal::InvalidApplicationInfo,
+        text => LoginRefusal::Application(text.into()),
+    }))
 }

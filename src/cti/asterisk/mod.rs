@@ -197,6 +197,9 @@ impl AsteriskDriver {
             examination.received(event, block, now);
         }
         match event {
+            _ if id == login::CHALLENGE => {
+                outputs.push(login::answer_challenge(block, self.link.user().unwrap_or_default(), &self.password));
+            }
             _ if id == DIAL_CONTEXT => self.context_checked(block, now),
             _ if id == REQUESTED_LIST => self.list = self.list.take().and_then(|list| list.received(block)),
             _ if id == parking_lots::PARKING_LOTS => self.channels.parking_lots.received(block),
@@ -530,8 +533,7 @@ impl Driver for AsteriskDriver {
     }
 
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
-        let user = self.link.user().unwrap_or_default();
-        Ok(self.login.send_own(request, user, self.password.reveal(), now).into_iter().collect())
+        Ok(self.login.send_own(request, now).into_iter().collect())
     }
 
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {

@@ -3,7 +3,9 @@
 
 use std::process::Command;
 
-use super::rig::{Wanted, link, user};
+use serde_json::json;
+
+use super::rig::{Wanted, link, user, with};
 use crate::support::asterisk::{lab, lab_command};
 use crate::support::asterisk_lab::Lab;
 
@@ -20,6 +22,23 @@ pub fn assert_only_listed_requests(lab: &Lab) {
             assert!(is_listed, "the manual does not list {quoted} ({kind}). First read its source in Asterisk");
         }
     }
+    assert_no_password_was_sent(lab);
+}
+
+fn assert_no_password_was_sent(lab: &Lab) {
+    for login in lab_command(lab, "logins").as_array().unwrap() {
+        let has_password = login.as_object().unwrap().values().any(|value| value == "lab");
+        assert!(login["AuthType"] == "MD5" && !has_password, "{login}");
+    }
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn a_link_logs_in_without_sending_its_password() {
+    with("", async |site, [_]| {
+        assert_ne!(lab_command(site.lab, "logins"), json!([]));
+        assert_no_password_was_sent(site.lab);
+    });
 }
 
 #[test]

@@ -62,11 +62,31 @@ fn refused_rights(denied: &[&str]) -> Vec<Output> {
 
 #[test]
 fn a_login_asks_for_the_events_it_needs_and_tries_the_rights() {
-    let login = driver().send_own(LinkRequest::Login, NOW).unwrap();
-    let expected =
-        "Action: Login\r\nUsername: lyncpin\r\nSecret: secret\r\nEvents: system,call\r\nActionID: login\r\n\r\n";
+    let mut driver = driver();
+    let challenge = driver.send_own(LinkRequest::Login, NOW).unwrap();
+    assert_eq!(written(&challenge), "Action: Challenge\r\nAuthType: MD5\r\nActionID: challenge\r\n\r\n");
+    driver.received(BANNER.as_bytes(), NOW).unwrap();
+    let login = receive(&mut driver, "Response: Success\nActionID: challenge\nChallenge: 840415273\n\n");
+    // printf 840415273secret | md5sum
+    let expected = "Action: Login\r\nAuthType: MD5\r\nUsername: lyncpin\r\nKey: 81c3ab5534a432bec402f6d988ee45b4\r\n\
+                    Events: system,call\r\nActionID: login\r\n\r\n";
     assert_eq!(written(&login), expected);
     assert_eq!(refused_rights(&[]), [Output::Received(Received::Granted { duration_ms: 0, resumed: false })]);
+}
+
+#[test]
+fn a_server_that_gives_no_challenge_gets_no_password() {
+    for (response, refusal) in [
+        ("Error\nMessage: Permission denied", LoginRefusal::Application("Permission denied".into())),
+        ("Success", LoginRefusal::Unspecified),
+        ("Success\nChallenge: ", LoginRefusal::Unspecified),
+    ] {
+        let mut driver = driver();
+        driver.send_own(LinkRequest::Login, NOW).unwrap();
+        driver.received(BANNER.as_bytes(), NOW).unwrap();
+        let outputs = receive(&mut driver, &format!("Response: {response}\nActionID: challenge\n\n"));
+        assert_eq!(outputs, [Output::Received(Received::LoginRefused(refusal))]);
+    }
 }
 
 #[test]

@@ -86,6 +86,7 @@ impl Site {
         let (id, variable) = (action.get("ActionID"), action.get("Variable"));
         let stored = self.values.iter().rev().find(|(stored, _)| variable.starts_with(*stored));
         let rest = match action.get("Action") {
+            "Challenge" => "Challenge: 840415273\n".to_owned(),
             "Status" if id == login::STATUS => return None,
             "Getvar" if id.starts_with(watch::HOLDER) => return None,
             "Status" => format!("EventList: start\n\nEvent: Status\nActionID: {id}\nApplication: Dial\n"),
