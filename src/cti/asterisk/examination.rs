@@ -29,7 +29,7 @@ const CALL_TIMEOUT_MS: u64 = 3_000;
 const SIDE_EFFECTS: &str = Forbidden::SideEffects.setting();
 const RING_TIME_IS_BILLED: &str = "the record of a call from a client counts its ring time as billed time. Set \
     dial_channel = \"local\", unless your dial plan identifies a phone by its channel or by set_var";
-const CHANNEL_IS_HIDDEN: &str = "check whether your dial plan bars calls by a phone's channel or by its set_var. A call \
+const CHANNEL_IS_HIDDEN: &str = "check whether your dial plan bars calls by a phone's channel. A call \
     from a client runs on a Local channel, and would pass such a bar. If it does, set \"Channel for calls from \
     clients\" (dial_channel) to \"phone\"";
 const NO_VARIABLES: &str = "a caller may get no call-back if the link is slow, or if FreePBX rings no phone. In \

@@ -30,6 +30,8 @@ modules! {
     CallerId: "func_callerid", "Without it, withheld numbers may be shown";
     Channel: "func_channel", "Without it, transferred callers continue in the dial plan after their call, held callers hear silence, and clients cannot make conferences";
     CallRecords: "func_cdr", "Without it, a hold on a phone without remote control adds call records";
+    Sorcery: "func_sorcery", "Without it, FreePBX bills the ring time of calls from clients";
+    Config: "func_config", "Without it, FreePBX bills the ring time of calls from the clients of phones with a set_var";
     Mute: "res_mutestream", "Without it, clients cannot hold calls on phones without remote control";
     Music: "res_musiconhold", "Without it, held callers hear silence";
     BridgeAdd: "app_bridgeaddchan", "Without it, clients cannot make conferences";

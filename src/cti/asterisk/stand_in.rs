@@ -58,6 +58,13 @@ pub fn extensions(device: &str) -> Vec<Action> {
     [extension(CALL, &CALL_STEPS), extension(device, &STAND_IN_STEPS)].concat()
 }
 
+/// Whether the dial plan finds this `NAME=value` on a stand-in as on the phone's channel. A name with one underscore
+/// arrives without it, so the channels that the dial plan opens would no longer inherit it.
+pub fn gets_variable(assignment: &str) -> bool {
+    let name = assignment.split_once('=').map_or(assignment, |(name, _)| name);
+    name.starts_with("__") || matches!(name, "TRANSFER_CONTEXT" | "CHANNEL(language)" | "CHANNEL(parkinglot)")
+}
+
 /// Whether this is the half that a call of the device has dialled.
 pub fn is_first_half(channel: &Channel, device: &str) -> bool {
     channel.name.starts_with(&format!("Local/{device}@{CONTEXT}-")) && channel.name.ends_with(";1")

@@ -4,7 +4,7 @@ use lyncpin_node::client::Phase::{Alerting, Ringing, Talking};
 
 use super::generated::{PARK, Plan, route};
 use super::rig::{Person, Wanted, done, refused, with, with_all, with_on};
-use super::site::{Phone, call_records, channels, is_recorded, records_of, until_value};
+use super::site::{Phone, call_records, channels, is_recorded, records_of, until_stored, until_value};
 use crate::support::asterisk::lab_command;
 use crate::support::wait::until;
 
@@ -95,6 +95,7 @@ fn a_transferred_call_keeps_the_record_of_the_user_who_dialled_it() {
 fn a_dial_plan_that_may_read_the_phones_channel_runs_on_it() {
     for (is_freepbx, cti, channel) in [
         (false, "", "PJSIP/"),
+        (true, "", "Local/"),
         (false, "dial_channel = \"local\"", "Local/"),
         (true, "dial_channel = \"phone\"", "PJSIP/"),
     ] {
@@ -104,6 +105,20 @@ fn a_dial_plan_that_may_read_the_phones_channel_runs_on_it() {
             call_records(site.lab, &ann.phone, 1).await;
             let records = records_of(site.lab, &ann.phone);
             assert!(records[0][CHANNEL].starts_with(channel), "{cti}: {records:?}");
+        });
+    }
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn a_barring_by_a_variable_of_the_phone_holds_for_its_client() {
+    for (phone, technology) in [(4125, "PJSIP"), (4126, "PJSIP"), (4127, "PJSIP"), (4128, "Local")] {
+        let device = phone.to_string();
+        with_all(Wanted { special: &[(&device, phone)], ..Wanted::default() }, async |site, [ann]| {
+            let number = format!("030{phone}0");
+            done(ann.make_call(&format!("tel:{number}")).await);
+            until_stored(site.lab, &format!("barred {phone}"), technology).await;
+            assert_eq!(site.dialled(&number), 0);
         });
     }
 }

@@ -3,8 +3,8 @@
 //! Asterisk bills a call from the moment at which the channel in the dial plan is answered. If that is the phone's
 //! channel, all ring time is billed. So the dial plan can run on a [`stand_in`], which is answered with the call.
 //!
-//! There the dial plan cannot read the phone's endpoint or its variables, and a site may bar calls by them. FreePBX
-//! identifies a phone by its caller ID.
+//! There the dial plan cannot read the phone's endpoint, and a site may bar calls by it. FreePBX identifies a phone by
+//! its caller ID. A phone with a variable that the stand-in would lose keeps its own channel.
 
 use lyncpin_proto::config::DialChannel;
 use lyncpin_proto::csta::{ConnectionId, Failure, LocalState};
@@ -22,6 +22,8 @@ use crate::asterisk::stand_in;
 
 /// How long the user's own phone rings before the call is given up.
 const PROMPT_MS: u64 = 20_000;
+/// An endpoint with more lines of `set_var` counts as one whose variables would be lost.
+const VARIABLES_MAX: usize = 6;
 
 impl Planner<'_> {
     /// Calls the device's phone, which dials when it picks up. The channel id is made from the service's
@@ -140,7 +142,29 @@ impl Planner<'_> {
         if self.link.dial_channel != DialChannel::Auto {
             return Ok(self.link.dial_channel == DialChannel::Local);
         }
-        Ok(self.is_freepbx(device)? && !self.is_for_emergencies(device)?)
+        Ok(self.is_freepbx(device)? && !self.is_for_emergencies(device)? && self.stand_in_has_variables(device)?)
+    }
+
+    /// Whether a stand-in gets all variables of the endpoint's `set_var`. False if that is not certain.
+    ///
+    /// Only `PJSIPShowEndpoint` lists them as they are loaded, but together with the phone's password. A function finds
+    /// each under its own name, and finds the field `set_var` only if there is none. So the names come from the file.
+    fn stand_in_has_variables(&self, device: &str) -> Planned<bool> {
+        if self.loaded(Module::Sorcery).is_err() {
+            return Ok(false);
+        }
+        // Asterisk appends the separator to each value that it finds, and removes only the last character.
+        if self.ask([read(&format!("AST_SORCERY(res_pjsip,endpoint,{device},set_var,concat,--)"))])? == ["-"] {
+            return Ok(true);
+        }
+        if self.loaded(Module::Config).is_err() {
+            return Ok(false);
+        }
+        let line = |index| read(&format!("AST_CONFIG(pjsip.conf,{device},set_var,{index})"));
+        let lines: [&str; VARIABLES_MAX + 1] = self.ask(std::array::from_fn(line))?;
+        // An endpoint from a database has no lines.
+        let are_all = !lines[0].is_empty() && lines[VARIABLES_MAX].is_empty();
+        Ok(are_all && lines.iter().all(|line| line.is_empty() || stand_in::gets_variable(line)))
     }
 
     /// Holds the call, and dials. If that fails, the first call is resumed.
