@@ -1,5 +1,7 @@
 //! Masks phone numbers for readers who did not request them. Lengths stay the same, so a masked message is
-//! still a valid message.
+//! still a valid message. No reader gets a secret.
+
+use bytes::Bytes;
 
 /// Digits shown at the end of a number.
 const UNMASKED: usize = 2;
@@ -10,6 +12,23 @@ const SHORT: usize = 4;
 const KEPT: &[&str] = &["callID", "monitorCrossRefID", "crossRefIdentifier", "correlatorData", "sessionID"];
 /// Elements with the keys of a keypad, which may be a PIN.
 const KEYS: &[&str] = &["charactersToSend", "digitGeneratedList"];
+
+/// The texts that a secret follows, in lower case, and the bytes that end it: media keys (RFC 4568, RFC 4567, RFC 8866
+/// §5.12), and the digest of a password (RFC 3261 §22.4).
+const SECRETS: [(&str, &[u8]); 4] =
+    [("inline:", b"|; \r\n"), ("key-mgmt:", b"\r\n"), ("\nk=", b"\r\n"), ("response=\"", b"\"\r\n")];
+
+/// Overwrites the secrets in a SIP message.
+pub(super) fn without_secrets(message: &[u8]) -> Bytes {
+    let (lower, mut hidden) = (message.to_ascii_lowercase(), message.to_vec());
+    for (before, ends) in SECRETS {
+        for at in memchr::memmem::find_iter(&lower, before) {
+            let secret = hidden[at + before.len()..].iter_mut().take_while(|byte| !ends.contains(byte));
+            secret.for_each(|byte| *byte = b'x');
+        }
+    }
+    hidden.into()
+}
 
 /// Masks all digits but the last two. A short number stays as it is.
 pub fn masked(number: &str) -> String {

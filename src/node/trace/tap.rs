@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::hep::Collector;
 use super::line::{Line, Way, What};
-use super::mask::{masked_message, masked_xml, without_keys};
+use super::mask::{masked_message, masked_xml, without_keys, without_secrets};
 use super::recording::Intake;
 use super::{Ends, Filter};
 use crate::clock::since_epoch;
@@ -143,7 +143,7 @@ impl Tap {
     }
 
     fn sip(&self, direction: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
-        let at_us = now_us();
+        let (at_us, bytes) = (now_us(), &without_secrets(bytes));
         if let Some(intake) = self.recording.lock().as_mut() {
             intake.copy(if direction == Way::In { Kind::FromClient } else { Kind::ToClient }, bytes);
         }

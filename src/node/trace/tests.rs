@@ -97,6 +97,22 @@ fn no_trace_shows_a_key_of_a_keypad() {
     assert_eq!(masked_xml("<digitGeneratedList>1234<"), "<digitGeneratedList>xxxx<");
 }
 
+#[tokio::test]
+async fn no_trace_shows_a_media_key_or_the_digest_of_a_password() {
+    let message = |secret: &str| {
+        let body = format!(
+            "v=0\r\nk={secret}\r\na=key-mgmt:{secret}\r\na=crypto:1 S inline:{secret}|2^31;INLINE:{secret} KDR=1\r\n"
+        );
+        format!("{INFO}{}\r\nAuthorization: Digest response=\"{secret}\", nc=1\r\n\r\n{body}", body.len())
+    };
+    let tap = Arc::new(Tap::new(1, None));
+    let mut tracing = tap.begin(alice(), begun(), true, Duration::from_secs(60)).unwrap();
+    tap.sent(ends, &Bytes::from(message("c2Vj+/V0")));
+    assert_eq!(tracing.next().await.unwrap().what, begun());
+    let What::Sip { text, .. } = tracing.next().await.unwrap().what else { panic!("SIP") };
+    assert_eq!(text, message("xxxxxxxx"));
+}
+
 proptest::proptest! {
     /// This holds for any text: lengths stay the same, and only the last two digits of a number are shown.
     #[test]
