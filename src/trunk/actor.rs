@@ -178,7 +178,7 @@ impl CallActor {
         let commit = if step.ends_call() {
             records.remove(&key, self.version)
         } else {
-            records.commit(&key, self.version, Claims::default(), &*self.call)
+            records.commit(&key, self.version, Claims::default(), &*self.trunk.record_of(&self.call))
         };
         self.is_committing = true;
         match commit.now() {
@@ -196,7 +196,8 @@ impl CallActor {
             return self.execute(version, step.effects, ctx);
         }
         // The commit has failed, or the lease has run out. The stored record decides whether the effects are executed.
-        let expected = if step.ends_call() { Expected::Removed } else { Expected::written(&*self.call) };
+        let expected =
+            if step.ends_call() { Expected::Removed } else { Expected::written(&self.trunk.record_of(&self.call)) };
         let settling = async move { node.records.settle::<Call>(&key, &expected, || node.may_act()).await };
         ctx.wait(settling.into_actor(self).map(|version, this, ctx| match version {
             Some(version) => this.execute(version, step.effects, ctx),

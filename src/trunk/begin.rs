@@ -98,7 +98,7 @@ impl Trunk {
 
     async fn commit_and_start(self: Arc<Self>, id: SessionId, call: Box<Call>, flow: FlowId, invite: Box<Message>) {
         let key = record::key(&id);
-        let version = timeout(COMMIT_TIMEOUT, self.commit_first(&key, &call)).await.ok().flatten();
+        let version = timeout(COMMIT_TIMEOUT, self.commit_first(&key, &self.record_of(&call))).await.ok().flatten();
         match version {
             Some(version) => drop(self.beginning.lock().entry(id.clone()).and_modify(|call| call.version = version)),
             None => {

@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::record_keys::RecordKeys;
 use crate::{Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
 
 /// The calls of a node move within this time, or stay.
@@ -170,7 +171,7 @@ impl Trunk {
             connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
             answered_in_lync: Box::new(drop),
         };
-        let calls = crate::Trunk::install_with(node, options, for_pools, may_serve_alone);
+        let calls = crate::Trunk::install_with(node, options, for_pools, RecordKeys::read(context), may_serve_alone);
         Self { calls, config, in_set_up: Arc::default(), paused: Arc::default(), endpoint }
     }
 

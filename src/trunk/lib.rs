@@ -29,6 +29,7 @@ mod other_node;
 mod passwords;
 mod peer_message;
 mod probes;
+mod record_keys;
 pub mod records;
 mod routing;
 mod sending;
@@ -67,6 +68,7 @@ use self::mode_change::ModeChange;
 use self::other_node::Redirected;
 pub use self::peer_message::{Answer, PeerMessage};
 use self::probes::Probes;
+use self::record_keys::RecordKeys;
 pub use self::state::{PeerState, State};
 pub use self::switchover::{Moved, is_in_set_up};
 
@@ -91,6 +93,8 @@ pub struct Trunk {
     options: Options,
     /// Opens connections to chosen addresses of a peer's name. `None`: [`Options::connect`] chooses.
     connector: Option<Connector>,
+    /// `None`: the records stay in this process, and are not encrypted.
+    record_keys: Option<RecordKeys>,
     mode_change: ModeChange,
     settings: ArcSwap<Settings>,
     supervisor: DynamicSupervisor<SessionId>,
@@ -112,7 +116,7 @@ pub struct Trunk {
 impl Trunk {
     /// Creates the trunk and registers it with the node, once. [`Trunk::supervise`] and [`Trunk::keep_up`] must run.
     pub fn install(node: &Arc<Node>, options: Options) -> Arc<Self> {
-        Self::install_with(node, options, None, false)
+        Self::install_with(node, options, None, None, false)
     }
 
     /// Installs the trunk like [`Trunk::install`], in a gateway. `may_serve_alone`: another trunk follows if the quorum
@@ -121,6 +125,7 @@ impl Trunk {
         node: &Arc<Node>,
         options: Options,
         connector: Option<Connector>,
+        record_keys: Option<RecordKeys>,
         may_serve_alone: bool,
     ) -> Arc<Self> {
         let tcp = options.tcp.clone();
@@ -141,6 +146,7 @@ impl Trunk {
             last_message: Mutex::default(),
             options,
             connector,
+            record_keys,
             mode_change: ModeChange::new(may_serve_alone),
         });
         trunk.read_passwords(true);

@@ -82,9 +82,10 @@ impl Trunk {
             None => match self.node.records.load::<Call>(&record::key(id)) {
                 Ok(Some(loaded)) if loaded.owner == self.node.records.incarnation() => {
                     self.count("taken_over");
-                    let counted = Counted::new(&self, &loaded.value);
+                    let call = self.call_from(loaded.value);
+                    let counted = Counted::new(&self, &call);
                     let start = if self.mode_change.take_continued(id) { Start::Continue } else { Start::Resume };
-                    ((Box::new(loaded.value), loaded.version), counted, start)
+                    ((Box::new(call), loaded.version), counted, start)
                 }
                 Ok(_) => {
                     self.node.call_routes.remove(id);

@@ -82,6 +82,7 @@ SAMPLE: Sample = {
         "killed": WHOLE,
         "transfers": WHOLE,
         "serves_alone": WHOLE,
+        "encrypted_call": WHOLE,
     },
     "voters": {"": ["elections::", "linearizable::", "upgrade::"]},
 }

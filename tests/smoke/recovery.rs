@@ -143,14 +143,14 @@ fn a_node_older_than_the_feature_level_of_the_cluster_does_not_start() {
         let pair = Pair::start(2).await;
         // A new cluster has no older version to return to.
         let kept = pair.folder().join("data2/feature-level");
-        until("it is written beside the store", || fs::read_to_string(&kept).is_ok_and(|level| level == "4")).await;
+        until("it is written beside the store", || fs::read_to_string(&kept).is_ok_and(|level| level == "5")).await;
         let (is_done, reply) = pair.ctl(1, &["raise-feature-level"]).await;
-        assert!(is_done && reply["done"] == "the cluster is at feature level 4 already", "{reply:#}");
+        assert!(is_done && reply["done"] == "the cluster is at feature level 5 already", "{reply:#}");
         pair.kill(2);
         // As a later release would leave it.
-        fs::write(&kept, "5").unwrap();
+        fs::write(&kept, "6").unwrap();
         let (is_done, reply) = pair.command(2, &["serve", "--config"], &[]);
-        assert!(!is_done && reply.contains("the cluster is at feature level 5"), "{reply}");
+        assert!(!is_done && reply.contains("the cluster is at feature level 6"), "{reply}");
         assert!(reply.contains("install the version that the other nodes run"), "{reply}");
         pair.stop();
     });

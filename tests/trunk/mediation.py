@@ -79,6 +79,7 @@ class Call:
         return (
             f"v=0\r\no=- 1 {self.version} IN IP4 {LYNC}\r\ns=session\r\nc=IN IP4 {LYNC}\r\nt=0 0\r\nm=audio 9 RTP/AVP 0 8 101\r\n"
             f"a=rtpmap:0 PCMU/8000\r\na=rtpmap:8 PCMA/8000\r\na=rtpmap:101 telephone-event/8000\r\na={direction}\r\n"
+            f"{self.server.key_line}"
         )
 
     def answer_to(self, offer: str) -> str:
@@ -198,6 +199,8 @@ class MediationServer:
         self.calls: list[Call] = []
         # The numbers of users who answer 486.
         self.busy: set[str] = set()
+        # The last line of each description. Empty: it offers no encryption.
+        self.key_line = ""
         # Is called before a re-INVITE is answered.
         self.on_offer: Callable[[], None] = lambda: None
         self.flows: dict[int, Flow] = {}

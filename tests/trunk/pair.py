@@ -10,10 +10,19 @@ from typing import Any
 
 import guide
 import network
-from guide import GATEWAY, LYNC_NAME, NODES, PAIR_ADDRESS, VOTERS
+from guide import (
+    GATEWAY,
+    LYNC_NAME,
+    NODES,
+    PAIR_ADDRESS,
+    PHONE_SYSTEM,
+    TLS_PORT,
+    VOTERS,
+)
 from rig import PROGRAM, WITNESS, voter_tables
 from waiting import PATIENCE, require, until_reported
 
+PHONE_SYSTEM_NAME = "pbx1.contoso.com"
 SIMULATED_LINK = "[lab]\nembedded_pbx = true\n"
 # Nothing listens there.
 DEAD_LINK = '[[cti]]\nname = "lab"\naddress = "csta://127.0.0.1:8800"\n'
@@ -30,6 +39,8 @@ class Settings:
     trunk: str = ""
     cluster: str = ""
     phone_system: str = ""
+    # The phone system is reached over TLS, by its name.
+    has_secure_phone_system: bool = False
     # The CTI link of each node.
     links: dict[int, str] = field(default_factory=lambda: dict.fromkeys(NODES, SIMULATED_LINK))
 
@@ -44,7 +55,7 @@ class Pair:
         return self.folder / f"client-{name}.pem", self.folder / f"client-{name}.key"
 
     def create_certificates(self) -> None:
-        names = [f"--client={name}" for name in [LYNC_NAME, *map(network.own_name, NODES)]]
+        names = [f"--client={name}" for name in [LYNC_NAME, PHONE_SYSTEM_NAME, *map(network.own_name, NODES)]]
         subprocess.run(
             [PROGRAM, "certs", "--dir", self.folder, "--fqdn", GATEWAY, *names], check=True, capture_output=True
         )
@@ -64,6 +75,9 @@ class Pair:
             .replace("/etc/lyncpin/", "")
         )
         tables = tables.replace('name = "pbx1"\n', f'name = "pbx1"\n{settings.phone_system}\n')
+        if settings.has_secure_phone_system:
+            secure = f'"tls://{PHONE_SYSTEM_NAME}:{TLS_PORT}"\nnetworks = ["{PHONE_SYSTEM}"]'
+            tables = tables.replace(f'"tcp://{PHONE_SYSTEM}:5060"', secure)
         if settings.has_name_for_each_node:
             name = network.own_name(voter)
             cert, key = self.certificate(name)

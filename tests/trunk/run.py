@@ -10,6 +10,7 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 import cases
+import encryption
 import interruptions
 import pair_address
 import scripted
@@ -18,7 +19,15 @@ import standby
 from customer import Site
 from suite import chosen, run_cases
 
-CASES = pair_address.CASES | standby.CASES | sites.CASES | cases.CASES | interruptions.CASES | scripted.CASES
+CASES = (
+    pair_address.CASES
+    | standby.CASES
+    | sites.CASES
+    | cases.CASES
+    | interruptions.CASES
+    | scripted.CASES
+    | encryption.CASES
+)
 # Only the long run has these variants of `unplugged` and `killed`. Other cases also freeze a node and cut it off.
 LONG = ["frozen", "cut_off"]
 # These cases wait 30 s or more for the timers of SIP. They start first, and the short ones run meanwhile.

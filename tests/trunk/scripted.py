@@ -2,6 +2,7 @@
 
 import asyncio
 import signal
+import ssl
 import subprocess
 from collections.abc import Callable, Coroutine
 from typing import Any
@@ -54,8 +55,8 @@ class Server:
         self.received: list[tuple[Message, asyncio.StreamWriter]] = []
         self.tasks: list[asyncio.Future[None]] = []
 
-    async def listen(self) -> "Server":
-        await asyncio.start_server(self.serve, self.address, self.port)
+    async def listen(self, tls: ssl.SSLContext | None = None) -> "Server":
+        await asyncio.start_server(self.serve, self.address, self.port, ssl=tls)
         return self
 
     async def connect(self, gateway: str = GATEWAY) -> asyncio.StreamWriter:

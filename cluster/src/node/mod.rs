@@ -47,7 +47,7 @@ use crate::timers::Timers;
 use crate::wire::StopNotice;
 
 /// The highest feature level that this version supports. Its features may be used only when [`Node::allows`] it.
-pub const FEATURE_LEVEL: u32 = 4;
+pub const FEATURE_LEVEL: u32 = 5;
 /// The feature level that every accepted voter supports. Its features need no check, and a leader raises a lower level to it.
 const FEATURE_LEVEL_MIN: u32 = 4;
 const STOP_NOTICES_MAX: usize = 64;

@@ -4,7 +4,6 @@ use std::fs;
 
 use lyncpin_cluster::log::migration::FILES_SINCE;
 use lyncpin_cluster::log::{Identity, store_folder};
-use lyncpin_cluster::node::FEATURE_LEVEL;
 use lyncpin_cluster::recover::{recover, survey};
 use lyncpin_cluster::{FencedStore, Machine, backup};
 
@@ -26,7 +25,8 @@ async fn the_leader_raises_a_low_feature_level() {
     recover(&folder, &found).await.unwrap();
 
     lab.restart(1).await;
-    lab.until("the level is stored", || (store_folder::feature_level(&folder) == FEATURE_LEVEL).then_some(())).await;
+    // The level of the previous release. A higher one would prevent a rollback.
+    lab.until("the level is stored", || (store_folder::feature_level(&folder) == 4).then_some(())).await;
     assert_eq!(lab.node(1).replica().scan(""), records);
 }
 

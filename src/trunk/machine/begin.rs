@@ -68,6 +68,7 @@ impl Call {
             alternatives: Vec::new(),
             rejections: Vec::new(),
             servers: Vec::new(),
+            sealed: None,
         };
         let mut step = Step { call: &mut call, at: context, effects: Vec::new() };
         step.trying();

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::sdp::{self, Description};
 
 /// The session descriptions that the gateway has sent in one dialog. A transfer changes their author, which the peer
-/// must not notice. Empty after a takeover from a version that does not store them.
+/// must not notice. Empty after a takeover by a node that cannot decrypt them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Described {
     last: Description,
@@ -23,6 +23,10 @@ impl Described {
 
     pub fn is_empty(&self) -> bool {
         self.last.is_empty()
+    }
+
+    pub fn has_key(&self) -> bool {
+        self.last.has_key() || self.before_offer.has_key()
     }
 
     /// The peer's view of the other party.

@@ -38,6 +38,7 @@ mod repeated_invite;
 mod resume;
 mod route_limit;
 pub mod sdp;
+mod secrets;
 mod sent;
 mod served;
 mod setup;
@@ -49,6 +50,7 @@ mod transfer;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use lyncpin_proto::config::site::Sealed;
 use lyncpin_proto::config::{self, TrunkSide};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::effect::NextHop;
@@ -259,6 +261,9 @@ pub struct Call {
     /// The Call-IDs of our INVITEs that went to another address of a peer's name than the usual one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     servers: Vec<(String, IpAddr)>,
+    /// The call's secrets, while it is in the store: see [`Call::sealed`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    sealed: Option<Sealed>,
 }
 
 /// One row of a list of calls.

@@ -195,6 +195,12 @@ fn is_key(line: &str) -> bool {
     begins(line, &KEYS) || begins(line, &["a=acap:"]) && is_wrapped()
 }
 
+/// Whether a body of any type has a media key, or is compressed and so cannot be examined.
+pub(super) fn may_have_key(message: &Message) -> bool {
+    let is_compressed = message.headers.get("Content-Encoding").is_some();
+    !message.body.is_empty() && (is_compressed || Description::read(&message.body).has_key())
+}
+
 /// Whether the message offers media, and all of it encrypted (RFC 4568). A peer without the key cannot accept that.
 pub fn is_only_encrypted(message: &Message) -> bool {
     let descriptions: Vec<Description> =

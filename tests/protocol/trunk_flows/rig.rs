@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use lyncpin_proto::config;
+use lyncpin_proto::config::site::KeyRing;
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::dial_plan::{DialPlan, Rule};
@@ -228,7 +229,7 @@ impl Rig {
         match Call::begin(&id, peer, flow, &message, &context) {
             Begun::Refused(message) => self.sends(peer, &message),
             Begun::Call { call, effects } => {
-                self.calls.insert(id.clone(), *call);
+                self.calls.insert(id.clone(), stored(&call));
                 self.peers.began(self.now);
                 self.carry_out(&id, effects);
             }
@@ -239,11 +240,7 @@ impl Rig {
         let Some(mut call) = self.calls.remove(id) else { return };
         let context = Context { now: self.now, settings: &self.settings, peers: &self.peers, other };
         let effects = call.step(input, &context);
-        // All that another node would have.
-        let record = serde_json::to_string(&call).expect("a record is JSON");
-        let stored: Call = serde_json::from_str(&record).expect("a record can be read");
-        assert_eq!(stored, call, "the record has everything");
-        self.calls.insert(id.to_owned(), stored);
+        self.calls.insert(id.to_owned(), stored(&call));
         self.carry_out(id, effects);
     }
 
@@ -374,4 +371,17 @@ impl Rig {
             self.step(&id, Input::Resume, None);
         }
     }
+}
+
+/// All that another node would have. The witness has the same record without the key, and must find no secret in it.
+fn stored(call: &Call) -> Call {
+    let keys = KeyRing::parse(&format!("{}=", "A".repeat(43))).expect("32 bytes in base64");
+    let write = || serde_json::to_string(&call.clone().sealed(&keys)).expect("a record is JSON");
+    let record = write();
+    assert!(!record.contains("inline:") && !record.contains("Authorization:"), "{record}");
+    assert_eq!(write(), record, "an unchanged call has an unchanged record");
+    let mut stored: Call = serde_json::from_str(&record).expect("a record can be read");
+    assert!(stored.unseal(&keys));
+    assert_eq!(stored, *call, "the record has everything");
+    stored
 }

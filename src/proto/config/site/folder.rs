@@ -79,6 +79,12 @@ impl SettingsFolder {
         KeyRing(paths.filter_map(read).collect())
     }
 
+    /// Returns the keys like [`SettingsFolder::keys`], but creates one if there is none.
+    pub fn keys_or_new(&self) -> io::Result<KeyRing> {
+        self.sealing_key()?;
+        Ok(self.keys())
+    }
+
     /// The name and content of each key's file.
     pub fn key_files(&self) -> Vec<(String, String)> {
         self.keys().0.iter().map(|key| (file_name(key), format!("{}\n", key.0))).collect()

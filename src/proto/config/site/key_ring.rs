@@ -1,4 +1,4 @@
-//! Encrypts the passwords and files of the settings, with ChaCha20-Poly1305.
+//! Encrypts the passwords and files of the settings, and the secrets in other records, with ChaCha20-Poly1305.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -52,8 +52,16 @@ impl KeyRing {
         self
     }
 
+    /// Encrypts a part of the record with this name. The same input gives the same result, so that an unchanged record
+    /// is not written again. `None`: there is no key.
+    pub fn seal(&self, name: &str, content: Vec<u8>) -> Option<Sealed> {
+        let key = self.0.first()?;
+        let digest = key.derive("nonce", &[name.as_bytes(), b":", &content].concat());
+        key.encrypt(name, *digest.as_ref().first_chunk()?, content).ok()
+    }
+
     /// `None`: its key is missing, or it was changed.
-    pub(super) fn open(&self, name: &str, sealed: &Sealed) -> Option<Vec<u8>> {
+    pub fn open(&self, name: &str, sealed: &Sealed) -> Option<Vec<u8>> {
         let key = self.0.iter().find(|key| key.id() == sealed.key)?;
         let mut data = BASE64_STANDARD.decode(&sealed.data).ok()?;
         let (nonce, rest) = data.split_first_chunk_mut::<NONCE_LEN>()?;
@@ -77,13 +85,17 @@ impl Key {
     }
 
     /// Returns a name, too. The same content gets the same name, which reveals nothing without the key.
-    pub(super) fn seal(&self, mut content: Vec<u8>) -> io::Result<(String, Sealed)> {
+    pub(super) fn seal(&self, content: Vec<u8>) -> io::Result<(String, Sealed)> {
         let name = short(&self.derive("name", &content));
-        let nonce = random::<NONCE_LEN>()?;
+        let sealed = self.encrypt(&name, random()?, content)?;
+        Ok((name, sealed))
+    }
+
+    fn encrypt(&self, name: &str, nonce: [u8; NONCE_LEN], mut content: Vec<u8>) -> io::Result<Sealed> {
         self.cipher()
-            .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(&name), &mut content)
+            .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(name), &mut content)
             .map_err(|_| io::ErrorKind::FileTooLarge)?;
-        Ok((name, Sealed { key: self.id(), data: BASE64_STANDARD.encode([&nonce[..], &content].concat()) }))
+        Ok(Sealed { key: self.id(), data: BASE64_STANDARD.encode([&nonce[..], &content].concat()) })
     }
 
     fn cipher(&self) -> LessSafeKey {

@@ -16,7 +16,7 @@ mod version;
 
 pub use self::config_file::ConfigFile;
 pub use self::folder::{SealedSecret, SettingsBundle, SettingsFolder};
-pub use self::key_ring::KeyRing;
+pub use self::key_ring::{KeyRing, Sealed};
 pub use self::merged::Merged;
 pub use self::sections::{
     KeyChange, MACHINE_KEYS, SECTIONS, Sections, Values, all_fields, changes, schema, set, value_at, visit,

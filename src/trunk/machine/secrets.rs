@@ -1,0 +1,92 @@
+//! The secrets in a call's record: media keys, and digests of passwords. A witness and a backup have every record, but
+//! not the key of the settings. So these parts are taken out of the record, and stored in it as one encrypted member.
+//!
+//! The rest is still a valid call. Only the actor that continues it needs the secrets.
+
+use std::collections::BTreeMap;
+use std::mem;
+
+use lyncpin_proto::config::site::KeyRing;
+use lyncpin_proto::sip::Message;
+use serde::{Deserialize, Serialize};
+
+use super::described::Described;
+use super::stored_message::StoredMessage;
+use super::{Call, digest, sdp};
+
+/// The whole parts that contain a secret, by their positions in [`Call::messages`] and among the legs.
+#[derive(Default, Serialize, Deserialize)]
+struct Secrets {
+    messages: BTreeMap<usize, StoredMessage>,
+    described: BTreeMap<usize, Described>,
+}
+
+impl Call {
+    /// Returns the call as it is stored. If there is no key, its secrets are left out.
+    pub fn sealed(mut self, keys: &KeyRing) -> Self {
+        let mut secrets = Secrets::default();
+        for (at, message) in self.messages().enumerate() {
+            if let Some(public) = without_secrets(message) {
+                secrets.messages.insert(at, mem::replace(message, StoredMessage::new(public)));
+            }
+        }
+        for (at, leg) in self.legs.iter_mut().enumerate().filter(|(_, leg)| leg.described.has_key()) {
+            secrets.described.insert(at, mem::take(&mut leg.described));
+        }
+        if !secrets.messages.is_empty() || !secrets.described.is_empty() {
+            self.sealed = serde_json::to_vec(&secrets).ok().and_then(|json| keys.seal(self.id(), json));
+        }
+        self
+    }
+
+    /// Puts the secrets of a stored call back. False: these keys do not open them, and the call is unchanged.
+    pub fn unseal(&mut self, keys: &KeyRing) -> bool {
+        let Some(sealed) = &self.sealed else { return true };
+        let secrets = keys.open(self.id(), sealed).and_then(|json| serde_json::from_slice(&json).ok());
+        let Some(Secrets { mut messages, mut described }) = secrets else { return false };
+        for (at, message) in self.messages().enumerate() {
+            if let Some(whole) = messages.remove(&at) {
+                *message = whole;
+            }
+        }
+        for (at, leg) in self.legs.iter_mut().enumerate() {
+            if let Some(whole) = described.remove(&at) {
+                leg.described = whole;
+            }
+        }
+        self.sealed = None;
+        true
+    }
+
+    /// Lets a stored call continue without its secrets. Their positions are only valid until its next step.
+    pub(crate) fn drop_secrets(&mut self) {
+        self.sealed = None;
+    }
+
+    /// Every stored message that can have a body or credentials. Stored calls depend on this order.
+    fn messages(&mut self) -> impl Iterator<Item = &mut StoredMessage> {
+        let of_setup = self.setup.iter_mut().map(|setup| &mut setup.invite);
+        let of_attempts = self.attempts.iter_mut().map(|attempt| &mut attempt.invite);
+        let of_legs = self.legs.iter_mut().flat_map(|leg| leg.ack.iter_mut().chain(&mut leg.answered));
+        let sent = self.sent.iter_mut().map(|sent| &mut sent.message);
+        let pending = self.pending.iter_mut().map(|pending| &mut pending.message);
+        of_setup.chain(of_attempts).chain(of_legs).chain(sent).chain(pending)
+    }
+}
+
+/// The message without its credentials, and without a body that may have a key. `None`: it has neither.
+fn without_secrets(message: &Message) -> Option<Message> {
+    let has_key = sdp::may_have_key(message);
+    if !has_key && digest::credentials_in(message).next().is_none() {
+        return None;
+    }
+    let mut public = message.clone();
+    for (name, _) in digest::credentials_in(message) {
+        public.headers.remove(name);
+    }
+    if has_key {
+        public.headers.remove("Content-Type");
+        public.body.clear();
+    }
+    Some(public)
+}
