@@ -68,7 +68,7 @@ impl Guesses {
         &self,
         by: Guesser,
         name: &str,
-        find: impl Future<Output = Option<FoundAccount>>,
+        find: impl Future<Output = Result<Option<FoundAccount>, DomainRefusal>>,
         check: impl Future<Output = Result<T, DomainRefusal>>,
     ) -> Option<(Option<FoundAccount>, Result<T, DomainRefusal>)> {
         let now = Instant::now();
@@ -79,7 +79,10 @@ impl Guesses {
         if is_locked_out {
             return None;
         }
-        let found = find.await;
+        let found = match find.await {
+            Ok(found) => found,
+            Err(unanswered) => return Some((None, Err(unanswered))),
+        };
         let key = key_of(found.as_ref().map_or(name, |found| &found.id));
         // Counted before the answer: guesses sent together count one by one.
         if !self.count(by, key) {

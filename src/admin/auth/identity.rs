@@ -12,6 +12,8 @@ use blake2::{Blake2s256, Digest};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::try_catch_up;
+use lyncpin_proto::machine::access::{Credential, PersonStatus};
+use lyncpin_proto::machine::api_token::TokenScope;
 use tracing::info;
 
 use super::password::Verdict;
@@ -31,6 +33,16 @@ pub struct Identity {
     pub name: String,
     pub role: Role,
     pub proof: Proof,
+}
+
+impl Identity {
+    pub(crate) fn credential(&self) -> Credential {
+        match self.proof {
+            Proof::SignIn(_) | Proof::Domain(_) | Proof::Provider(_) => Credential::AdminPage(self.role),
+            Proof::ReadToken(_) => Credential::Token(TokenScope::Read),
+            _ => Credential::MachineToken,
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -151,6 +163,23 @@ pub async fn catch_up(backend: &dyn Backend) {
     // Each machine with a store has this feature, also a witness.
     let Ok(tokens) = backend.feature::<ReadTokens>() else { return };
     try_catch_up(tokens.0.clone()).await;
+}
+
+/// Whether this node has every change of the accounts that was made before this call.
+pub(crate) async fn has_quorum(backend: &dyn Backend) -> bool {
+    let Ok(tokens) = backend.feature::<ReadTokens>() else { return false };
+    !backend.node().service.is_some_and(|service| service.serves_alone) && tokens.0.catch_up().await.is_ok()
+}
+
+/// The status of the person whom a local account names. A role from the domain or the provider depends on no person.
+pub(crate) async fn person_of(backend: &dyn Backend, identity: &Identity) -> Option<PersonStatus> {
+    let Proof::SignIn(_) = identity.proof else { return None };
+    let load = || backend.accounts().and_then(|accounts| accounts.load()).ok();
+    load()?.account(&identity.name)?.user.as_ref()?;
+    // After a change of the list, a person who has only moved would look like one who has left.
+    backend.settle_people().await;
+    let book = load()?;
+    backend.person_of_account(&book, book.account(&identity.name)?)
 }
 
 fn refusal(reason: NotDone) -> Response {

@@ -2,6 +2,7 @@
 
 pub mod guesses;
 pub mod identity;
+pub mod last_administrator;
 mod lock_out;
 pub mod password;
 pub mod read_tokens;

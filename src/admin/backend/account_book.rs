@@ -41,6 +41,9 @@ pub struct AccountBook {
     /// The person whom each account names, by the account's name. Without an entry, it is the holder of its address.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     people: BTreeMap<String, PersonId>,
+    /// The accounts of the admin page whose person uses the phone page with a company account.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    admin_page_only: BTreeSet<String>,
     /// Rises with each change of the further records. See [`Self::split`].
     #[serde(default)]
     pub revision: u64,
@@ -206,8 +209,7 @@ pub enum AccountRefusal {
     #[error("passwords are turned off; use single sign-on, or the token of this node")]
     PasswordsOff,
     #[error(
-        "{name} is the last administrator; make another account administrator first, or configure a token \
-         ([admin] secret_file)"
+        "{name} is the last administrator, and would lose the admin page; make another account administrator first"
     )]
     LastAdministrator { name: String },
     #[error("the account has just been changed; sign in again")]
@@ -230,6 +232,11 @@ impl AccountBook {
         self.accounts.get(self.place_of(name).ok()?)
     }
 
+    /// `None`: the sign-in has its role from the domain or the provider.
+    pub fn account_of(&self, sign_in: &SignIn) -> Option<&Account> {
+        self.account(&sign_in.name).filter(|account| sign_in.is_of(&account.name))
+    }
+
     fn place_of(&self, name: &str) -> Result<usize, usize> {
         self.accounts.binary_search_by(|account| account.name.as_str().cmp(name))
     }
@@ -242,16 +249,27 @@ impl AccountBook {
         self.people.entry(name.to_owned()).or_insert(person);
     }
 
-    /// The person of an account has another address, or none after a removal. An account that only served for the phone
-    /// page then ends.
+    /// The person of an account has another address, or none after a removal. The account then ends, whatever its role.
     pub fn follow_person(&mut self, name: &str, person: &PersonId, address: Option<&Address>) {
         let (Ok(at), true) = (self.place_of(name), self.person_of(name) == Some(person)) else { return };
-        self.accounts[at].user = address.map(Address::sip);
-        if address.is_none() {
-            self.people.remove(name);
-            if self.accounts[at].role == Role::User {
-                self.accounts.remove(at);
-            }
+        match address {
+            Some(address) => self.accounts[at].user = Some(address.sip()),
+            None => self.remove_at(at),
+        }
+    }
+
+    /// The SIP address at which this account's password opens the phone page.
+    pub fn phone_user<'a>(&self, account: &'a Account) -> Option<&'a str> {
+        account.user.as_deref().filter(|_| !self.admin_page_only.contains(&account.name))
+    }
+
+    /// Ends this account's password for the phone page. An account of the admin page keeps that page, and its person.
+    pub fn close_phone_page(&mut self, account: &Account) {
+        match self.place_of(&account.name) {
+            Ok(at) if self.accounts[at] != *account => {}
+            Ok(at) if account.role == Role::User => self.remove_at(at),
+            Ok(_) => self.admin_page_only.extend([account.name.clone()]),
+            Err(_) => {}
         }
     }
 
@@ -313,18 +331,7 @@ impl AccountBook {
     }
 
     /// Changes role or password. A new password ends the account's sign-ins.
-    ///
-    /// `keeps_administrator`: the last administrator keeps the role.
-    pub fn change(
-        &mut self,
-        name: &str,
-        role: Option<Role>,
-        password: Option<String>,
-        keeps_administrator: bool,
-    ) -> Result<(), NotDone> {
-        if keeps_administrator && role.is_some_and(|role| role != Role::Administrator) {
-            self.check_not_last(name)?;
-        }
+    pub fn change(&mut self, name: &str, role: Option<Role>, password: Option<String>) -> Result<(), NotDone> {
         if self.account(name).is_some_and(|account| account.role == Role::User) {
             role.filter(|role| *role != Role::User).map_or(Ok(()), |role| self.check_room(role))?;
         }
@@ -332,6 +339,7 @@ impl AccountBook {
         account.role = role.unwrap_or(account.role);
         if let Some(password) = password {
             account.password = password;
+            self.admin_page_only.remove(name);
             self.sign_ins.retain(|sign_in| !sign_in.is_of(name));
         }
         Ok(())
@@ -342,6 +350,7 @@ impl AccountBook {
         let account = self.accounts.iter_mut().find(|account| account.name == name).ok_or_else(|| unknown(name))?;
         account.user = user;
         self.people.remove(name);
+        self.admin_page_only.remove(name);
         Ok(())
     }
 
@@ -355,27 +364,16 @@ impl AccountBook {
     }
 
     /// Removes an account, and ends its sign-ins.
-    pub fn remove(&mut self, name: &str, keeps_administrator: bool) -> Result<(), NotDone> {
-        if self.account(name).is_none() {
-            return Err(unknown(name));
-        }
-        if keeps_administrator {
-            self.check_not_last(name)?;
-        }
-        self.accounts.retain(|account| account.name != name);
-        self.people.remove(name);
-        self.sign_ins.retain(|sign_in| !sign_in.is_of(name));
+    pub fn remove(&mut self, name: &str) -> Result<(), NotDone> {
+        self.remove_at(self.place_of(name).map_err(|_| unknown(name))?);
         Ok(())
     }
 
-    fn check_not_last(&self, name: &str) -> Result<(), NotDone> {
-        let mut administrators = self.accounts.iter().filter(|account| account.role == Role::Administrator);
-        match (administrators.next(), administrators.next()) {
-            (Some(last), None) if last.name == name => {
-                Err(NotDone::refused(AccountRefusal::LastAdministrator { name: name.to_owned() }))
-            }
-            _ => Ok(()),
-        }
+    fn remove_at(&mut self, at: usize) {
+        let Account { name, .. } = self.accounts.remove(at);
+        self.people.remove(&name);
+        self.admin_page_only.remove(&name);
+        self.sign_ins.retain(|sign_in| !sign_in.is_of(&name));
     }
 
     /// The sign-in with this id and its present role, if it is still valid.
@@ -589,17 +587,17 @@ mod tests {
             begin(&mut book, name, name, 0);
         }
         let checked = book.account("grace").unwrap().clone();
-        book.change("grace", None, Some("new".to_owned()), true).unwrap();
+        book.change("grace", None, Some("new".to_owned())).unwrap();
         assert_eq!((book.sign_ins_of("grace", 1), book.sign_ins_of("linus", 1)), (0, 1));
         assert_eq!(book.account("grace").unwrap(), &Account { password: "new".into(), ..checked.clone() });
         let late = SignIn::new("late".into(), "grace".into(), 1);
         assert!(book.begin_sign_in(late, &checked).is_err(), "the former password was checked");
-        book.change("linus", Some(Role::Operator), None, true).unwrap();
+        book.change("linus", Some(Role::Operator), None).unwrap();
         assert_eq!(book.sign_in("linus", 1).unwrap().1, Role::Operator);
-        book.remove("linus", true).unwrap();
+        book.remove("linus").unwrap();
         book.add(account("linus", Role::Administrator)).unwrap();
         assert!(book.sign_in("linus", 1).is_none(), "another person may have the name now");
-        assert!(book.change("nobody", None, None, true).is_err() && book.remove("nobody", true).is_err());
+        assert!(book.change("nobody", None, None).is_err() && book.remove("nobody").is_err());
     }
 
     #[test]
@@ -627,7 +625,7 @@ mod tests {
         begin(&mut book, "2", "b");
         assert_eq!(book.sign_in("1", 1).unwrap().1, Role::Operator);
         assert_eq!((book.sign_ins_of("grace", 1), book.domain_accounts(1).len()), (0, 2));
-        book.change("grace", None, Some("new".to_owned()), true).unwrap();
+        book.change("grace", None, Some("new".to_owned())).unwrap();
         assert!(book.sign_in("1", 1).is_some());
         begin(&mut book, "3", "c");
         let looked_up = ["a", "b"].map(str::to_owned);
@@ -638,16 +636,31 @@ mod tests {
     }
 
     #[test]
-    fn the_last_administrator_stays_unless_there_is_a_token() {
-        let mut book = book(&[("ada", Role::Administrator), ("grace", Role::Administrator), ("linus", Role::Viewer)]);
-        book.remove("linus", true).unwrap();
-        book.change("ada", Some(Role::Operator), None, true).unwrap();
-        assert!(book.remove("grace", true).is_err());
-        assert!(book.change("grace", Some(Role::Viewer), None, true).is_err());
-        book.change("grace", Some(Role::Administrator), Some("new".to_owned()), true).unwrap();
-        book.remove("ada", true).unwrap();
-        book.remove("grace", false).unwrap();
-        assert!(book.accounts().is_empty());
+    fn an_account_of_any_role_ends_with_its_person() {
+        let address = Address::of("grace@contoso.com");
+        let person = PersonId { first_address: address.clone(), generation: 0 };
+        for role in Role::ALL {
+            let mut book = AccountBook::default();
+            book.add(Account { user: Some(address.sip()), ..account("grace", role) }).unwrap();
+            book.name_person("grace", person.clone());
+            begin(&mut book, "1", "grace", 0);
+            book.follow_person("grace", &person, None);
+            assert_eq!(book, AccountBook::default(), "{role}");
+        }
+    }
+
+    #[test]
+    fn a_company_account_replaces_a_password_only_at_the_phone_page() {
+        let linked = |role: Role| Account { user: Some("sip:grace@contoso.com".into()), ..account(role.name(), role) };
+        let (user, operator) = (linked(Role::User), linked(Role::Operator));
+        let mut book = AccountBook::default();
+        for account in [&user, &operator] {
+            book.add(account.clone()).unwrap();
+            book.close_phone_page(account);
+        }
+        assert_eq!((book.accounts(), book.phone_user(&operator)), (std::slice::from_ref(&operator), None));
+        book.change("operator", None, Some("new".to_owned())).unwrap();
+        assert_eq!(book.phone_user(&operator), Some("sip:grace@contoso.com"), "an administrator has set a password");
     }
 
     #[test]

@@ -41,11 +41,8 @@ pub struct FoundAccount {
 }
 
 pub trait DomainCheck: Send + Sync {
-    /// `None`: there is no such account, or that is not known. Wrong passwords are then counted by the name.
-    fn find(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>>;
+    /// `None`: there is no such account, and wrong passwords are counted by the name. Err: the domain does not answer.
+    fn find(&self, name: String) -> BoxFuture<'_, Result<Option<FoundAccount>, DomainRefusal>>;
 
     fn check(&self, name: String, password: Secret) -> BoxFuture<'_, Result<DomainSignIn, DomainRefusal>>;
-
-    /// Whether the last question to Active Directory had no answer.
-    fn is_down(&self) -> bool;
 }

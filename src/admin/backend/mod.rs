@@ -22,11 +22,13 @@ use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::store::Watch;
 use lyncpin_node::trace::Tracing;
 use lyncpin_proto::config::Users;
+use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::sort_order::Order;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use self::account_book::{Account, AccountBook};
 use self::account_store::AccountStore;
 use self::domain_check::DomainCheck;
 use self::not_ready::NotReady;
@@ -246,6 +248,16 @@ pub trait Backend: Send + Sync + 'static {
     /// The accounts that may sign in. Err: this node has none, or cannot read them yet.
     fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
         Err(Refusal::NoAccounts.into())
+    }
+
+    /// The status of the person whom a local account names. `None`: it names no person who is or was listed.
+    fn person_of_account(&self, _book: &AccountBook, _account: &Account) -> Option<PersonStatus> {
+        None
+    }
+
+    /// Waits a short time until the register of people has followed the newest user list.
+    fn settle_people(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
     }
 
     /// Checks domain accounts. `None`: no group of the domain has a role here.

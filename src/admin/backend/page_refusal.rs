@@ -7,6 +7,7 @@ pub enum PageRefusal {
     AccountUnknown,
     WrongPassword,
     NoPhone,
+    Blocked,
     AddressMoved,
     AccountDisabled,
     AccountLocked,
@@ -22,10 +23,11 @@ pub enum PageRefusal {
 }
 
 impl PageRefusal {
-    const ALL: [Self; 15] = [
+    const ALL: [Self; 16] = [
         Self::AccountUnknown,
         Self::WrongPassword,
         Self::NoPhone,
+        Self::Blocked,
         Self::AddressMoved,
         Self::AccountDisabled,
         Self::AccountLocked,
@@ -50,6 +52,7 @@ impl PageRefusal {
             Self::AccountUnknown => "account_unknown",
             Self::WrongPassword => "wrong_password",
             Self::NoPhone => "no_phone",
+            Self::Blocked => "blocked",
             Self::AddressMoved => "address_moved",
             Self::AccountDisabled => "account_disabled",
             Self::AccountLocked => "account_locked",
@@ -70,6 +73,7 @@ impl PageRefusal {
             Self::AccountUnknown => "no account of the phone page has the name that was typed",
             Self::WrongPassword => "the password is wrong",
             Self::NoPhone => "the account has no phone in the user list",
+            Self::Blocked => "this person may not sign in",
             Self::AddressMoved => "the account's address now belongs to another person",
             Self::AccountDisabled => "the account is disabled or has expired in Active Directory",
             Self::AccountLocked => "the domain account is locked, or one more wrong password would lock it",
@@ -92,6 +96,7 @@ impl PageRefusal {
             Self::AccountUnknown => "check the name, or set a password for the person under Users",
             Self::WrongPassword => "if the person has forgotten it, set a new one",
             Self::NoPhone => "add the person with this address, or correct the user of the account",
+            Self::Blocked => "none if this is intended; otherwise tick May sign in, or correct the person's status",
             Self::AddressMoved => "set the user of the account again, or remove the account",
             Self::AccountDisabled => "enable it if this person still needs a phone",
             Self::AccountLocked => "unlock it in Active Directory, or wait until the domain does",

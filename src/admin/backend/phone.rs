@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use futures_util::stream::BoxStream;
 use lyncpin_proto::config::Secret;
+use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::api_token::Tokens;
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
@@ -39,8 +40,8 @@ pub trait PhoneBackend: Send + Sync {
     /// False: there is no Active Directory, so an unknown name must take as long as an account of the gateway.
     fn has_domain(&self) -> bool;
 
-    /// `None`: there is no such account, or that is not known. Wrong passwords are then counted by the name.
-    fn find_domain_account(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>>;
+    /// See [`DomainCheck::find`](super::domain_check::DomainCheck::find).
+    fn find_domain_account(&self, name: String) -> BoxFuture<'_, Result<Option<FoundAccount>, DomainRefusal>>;
 
     /// False: the user list has this domain account at another address, or another one at this address.
     fn is_address_of(&self, user: &str, account: &str) -> bool;
@@ -51,14 +52,10 @@ pub trait PhoneBackend: Send + Sync {
     /// Whether a password that was checked at this time still gives access.
     fn trusts_password(&self, checked_ms: u64) -> bool;
 
-    /// Whether it is not known yet who the person at this address is.
-    fn is_in_doubt(&self, user: &str) -> bool;
+    fn person_status(&self, user: &str) -> PersonStatus;
 
     /// The objectGUID of the domain account that the user list has at this address.
     fn listed_account(&self, user: String) -> BoxFuture<'_, Option<String>>;
-
-    /// Whether the user list has a phone for this person.
-    fn has_phone(&self, user: &str) -> bool;
 
     /// Adds to the node's refused sign-ins. [`Self::check_domain_account`] adds its own. `user`: empty if unknown.
     fn note_refusal(&self, user: &str, reason: PageRefusal);

@@ -52,7 +52,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
             status = 503,
             body = Problem,
             headers(("Retry-After" = u32, description = "Seconds.")),
-            description = "32 readers follow already, or the node is stopping.",
+            description = "64 readers follow already, or the node is stopping.",
         ),
     ),
 )]

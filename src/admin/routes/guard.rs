@@ -1,24 +1,22 @@
 //! The checks before each request: rate limit, sign-in, role, and protection against pages of other sites.
 
-use std::future::ready;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use axum::body::Body;
 use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
-use futures_util::StreamExt;
 use lyncpin_node::history::Entry;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::machine::transaction::fingerprint;
 use tracing::info;
 
+use super::pass::Pass;
 use super::state::AdminState;
 use super::table::{Access, Policies, Policy};
-use crate::auth::identity::{Identity, Proof, catch_up, hashed_token, identify, is_still_valid, signed_in};
+use crate::auth::identity::{Identity, catch_up, hashed_token, signed_in};
 use crate::http::masking::masked_answer;
 use crate::http::rate_limit::{Sender, too_fast};
 use crate::http::response::problem;
@@ -43,19 +41,12 @@ pub async fn guard(
     }
     let Policy { access, audit } = policies.find(&request).unwrap_or(Policy::UNDECLARED);
     let is_changing = !request.method().is_safe();
-    let identity = match access {
+    let pass = match access {
         Access::Public | Access::SignIn => None,
         Access::Token(_) => return problem(StatusCode::FORBIDDEN, "tokens for a CRM have no role here"),
-        Access::Role(least) => {
-            match identify(state.backend(), &state.authenticator, from.ip(), request.headers()).await {
-                Ok(Identity { proof: Proof::ReadToken(_), .. }) if is_changing => {
-                    return problem(StatusCode::FORBIDDEN, "this token may only read");
-                }
-                Ok(identity) if identity.role < least => {
-                    let Identity { name, role, .. } = identity;
-                    return problem(StatusCode::FORBIDDEN, format!("{name} is {role}; this requires the role {least}"));
-                }
-                Ok(identity) => Some(identity),
+        Access::Role(_) | Access::Secrets => {
+            match Pass::issue(&state, from.ip(), request.headers(), access, is_changing).await {
+                Ok(pass) => Some(pass),
                 Err(refused) => return refused,
             }
         }
@@ -65,7 +56,7 @@ pub async fn guard(
         return problem(StatusCode::FORBIDDEN, "without a token this API answers to localhost and addresses only");
     }
     // A page of another site can use a password that the browser remembers, but not the token of a sign-in.
-    let is_signed_in = identity.as_ref().is_some_and(|identity| identity.proof.sign_in().is_some());
+    let is_signed_in = pass.as_ref().is_some_and(|pass| pass.identity.proof.sign_in().is_some());
     if is_changing && !is_signed_in && !headers.contains_key(OPERATOR_HEADER) {
         let reason =
             format!("a request that changes something carries the header {OPERATOR_HEADER} with the operator's name");
@@ -76,13 +67,14 @@ pub async fn guard(
         catch_up(&*state.backend()).await;
     }
     // Signing in writes audit lines of its own.
-    let Some(identity) = identity else { return next.run(request).await };
+    let Some(pass) = pass else { return next.run(request).await };
+    let identity = pass.identity.clone();
     request.extensions_mut().insert(identity.clone());
     if !is_changing {
         // The viewer's own name may have digits.
         let is_masked = identity.role == Role::Viewer && request.uri().path() != "/api/v1/me";
         let download = audit.download(&request);
-        let answer = while_signed_in(&state, &identity, next.run(request).await);
+        let answer = pass.limit_stream(next.run(request).await);
         if let Some(entry) = download.filter(|_| answer.status().is_success()) {
             let (operator, proof) = (identity.name, identity.proof.name());
             info!(target: AUDIT, operator, proof, peer = %from, change = entry.says, "audit: an operator downloaded a file");
@@ -91,7 +83,7 @@ pub async fn guard(
         return if is_masked { masked_answer(answer).await } else { answer };
     }
     let (request, entry) = audit.change(request).await;
-    let (backend, Identity { name: operator, proof, .. }) = (state.backend(), identity.clone());
+    let (backend, Identity { name: operator, proof, .. }) = (state.backend(), identity);
     let (proof, what) = (proof.name(), format!("{} {}", request.method(), request.uri().path()));
     // In a task of its own: if the client disconnects, a change must not stop half-way and leave users without
     // service.
@@ -109,25 +101,7 @@ pub async fn guard(
     let answer = change.await.unwrap_or_else(|_| {
         problem(StatusCode::INTERNAL_SERVER_ERROR, "the request failed; please report the panic in the node's log")
     });
-    while_signed_in(&state, &identity, answer)
-}
-
-/// Ends a stream of events or of a trace with its sign-in or stored token, or when the account has another role.
-fn while_signed_in(state: &Arc<AdminState>, identity: &Identity, answer: Response) -> Response {
-    let kind = answer.headers().get(header::CONTENT_TYPE).map(HeaderValue::as_bytes).unwrap_or_default();
-    if kind != b"text/event-stream" && kind != b"application/x-ndjson" {
-        return answer;
-    }
-    let (state, identity) = (state.clone(), identity.clone());
-    let secret = state.authenticator.secret();
-    let is_valid = move || match identity.proof {
-        Proof::Token => state.authenticator.secret() == secret,
-        _ => is_still_valid(state.backend(), &identity),
-    };
-    let (head, body) = answer.into_parts();
-    // Both streams send something every few seconds.
-    let body = body.into_data_stream().take_while(move |_| ready(is_valid()));
-    Response::from_parts(head, Body::from_stream(body))
+    pass.limit_stream(answer)
 }
 
 /// Any other name may belong to an attacker whose DNS server points it here (DNS rebinding).

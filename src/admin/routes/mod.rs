@@ -13,6 +13,7 @@ mod history;
 pub(super) mod log_level;
 mod nodes;
 mod openapi;
+mod pass;
 pub mod responses;
 pub mod state;
 mod status;

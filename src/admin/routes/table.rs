@@ -26,6 +26,9 @@ pub enum Access {
     /// This role or a higher one. For a viewer, numbers are masked in JSON and events only. So a route that returns
     /// numbers in another format requires an operator.
     Role(Role),
+    /// An administrator, for a route that returns the site's secrets or sends them to a server. A node without a quorum
+    /// cannot know whether an account still exists, so it then accepts only its own token.
+    Secrets,
     /// A sign-in to the phone page, or a token with this scope.
     Token(TokenScope),
 }
@@ -111,6 +114,7 @@ fn document_access(operation: &mut Operation, method: &Method, access: Access) {
     match access {
         Access::Public | Access::SignIn => operation.security = Some(Vec::new()),
         Access::Token(_) => return document_token(operation, method),
+        Access::Secrets => return document_secrets(operation, method),
         Access::Role(role) => {
             operation.extensions = Some(ExtensionsBuilder::new().add("x-lyncpin-role", role.name()).build());
         }
@@ -118,7 +122,7 @@ fn document_access(operation: &mut Operation, method: &Method, access: Access) {
     let responses = match access {
         Access::Public => return,
         Access::Role(Role::User) | Access::Token(_) => responses::phone_guard_refusals(),
-        Access::SignIn | Access::Role(_) => {
+        Access::SignIn | Access::Role(_) | Access::Secrets => {
             if !method.is_safe() {
                 let operator = RefOr::Ref(Ref::new("#/components/parameters/Operator"));
                 operation.parameters.get_or_insert_default().insert(0, operator);
@@ -127,6 +131,12 @@ fn document_access(operation: &mut Operation, method: &Method, access: Access) {
         }
     };
     add_missing(operation, responses);
+}
+
+fn document_secrets(operation: &mut Operation, method: &Method) {
+    document_access(operation, method, Role::Administrator.into());
+    let no_quorum = responses::problem_response("This node has no quorum, and accepts only its own token here.");
+    add_missing(operation, [("503".to_owned(), no_quorum.into())].into());
 }
 
 fn document_token(operation: &mut Operation, method: &Method) {

@@ -10,7 +10,6 @@ pub mod phone_book;
 pub mod phone_problem;
 pub mod presence;
 mod revert;
-pub mod role;
 pub mod schema;
 mod trouble;
 pub mod trunk;
@@ -19,6 +18,7 @@ pub mod users;
 use std::fmt;
 
 pub use lyncpin_node::store::cluster_node::Status as VoterView;
+pub use lyncpin_proto::machine::access::role;
 use lyncpin_proto::machine::user_list::Source;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -36,7 +36,7 @@ settings! {
         passwords: bool = true;
         /// For how long a sign-in at the provider lets a person use the phone page and personal tokens. If an account is
         /// disabled only at the provider, its access ends after this time. It does not end while the provider is down.
-        access_s: u32 = 604_800, 1 to 31_536_000;
+        access_s: u32 = 86_400, 1 to 31_536_000;
         /// The claim that names an account: its log-on name, its mail address, or the address that the user list has.
         address_claim: Option<String> = None;
         /// The claim with the roles for the admin page. A dot leads into an object: "realm_access.roles".

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::personal_phone::PhoneAccount;
+use super::personal_phone::{PhoneAccount, PhoneSignIn};
 
 const OF_PERSON_MAX: usize = 10;
 const OF_SITE_MAX: usize = 100;
@@ -40,14 +40,24 @@ pub struct ApiToken {
     pub holder: Option<TokenHolder>,
 }
 
-/// The account with which a person has created a token.
+/// The sign-in with which a person has created a token. Whatever ends the account's sign-ins ends the token too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenHolder {
     pub account: PhoneAccount,
-    /// `account` after its person has changed the password. A password from an administrator ends the token.
-    pub next_account: Option<PhoneAccount>,
-    /// The domain account is disabled, or cannot be checked.
+    /// When that sign-in began. Without it, the time of the token counts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signed_in_ms: Option<u64>,
+    /// See [`PhoneSignIn::password_set_ms`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_set_ms: Option<u64>,
+    /// The domain account cannot be checked.
     pub is_suspended: bool,
+}
+
+impl From<PhoneSignIn> for TokenHolder {
+    fn from(PhoneSignIn { account, began_ms, password_set_ms, .. }: PhoneSignIn) -> Self {
+        Self { account, signed_in_ms: Some(began_ms), password_set_ms, is_suspended: false }
+    }
 }
 
 impl ApiToken {
@@ -100,14 +110,5 @@ impl Tokens {
         }
         self.all.push(token.clone());
         Ok(())
-    }
-
-    /// Keeps the tokens of `present` valid both before and after its password changes.
-    pub fn announce_password(&mut self, present: &PhoneAccount, next: &PhoneAccount) {
-        for holder in self.all.iter_mut().filter_map(|token| token.holder.as_mut()) {
-            if holder.account == *present || holder.next_account.as_ref() == Some(present) {
-                (holder.account, holder.next_account) = (present.clone(), Some(next.clone()));
-            }
-        }
     }
 }

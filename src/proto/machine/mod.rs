@@ -5,6 +5,7 @@
 //! effects. The session actor commits the changed record before it carries out any effect. [`link::Link`] is
 //! the counterpart for the connection to the PBX.
 
+pub mod access;
 pub mod alone;
 pub mod api_token;
 pub mod appearance;

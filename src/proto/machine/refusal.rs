@@ -58,7 +58,9 @@ impl Refusal {
     /// Advice for the administrator.
     pub fn remedy(self) -> &'static str {
         match self {
-            Self::NoClientLicense => "set licensed to true in the user's entry, if a license is free",
+            Self::NoClientLicense => {
+                "none if this is intended; otherwise tick May sign in, or set licensed to true in the user's entry"
+            }
             Self::StationInUseByAnotherUser => {
                 "sign the other user off that phone, or give this one a phone of their own"
             }

@@ -1,5 +1,6 @@
 //! Sign-in: decides how an INVITE outside a dialog is answered.
 
+use super::access::{Denial, decide_for_lync};
 use super::dialog::Dialog;
 use super::directory::Appearance;
 use super::effect::Effect;
@@ -69,6 +70,11 @@ pub fn sign_in(
         },
         Err(error) => return no(bad(&error.to_string()), None),
     };
+    match decide_for_lync(&cx.rules.directory, &user) {
+        Ok(()) => {}
+        Err(Denial::Blocked) => return refuse(cx, open, Refusal::NoClientLicense, user),
+        Err(_) => return refuse(cx, open, Refusal::UserUnknown, user),
+    }
     let chosen = choice_of(&user);
     let appearance = match cx.rules.directory.chosen_appearance(&user, line.as_deref(), chosen.as_ref()) {
         Ok(appearance) => appearance,

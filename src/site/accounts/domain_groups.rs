@@ -51,7 +51,7 @@ impl DomainGroups {
 }
 
 impl DomainCheck for DomainGroups {
-    fn find(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+    fn find(&self, name: String) -> BoxFuture<'_, Result<Option<FoundAccount>, DomainRefusal>> {
         Box::pin(async move { self.sign_ins.find(&name).await })
     }
 
@@ -61,10 +61,6 @@ impl DomainCheck for DomainGroups {
             Ok(DomainSignIn { name: account.name.clone(), domain: DomainRole { account: account.id.clone(), role } })
         };
         Box::pin(async move { self.sign_ins.sign_in_if((&name, &password), &self.groups, admit, |_| {}).await })
-    }
-
-    fn is_down(&self) -> bool {
-        self.sign_ins.is_down()
     }
 }
 

@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use lyncpin_admin::{AccountBook, AccountStore, DomainRefusal, FoundAccount, TroubleView};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::{Config, Secret};
+use lyncpin_proto::machine::access::AccountStatus;
 use lyncpin_users::active_directory::poll::tls;
 use lyncpin_users::active_directory::{Cause, DomainAccounts, NotSignedIn, Person, Refusal, Standing};
 use parking_lot::{Mutex, MutexGuard};
@@ -20,13 +20,15 @@ use super::records::SiteAccounts;
 
 /// Accounts with unreadable attributes that the status remembers.
 const UNREADABLE_MAX: usize = 16;
+/// After a password was set, a domain controller still accepts the former one: Windows for five minutes, and Samba for
+/// this long. So a sign-in from that time proves nothing beyond it.
+const FORMER_PASSWORD_MS: u64 = 3_600_000;
 
 pub struct DomainSignIns {
     pub accounts: DomainAccounts,
     book: Arc<SiteAccounts>,
     grace_ms: u64,
     has_phone_page: bool,
-    is_down: AtomicBool,
     faults: Mutex<Faults>,
 }
 
@@ -79,30 +81,55 @@ impl Review {
         self.people.as_ref().ok()?.get(id)
     }
 
-    /// Whether a sign-in continues. `password_set_ms`: the account's at the sign-in; older versions did not store it.
-    pub(crate) fn keeps(&self, id: &str, began_ms: u64, password_set_ms: Option<u64>) -> bool {
-        let is_in_grace = |checked_ms: u64| self.now_ms.saturating_sub(checked_ms) < self.grace_ms;
+    /// The status of the account for a sign-in with its password, or for a token that such a sign-in has created.
+    /// `password_set_ms`: the account's at the sign-in, if it was stored.
+    pub(crate) fn status(&self, id: &str, began_ms: u64, password_set_ms: Option<u64>) -> AccountStatus {
+        let in_grace = |checked_ms: u64| match self.now_ms.saturating_sub(checked_ms) < self.grace_ms {
+            true => AccountStatus::Valid,
+            false => AccountStatus::Unconfirmed,
+        };
         let person = match &self.people {
             Ok(people) => people.get(id),
-            Err(since_ms) => return is_in_grace(began_ms.max(*since_ms)),
+            Err(since_ms) => return in_grace(began_ms.max(*since_ms)),
         };
-        let Some(person) = person else { return false };
-        // An earlier time is that of a domain controller which does not have the new password yet.
-        let is_new_password = match (person.password_set_ms, password_set_ms) {
-            (Some(0), then) => then != Some(0),
-            (Some(set_ms), then) => set_ms > then.unwrap_or(began_ms),
-            (None, _) => false,
-        };
+        let Some(person) = person else { return AccountStatus::Ended };
+        if is_password_replaced(person.password_set_ms, (began_ms, password_set_ms), self.now_ms) {
+            return AccountStatus::Ended;
+        }
         match person.standing {
-            Standing::Enabled => !is_new_password,
-            Standing::PartlyKnown => !is_new_password && is_in_grace(began_ms),
-            Standing::Disabled | Standing::Expired | Standing::Hidden(_) => false,
+            Standing::Enabled => AccountStatus::Valid,
+            Standing::PartlyKnown => in_grace(began_ms),
+            Standing::Hidden(_) => AccountStatus::Unconfirmed,
+            Standing::Disabled | Standing::Expired => AccountStatus::Ended,
         }
     }
 
     /// The same for a sign-in through the provider. That has a time limit of its own, so only a known fact ends it.
+    pub(crate) fn status_of_provided(&self, id: &str, password_set_ms: Option<u64>) -> AccountStatus {
+        self.status(id, self.now_ms, password_set_ms)
+    }
+
+    /// Whether a sign-in continues.
+    pub(crate) fn keeps(&self, id: &str, began_ms: u64, password_set_ms: Option<u64>) -> bool {
+        self.status(id, began_ms, password_set_ms) == AccountStatus::Valid
+    }
+
     pub(crate) fn keeps_provided(&self, id: &str, password_set_ms: Option<u64>) -> bool {
-        self.keeps(id, self.now_ms, password_set_ms)
+        self.status_of_provided(id, password_set_ms) == AccountStatus::Valid
+    }
+}
+
+/// Whether a sign-in may have been made with a password that no longer works. `set_ms`: the account's `pwdLastSet` now,
+/// which is 0 if the password must be changed. `then_set_ms`: the same when the sign-in began.
+fn is_password_replaced(set_ms: Option<u64>, (began_ms, then_set_ms): (u64, Option<u64>), now_ms: u64) -> bool {
+    match set_ms {
+        None => false,
+        Some(0) => then_set_ms != Some(0),
+        Some(set_ms) => {
+            let former_ends_ms = set_ms.saturating_add(FORMER_PASSWORD_MS);
+            // An earlier time is that of a domain controller which does not have the new password yet.
+            set_ms > then_set_ms.unwrap_or(began_ms) || (began_ms < former_ends_ms && former_ends_ms <= now_ms)
+        }
     }
 }
 
@@ -114,14 +141,7 @@ impl DomainSignIns {
             let accounts = DomainAccounts::new(settings.clone(), tls(config));
             let grace_ms = u64::from(settings.sign_in_grace_s) * 1_000;
             let has_phone_page = config.phone_page.is_on();
-            Arc::new(Self {
-                accounts,
-                book,
-                grace_ms,
-                has_phone_page,
-                is_down: Default::default(),
-                faults: Default::default(),
-            })
+            Arc::new(Self { accounts, book, grace_ms, has_phone_page, faults: Default::default() })
         })
     }
 
@@ -129,15 +149,11 @@ impl DomainSignIns {
         self.faults.lock()
     }
 
-    /// Whether the last question had no answer.
-    pub(crate) fn is_down(&self) -> bool {
-        self.is_down.load(Ordering::Relaxed)
-    }
-
-    /// `None`: there is no such account, or no answer.
-    pub(crate) async fn find(&self, name: &str) -> Option<FoundAccount> {
-        let Person { account, password_set_ms, .. } = self.accounts.find(name).await.ok()??;
-        Some(FoundAccount { id: account.id, password_set_ms })
+    /// See [`lyncpin_admin::DomainCheck::find`].
+    pub(crate) async fn find(&self, name: &str) -> Result<Option<FoundAccount>, DomainRefusal> {
+        let unanswered = |error| DomainRefusal { reason: Refusal::from(error).to_string(), is_down: true };
+        let person = self.accounts.find(name).await.map_err(unanswered)?;
+        Ok(person.map(|Person { account, password_set_ms, .. }| FoundAccount { id: account.id, password_set_ms }))
     }
 
     /// See [`DomainAccounts::sign_in_if`]. `on_refusal` gets the reason before it becomes a text.
@@ -150,7 +166,6 @@ impl DomainSignIns {
     ) -> Result<T, DomainRefusal> {
         let checked = self.accounts.sign_in_if(name, password, groups, admit).await;
         let is_down = matches!(checked, Err(Refusal::NotSignedIn(NotSignedIn::Down(_))));
-        self.is_down.store(is_down, Ordering::Relaxed);
         if let Err(Refusal::Hidden { id, account, attribute }) = &checked {
             self.faults().note(id, account, Standing::Hidden(attribute));
         }
@@ -187,7 +202,6 @@ impl DomainSignIns {
     /// The accounts by id. Notes their faults. `None`: there is no answer.
     async fn look_up(&self, ids: &[String], groups: &[String]) -> Option<BTreeMap<String, Person>> {
         let answer = self.accounts.look_up(ids, groups).await;
-        self.is_down.store(answer.is_err(), Ordering::Relaxed);
         let answer = answer.inspect_err(|error| warn!(reason = %error, "domain accounts cannot be checked")).ok()?;
         let mut faults = self.faults();
         if !groups.is_empty() {
@@ -268,6 +282,17 @@ mod tests {
     use lyncpin_node::store::{MemoryStore, Records};
 
     use super::*;
+
+    #[test]
+    fn a_sign_in_from_the_hour_after_a_new_password_ends_with_that_hour() {
+        const MINUTE: u64 = 60_000;
+        let set_ms = 1_000 * MINUTE;
+        for (began, now, is_ended) in [(1, 59, false), (1, 60, true), (59, 75, true), (60, 9_000, false)] {
+            let sign_in = (set_ms + began * MINUTE, Some(set_ms));
+            assert_eq!(is_password_replaced(Some(set_ms), sign_in, set_ms + now * MINUTE), is_ended, "{began} {now}");
+        }
+        assert!(is_password_replaced(Some(set_ms), (set_ms - MINUTE, None), set_ms), "it began before the change");
+    }
 
     #[tokio::test]
     async fn a_check_that_fails_keeps_its_own_time_of_grace() {

@@ -24,7 +24,7 @@ pub(crate) async fn check_local(
     // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot be
     // guessed at the phone page.
     let named = account_name(typed).ok().and_then(|name| book.account(&name));
-    let named = named.filter(|account| by.page == Page::Admin || account.user.is_some());
+    let named = named.filter(|account| by.page == Page::Admin || book.phone_user(account).is_some());
     let may_be_of_domain = has_domain && named.is_none();
     let account = match (named, node.feature::<Accounts>()) {
         (None, Ok(accounts)) => accounts.names.account(&book, typed, by.page).await,

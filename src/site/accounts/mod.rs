@@ -6,11 +6,11 @@ mod domain_probe;
 pub(crate) mod domain_sign_ins;
 pub(crate) mod local_password;
 pub(crate) mod names;
+pub(crate) mod phone_access;
 pub(crate) mod phone_holders;
 pub(crate) mod provider;
 pub mod records;
 pub mod routes;
-pub(crate) mod standing;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -75,31 +75,31 @@ impl Names {
         Some(name.trim().to_lowercase())
     }
 
-    /// The account of the gateway whose person has the typed mail address. Of several, it is the only one for this page.
-    pub async fn account(&self, book: &Arc<AccountBook>, typed: &str, page: Page) -> Option<Account> {
-        if !typed.contains('@') {
-            return None;
-        }
+    /// The accounts of the gateway that name this address.
+    pub async fn accounts_at(&self, book: &Arc<AccountBook>, address: &Address) -> Vec<Account> {
         let (indexed, places) = &mut *self.accounts.lock().await;
         if !indexed.ptr_eq(&Arc::downgrade(book)) {
             let read = book.clone();
             *places = run_blocking(move || account_places(&read)).await;
             *indexed = Arc::downgrade(book);
         }
-        if places.is_empty() {
+        let own = equal_range(places, address.as_str(), |(address, _)| address.as_str());
+        own.iter().map(|(_, at)| book.accounts()[*at].clone()).collect()
+    }
+
+    /// The account of the gateway whose person has the typed mail address. Of several, it is the only one for this page.
+    pub async fn account(&self, book: &Arc<AccountBook>, typed: &str, page: Page) -> Option<Account> {
+        if !typed.contains('@') || book.accounts().iter().all(|account| account.user.is_none()) {
             return None;
         }
-
-        let mail = typed.trim().to_lowercase();
-        let (listed, _) = self.person((&mail, None), false).await.ok()?;
-        let own = equal_range(places, listed.as_str(), |(address, _)| address.as_str());
-        let mut own: Vec<&Account> = own.iter().map(|(_, at)| &book.accounts()[*at]).collect();
-        if page == Page::Admin {
-            own.retain(|account| account.role != Role::User);
-        } else if own.len() > 1 {
-            own.retain(|account| account.role == Role::User);
+        let (listed, _) = self.person((&typed.trim().to_lowercase(), None), false).await.ok()?;
+        let mut own = self.accounts_at(book, &listed).await;
+        match page {
+            Page::Admin => own.retain(|account| account.role != Role::User),
+            Page::Phone if own.len() > 1 => own.retain(|account| account.role == Role::User),
+            Page::Phone => own.retain(|account| book.phone_user(account).is_some()),
         }
-        if own.len() == 1 { own.pop().cloned() } else { None }
+        if own.len() == 1 { own.pop() } else { None }
     }
 }
 

@@ -15,10 +15,9 @@ pub(crate) fn local_account(account: &Account) -> PhoneAccount {
     PhoneAccount::Local { name: account.name.clone(), password: hashed_token(&account.password) }
 }
 
-/// The account of the gateway with this name, if it names this user.
+/// The account of the gateway with this name, if it opens the phone page of this user.
 fn account_naming<'b>(book: &'b AccountBook, name: &str, user: &str) -> Option<&'b Account> {
-    book.account(name)
-        .filter(|account| account.user.as_deref().is_some_and(|candidate| user_hash(candidate) == user_hash(user)))
+    book.account(name).filter(|account| book.phone_user(account).is_some_and(|own| user_hash(own) == user_hash(user)))
 }
 
 /// False: this account of the gateway was given the phone of a domain account, which no longer has the address.
@@ -28,13 +27,13 @@ pub(crate) fn is_with_its_person(backend: &dyn PhoneBackend, user: &str, phone: 
 
 /// Whether a person's token has ended with its account of the gateway, or with that account's password.
 pub(crate) fn has_ended(book: &AccountBook, user: &str, token: &ApiToken) -> bool {
-    token.holder.as_ref().is_none_or(|holder| !is_current(book, user, &holder.account, holder.next_account.as_ref()))
+    token.holder.as_ref().is_none_or(|holder| !is_current(book, user, &holder.account))
 }
 
-/// Whether an account of the gateway still names this user, and has this password or the `next` one.
-pub(super) fn is_current(book: &AccountBook, user: &str, account: &PhoneAccount, next: Option<&PhoneAccount>) -> bool {
+/// Whether an account of the gateway still names this user, and has this password.
+pub(super) fn is_current(book: &AccountBook, user: &str, account: &PhoneAccount) -> bool {
     let PhoneAccount::Local { name, .. } = account else { return true };
-    account_naming(book, name, user).map(local_account).is_some_and(|now| *account == now || next == Some(&now))
+    account_naming(book, name, user).is_some_and(|now| *account == local_account(now))
 }
 
 /// Adds a sign-in to the record of `user`, whose former holders leave it first. `person`: the domain account that the
@@ -55,7 +54,11 @@ pub(crate) fn begin(
         PhoneAccount::Local { name, .. } => phone.hold_for_local(name, person),
         PhoneAccount::Provider => {}
     }
+    let is_company_account = !matches!(sign_in.account, PhoneAccount::Local { .. });
     phone.begin(sign_in);
+    if is_company_account {
+        phone.release_all_local();
+    }
 }
 
 /// When an account of the gateway leaves the record of its user.

@@ -197,7 +197,7 @@ mod tests {
         }
         assert_eq!(one.load().unwrap(), other.load().unwrap());
         assert_eq!(one.load().unwrap().accounts().len(), 4);
-        let refused = one.change(Box::new(|book| book.remove("nobody", true))).await;
+        let refused = one.change(Box::new(|book| book.remove("nobody"))).await;
         assert!(matches!(refused, Err(NotDone::Refused(_))), "{refused:?}");
     }
 
@@ -220,8 +220,8 @@ mod tests {
         let user = |n| Account { role: Role::User, ..account(format!("user{n:04}")) };
         one.change(Box::new(move |book| (0..5_000).try_for_each(|n| book.add(user(n))))).await.unwrap();
         assert_eq!(other.load().unwrap().accounts().len(), 5_000);
-        other.change(Box::new(|book| book.remove("user4998", true))).await.unwrap();
-        other.change(Box::new(|book| book.change("user4999", Some(Role::Viewer), None, true))).await.unwrap();
+        other.change(Box::new(|book| book.remove("user4998"))).await.unwrap();
+        other.change(Box::new(|book| book.change("user4999", Some(Role::Viewer), None))).await.unwrap();
         let all = one.load().unwrap();
         assert_eq!((all.accounts().len(), all.account("user4998")), (4_999, None));
         // The accounts of the admin page are all in this record.

@@ -8,7 +8,7 @@ use lyncpin_admin::http::response::json_or_problem;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
-use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::{NotDone, Role};
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
@@ -33,7 +33,7 @@ impl RecordBody for SavedKeys {
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(state), Role::Administrator, Audit::None);
-    table.add(routes!(download), Role::Administrator, Audit::Change("downloaded the recovery key"));
+    table.add(routes!(download), Access::Secrets, Audit::Change("downloaded the recovery key"));
 }
 
 #[derive(Serialize, ToSchema)]

@@ -12,7 +12,7 @@ use lyncpin_admin::http::response::{AuditDetail, Problem, answer, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
-use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::view::backup::RestoredView;
 use lyncpin_admin::view::role::Role;
 use serde::Deserialize;
@@ -25,7 +25,7 @@ const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(
         routes!(download),
-        Role::Administrator,
+        Access::Secrets,
         Audit::Download("downloaded a backup, which has the hashes of passwords"),
     );
     super::recovery_key::declare(table);

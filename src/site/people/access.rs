@@ -1,6 +1,7 @@
 //! Shows and ends sign-ins and personal tokens.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use lyncpin_admin::{AccountBook, AccountStore, Done, NotDone, Role, SignIn};
 use lyncpin_node::actor::personal_phone::key;
@@ -17,7 +18,8 @@ use super::People;
 use super::binding::right_of;
 use super::machine::{AddressRecord, Holder};
 use super::review::phone_records;
-use crate::accounts::phone_holders::has_ended;
+use crate::accounts::phone_access::PhoneAccess;
+use crate::phone_page::PhonePage;
 
 /// People in the list of all. The others have their cards.
 const LISTED_MAX: usize = 500;
@@ -110,22 +112,25 @@ impl People {
         Ok(self.register.own_record(address, stored.map(|stored| stored.value).unwrap_or_default()))
     }
 
-    pub(super) async fn all_access(&self) -> Result<AllAccessView, NotDone> {
+    /// `page`: `None` if the phone page is off, so that its sign-ins and tokens give no access.
+    pub(super) async fn all_access(&self, page: Option<Arc<PhonePage>>) -> Result<AllAccessView, NotDone> {
         let book = self.accounts.load()?;
         let mut admin_page = BTreeMap::new();
-        for (sign_in, role) in book.sign_ins(now_ms()) {
+        for (sign_in, role) in book.sign_ins(now_ms()).filter(|(one, role)| self.admits(&book, one, *role).is_ok()) {
             let (name, proof) = (sign_in.name.clone(), sign_in.proof().name());
             let first = AdminAccessView { name: name.clone(), role, proof, sign_ins: 0 };
             admin_page.entry((name, proof, role)).or_insert(first).sign_ins += 1;
         }
         let (register, list) = (self.register.clone(), self.list.clone());
         let mut phone_page: Vec<PhoneAccessView> = run_blocking(move || {
+            let Some(page) = page else { return Vec::new() };
             let names = list.phone_book();
             let mut views = Vec::new();
             for (address, phone) in phone_records(&register) {
                 let user = address.sip();
-                let sign_ins = phone.sign_ins(now_ms()).count();
-                let tokens = phone.tokens.all.iter().filter(|token| !has_ended(&book, &user, token)).count();
+                let phone = register.own_record(&address, phone);
+                let access = PhoneAccess { backend: &*page, book: &book, user: &user, phone: &phone };
+                let (sign_ins, tokens) = (access.sign_ins(now_ms()).count(), access.tokens().count());
                 if sign_ins + tokens > 0 {
                     let name = names.name_of(&user).unwrap_or_default().to_owned();
                     views.push(PhoneAccessView { user, name, sign_ins, tokens });
@@ -167,14 +172,17 @@ impl People {
         self.list.has_account(account) && self.list.may_be_address_of(address.as_str(), account)
     }
 
-    pub(super) fn access(&self, address: &Address) -> Result<AccessView, NotDone> {
+    pub(super) fn access(&self, page: Option<&PhonePage>, address: &Address) -> Result<AccessView, NotDone> {
         let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(address);
         let phone = self.record_at(address)?;
         let book = self.accounts.load()?;
         let is_own = self.is_own_sign_in(address)?;
 
+        let user = address.sip();
+        let access = page.map(|backend| PhoneAccess { backend, book: &book, user: &user, phone: &phone });
+
         let mut sign_ins = Vec::new();
-        for sign_in in phone.sign_ins(now_ms()) {
+        for sign_in in access.iter().flat_map(|access| access.sign_ins(now_ms())) {
             let account = match &sign_in.account {
                 PhoneAccount::Local { name, .. } => format!("account {name}"),
                 PhoneAccount::Domain(_) => "domain account".to_owned(),
@@ -183,21 +191,15 @@ impl People {
             sign_ins.push(PersonSignInView { account, began_ms: sign_in.began_ms });
         }
         for (sign_in, role) in book.sign_ins(now_ms()) {
-            if is_own(sign_in) {
+            if is_own(sign_in) && self.admits(&book, sign_in, role).is_ok() {
                 let account = format!("{} as {role} of the admin page", sign_in.name);
                 sign_ins.push(PersonSignInView { account, began_ms: sign_in.began_ms });
             }
         }
 
         let mut tokens = Vec::new();
-        for token in &phone.tokens.all {
-            if !has_ended(&book, address.as_str(), token) {
-                tokens.push(PersonTokenView {
-                    name: token.name.clone(),
-                    scope: token.scope,
-                    created_ms: token.created_ms,
-                });
-            }
+        for ApiToken { name, scope, created_ms, .. } in access.iter().flat_map(PhoneAccess::tokens) {
+            tokens.push(PersonTokenView { name: name.clone(), scope: *scope, created_ms: *created_ms });
         }
         Ok(AccessView {
             id: holder.id.to_string(),
@@ -209,7 +211,8 @@ impl People {
     }
 
     pub(super) async fn end_access(&self, address: Address) -> Result<Done, NotDone> {
-        self.change_address_record(&address, |address_record| address_record.holder.invitation = None).await?;
+        self.prepare_change().await?;
+        self.end_invitation(&address).await?;
         let phone = self.record_at(&address)?;
         let of_admin_page = end_admin_sign_ins(&*self.accounts, self.is_own_sign_in(&address)?).await?;
         self.end_sign_ins_and_tokens(&[address], |_| true).await?;
@@ -267,7 +270,7 @@ impl People {
     }
 
     /// Creates no record for an address that has none.
-    async fn change_address_record(
+    pub(super) async fn change_address_record(
         &self,
         address: &Address,
         change: impl Fn(&mut AddressRecord),

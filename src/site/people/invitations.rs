@@ -8,6 +8,7 @@ use lyncpin_admin::{AccountBook, AccountStore, Failure, NotDone, PhoneError, Pho
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::EditError;
+use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, PersonStatus, decide};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::files::is_generated;
@@ -17,6 +18,7 @@ use utoipa::ToSchema;
 use super::People;
 use super::machine::{AddressRecord, Invitation};
 use super::review::account_addresses;
+use crate::accounts::phone_access::problem_of_page;
 
 const TOKEN_PREFIX: &str = "lyncpin-invitation-";
 const VALID_MS: u64 = 7 * 24 * 3_600_000;
@@ -36,13 +38,30 @@ pub(super) struct InvitationView {
     pub expires_ms: u64,
 }
 
+/// Why no link is created.
+#[derive(Debug, thiserror::Error)]
+enum InvitationRefusal {
+    #[error("passwords are turned off, so people need no invitation: they sign in with the company account")]
+    PasswordsOff,
+    #[error("this person may not sign in; tick May sign in first")]
+    Blocked,
+}
+
 impl People {
-    /// `user`: `None` for all people who have neither an account here nor one in Active Directory. A person's earlier
-    /// link stops working.
+    /// `user`: `None` for all people who may sign in, and have no account here, in Active Directory or at the provider of
+    /// single sign-on. A person's earlier link stops working.
     pub(super) async fn invite(&self, user: Option<String>) -> Result<Vec<InvitationView>, NotDone> {
         let page = self.page_url.as_ref().ok_or(Refusal::PhonePageOff)?;
+        if !self.accepts_passwords {
+            return Err(NotDone::refused(InvitationRefusal::PasswordsOff));
+        }
         self.prepare_change().await?;
         self.catch_up().await?;
+        if let Some(user) = &user
+            && PersonStatus::in_list(&self.list.in_use().directory, user) == PersonStatus::Blocked
+        {
+            return Err(NotDone::refused(InvitationRefusal::Blocked));
+        }
         let invited = self.invited(user.as_deref().map(Address::of)).await?;
         let book = self.accounts.load()?;
         let password = user.as_deref().and_then(|user| password_mark(&book, &Address::of(user)));
@@ -81,11 +100,11 @@ impl People {
 
     async fn invited(&self, only: Option<Address>) -> Result<BTreeMap<Address, ListedUser>, NotDone> {
         let book = self.accounts.load()?;
-        let list = self.list.clone();
+        let (list, register) = (self.list.clone(), self.register.clone());
         Ok(run_blocking(move || {
             let mut have_account: BTreeSet<Address> = account_addresses(&book).collect();
             let mut invited = BTreeMap::new();
-            for entry in list.entries() {
+            for entry in list.entries().filter(|entry| entry.user.appearance.licensed) {
                 let address = Address::of(&entry.user.appearance.sip);
                 if entry.source == Source::ActiveDirectory {
                     have_account.insert(address.clone());
@@ -95,6 +114,7 @@ impl People {
                 }
             }
             if only.is_none() {
+                have_account.extend(register.all().filter(|one| one.holder.subject.is_some()).map(|one| one.address));
                 invited.retain(|address, _| !have_account.contains(address));
             }
             invited
@@ -124,10 +144,11 @@ impl People {
             if invitation.id != id {
                 continue;
             }
-            if self.register.address_record(&address).holder.is_closed() {
-                return Err(PhoneProblem::InDoubt.refused());
-            }
-            return Ok(address);
+            let person = self.register.status(&self.list.in_use().directory, &address);
+            return match decide(Credential::Invitation, AccountStatus::Valid, Some(person), Action::ChoosePassword) {
+                Ok(()) => Ok(address),
+                Err(denial) => Err(problem_of_page(denial).refused()),
+            };
         }
         Err(PhoneProblem::InvitationInvalid.refused())
     }
@@ -159,7 +180,7 @@ impl People {
 
         let user = address.clone();
         let set_password = move |book: &mut AccountBook| match own_account(book, &user) {
-            Some(own) => book.change(&own.name, None, Some(password.clone()), false),
+            Some(own) => book.change(&own.name, None, Some(password.clone())),
             None => {
                 let name = free_name(book, &user, &device);
                 book.add(Account { name, role: Role::User, password: password.clone(), user: Some(user.sip()) })

@@ -21,6 +21,7 @@ use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_node::store::{Records, part_of};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::access::decide_for_lync;
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::person_id::Address;
@@ -105,7 +106,7 @@ fn sessions_to_end(records: &Records, list: &Directory) -> Vec<SessionId> {
         let Ok(session) = part_of::<Session, Session>(&stored) else { continue };
         // Watches and the node's own clients follow the list by themselves.
         let is_lync = !session.is_watch() && !is_own_client(&session.dialog.user_agent);
-        if !list.appearances_of(&session.appearance.sip).any(|entry| entry.licensed) {
+        if decide_for_lync(list, &session.appearance.sip).is_err() {
             ending.extend(is_lync.then_some(session.id));
         } else if has_lost(list, &session.appearance) {
             lost_count += 1;

@@ -1,6 +1,6 @@
 //! The records of the register, and the states of a person.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
@@ -33,6 +33,9 @@ pub struct AddressRecord {
     /// By subject. A subject may have none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub barred_bindings: BTreeMap<String, Binding>,
+    /// The names in the settings whose person had this address, and was removed. They pass to no successor.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub ended_names: BTreeSet<String>,
 }
 
 /// The person who has an address now. These facts move with the person to a new address.
@@ -235,6 +238,7 @@ impl AddressRecord {
             moved: Vec::new(),
             barred_subjects: Vec::new(),
             barred_bindings: BTreeMap::new(),
+            ended_names: BTreeSet::new(),
         }
     }
 

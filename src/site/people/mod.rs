@@ -7,13 +7,14 @@
 //! `review` compares the register with the sources: `listing` reads them, `yielding` and `following` call the one rule in
 //! [`lyncpin_users::identity`], and `moves` changes the records. `imports`, `questions` and `undo` carry out an
 //! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
-//! and tokens. `lync_access` applies the list to Lync, `rights` finds the people whom the settings name, and `leavers`
+//! and tokens, and `endings` ends them when their person may no longer have them. `lync_access` applies the list to Lync, `rights` finds the people whom the settings name, and `leavers`
 //! and `disputed_calls` apply the exceptions that answers have stored.
 
 pub(crate) mod access;
 pub(crate) mod binding;
 mod columns;
 pub(crate) mod disputed_calls;
+mod endings;
 mod following;
 mod imports;
 pub(crate) mod invitations;
@@ -49,7 +50,7 @@ use lyncpin_users::{InUse, UserList};
 use tokio::time::{sleep, timeout_at};
 use tracing::{debug, warn};
 
-use self::register::Register;
+pub use self::register::Register;
 use self::review::LastReview;
 use self::rights::Rights;
 use crate::accounts::Accounts;
@@ -84,6 +85,7 @@ pub struct People {
     serves_alone: bool,
     /// The address of the phone page. `None`: it is off.
     page_url: Option<String>,
+    accepts_passwords: bool,
     /// `None`: single sign-on is off.
     registration: Option<String>,
     notices: AtomicU64,
@@ -157,6 +159,7 @@ impl People {
             clock: node.clock,
             serves_alone: node.serves_alone,
             page_url: config.phone_page.url(config.sip.fqdn.as_str()),
+            accepts_passwords: accounts.accepts_passwords,
             registration: registration(&config.sign_on),
             notices: AtomicU64::new(0),
             reviewed: tokio::sync::Mutex::default(),
@@ -252,6 +255,9 @@ impl People {
                 self.convert_records().await?;
                 if !self.compare(&mut decisions).await? {
                     continue;
+                }
+                if !inputs.list.ptr_eq(&reviewed.list) {
+                    self.end_access_of_blocked().await?;
                 }
             }
             if inputs.differs_at_most_in_callers(&reviewed) || self.review_rights().await? {

@@ -155,7 +155,9 @@ impl Draft {
 
     /// Removes a person, and bars the account of single sign-on from the person's addresses.
     pub fn end(&mut self, last: &Address) {
-        let holder = add_vacant(&mut self.records, last).vacate(self.now_ms);
+        let record = add_vacant(&mut self.records, last);
+        let holder = record.vacate(self.now_ms);
+        record.ended_names.extend(holder.names_in_settings.keys().cloned());
         let Some((subject, binding)) = holder.bar(last) else { return };
         for AddressPeriod { address, .. } in holder.stays(last) {
             add_vacant(&mut self.records, &address).add_bar(&subject, Some(binding.clone()));

@@ -454,7 +454,7 @@ impl People {
                 let address = register.address_of(person);
                 if address != account.user.as_deref().map(Address::of) && !register.is_untraceable(person) {
                     if address.is_none() {
-                        info!(account = account.name, "this account's person was removed, so it has no phone page");
+                        info!(account = account.name, "this account ends, because its person was removed");
                     }
                     moves.push((account.name.clone(), person.clone(), address));
                 }

@@ -1,8 +1,8 @@
 //! Finds the people whom the setting `callers_shown_to` names.
 //!
-//! A name is bound to the first person whom it fits. That person keeps the right with any later name or address, until
-//! the person leaves the list or the name leaves the setting. The status reports a name that fits no single person, or
-//! that has passed to another one.
+//! A name is bound once, to the first person whom it fits. That person keeps the right with any later name or address,
+//! and it ends with the person. The name can be bound again only after it has left the setting. The status reports a name
+//! that fits no single person, that has passed to another one, or whose person has left.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -76,32 +76,43 @@ impl Rights {
     }
 }
 
-/// The present address of the person to whom each name is bound. Reads every record.
-fn bound_names(register: &Register) -> BTreeMap<String, Address> {
-    let mut bound = BTreeMap::new();
-    for AddressRecord { address, holder, .. } in register.all() {
-        for (name, person) in holder.names_in_settings {
-            if person == holder.id {
-                bound.insert(name, address.clone());
-            }
+/// The names that are in use, each with the address of its record.
+#[derive(Default)]
+struct BoundNames {
+    bound: BTreeMap<String, Address>,
+    /// Their people were removed.
+    ended: BTreeMap<String, Address>,
+}
+
+impl BoundNames {
+    /// Reads every record.
+    fn read(register: &Register) -> Self {
+        let mut names = Self::default();
+        for AddressRecord { address, holder, ended_names, .. } in register.all() {
+            let own = holder.names_in_settings.into_iter().filter(|(_, person)| *person == holder.id);
+            names.bound.extend(own.map(|(name, _)| (name, address.clone())));
+            names.ended.extend(ended_names.into_iter().map(|name| (name, address.clone())));
         }
+        names
     }
-    bound
 }
 
 impl People {
     /// Binds new names, and publishes the front desk. False: the register has changed, so the review must be repeated.
     pub(super) async fn review_rights(&self) -> Result<bool, NotDone> {
         let register = self.register.clone();
-        let bound = run_blocking(move || bound_names(&register)).await;
-        for (name, address) in &bound {
-            // Otherwise the binding stays, because the settings that need it may not have reached this node yet.
-            if !self.rights.names.contains(name) && self.names.resolve(name).await.is_ok_and(|now| now != *address) {
-                self.bind_name(name, Some(address), None).await?;
-            }
-        }
+        let BoundNames { bound, ended } = run_blocking(move || BoundNames::read(&register)).await;
         let list = self.list.in_use();
         let is_listed = |address: &Address| list.directory.appearances_of(address.as_str()).next().is_some();
+        for (name, address) in bound.iter().filter(|(name, _)| !self.rights.names.contains(*name)) {
+            // Otherwise the binding stays, because the settings that need it may not have reached this node yet.
+            if !is_listed(address) || self.names.resolve(name).await.is_ok_and(|now| now != *address) {
+                self.bind_name(name, address, false).await?;
+            }
+        }
+        for (name, address) in ended.iter().filter(|(name, _)| !self.rights.names.contains(*name)) {
+            self.bind_name(name, address, false).await?;
+        }
         let mut members = Vec::new();
         let mut problems = Vec::new();
         let mut is_complete = true;
@@ -113,11 +124,15 @@ impl People {
                         problems.push(format!("{name} has passed to another person, who does not get the right"));
                     }
                 }
+                (former, _) if former.is_some() || ended.contains_key(name) => {
+                    problems
+                        .push(format!("the person of {name} has left the user list, and no other one gets the right"));
+                }
                 (_, Ok(address)) if self.register.is_unreadable(&address) => {
                     problems.push(format!("{name} fits a person whose record cannot be read"));
                 }
-                (former, Ok(address)) => {
-                    self.bind_name(name, former, Some(&address)).await?;
+                (_, Ok(address)) => {
+                    self.bind_name(name, &address, true).await?;
                     members.push(FrontDeskMemberView { entry: name.clone(), user: address.sip() });
                     is_complete = self.serves_alone;
                 }
@@ -132,21 +147,20 @@ impl People {
         Ok(is_complete)
     }
 
-    /// Takes a name from one person, and gives it to another.
-    async fn bind_name(&self, name: &str, from: Option<&Address>, to: Option<&Address>) -> Result<(), NotDone> {
+    /// Gives a name to the person at this address, or sets it free.
+    async fn bind_name(&self, name: &str, address: &Address, is_bound: bool) -> Result<(), NotDone> {
         if self.serves_alone {
             return Ok(());
         }
-        let bind = |AddressRecord { address, holder, .. }: &mut AddressRecord| {
-            if to == Some(&*address) {
+        let bind = |AddressRecord { holder, ended_names, .. }: &mut AddressRecord| {
+            ended_names.remove(name);
+            if is_bound {
                 holder.names_in_settings.insert(name.to_owned(), holder.id.clone());
             } else {
                 holder.names_in_settings.remove(name);
             }
             Ok::<_, !>(())
         };
-        let mut addresses: Vec<Address> = from.into_iter().chain(to).cloned().collect();
-        addresses.dedup();
-        self.register.edit(&addresses, bind).await.map_err(NotDone::failed)
+        self.register.edit(std::slice::from_ref(address), bind).await.map_err(NotDone::failed)
     }
 }

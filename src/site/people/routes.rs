@@ -1,5 +1,7 @@
 //! `/api/v1/access`, `/api/v1/people/{user}/access`, `/api/v1/invitations`, `/api/v1/questions` and `/api/v1/front-desk`.
 
+use std::sync::Arc;
+
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
@@ -25,6 +27,7 @@ use super::access::{AccessView, AllAccessView, end_admin_sign_ins};
 use super::invitations::InvitationView;
 use super::rights::FrontDeskMemberView;
 use crate::accounts::names::to_sip;
+use crate::phone_page::{PhoneChoices, PhonePage};
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(all_access), Role::Administrator, Audit::None);
@@ -36,6 +39,11 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(questions), Role::Operator, Audit::None);
     table.add(routes!(answer_questions), Role::Operator, Audit::DetailedChange("answered who people are"));
     table.add(routes!(front_desk), Role::Administrator, Audit::None);
+}
+
+/// `None`: it is off.
+fn phone_page(state: &AdminState) -> Option<Arc<PhonePage>> {
+    state.backend().feature::<PhoneChoices>().ok()?.phones.clone()
 }
 
 /// The people whom `callers_shown_to` names.
@@ -80,7 +88,7 @@ async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answ
     responses((status = 200, body = AllAccessView, description = "Sorted by name."), Refused, Failed),
 )]
 async fn all_access(State(state): Shared) -> Response {
-    json_or_problem(async { state.backend().feature::<People>()?.all_access().await }.await)
+    json_or_problem(async { state.backend().feature::<People>()?.all_access(phone_page(&state)).await }.await)
 }
 
 /// End all sign-ins of an account to the admin page, whatever their kind.
@@ -105,11 +113,12 @@ async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Response {
 #[utoipa::path(
     get, path = "/api/v1/people/{user}/access", operation_id = "personAccess", tag = "Account",
     params(("user" = String, Path, description = "The mail address or SIP address.")),
-    responses((status = 200, body = AccessView, description = "Those that are stored now."), Refused, Failed),
+    responses((status = 200, body = AccessView, description = "Those that give access now."), Refused, Failed),
 )]
 async fn access(State(state): Shared, Path(user): Path<String>) -> Response {
     let user = to_sip(&*state.backend(), &user).await;
-    json_or_problem(state.backend().feature::<People>().and_then(|people| people.access(&Address::of(&user))))
+    let people = state.backend().feature::<People>();
+    json_or_problem(people.and_then(|people| people.access(phone_page(&state).as_deref(), &Address::of(&user))))
 }
 
 /// End all sign-ins of a person to both pages, and revoke the person's tokens and invitation.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::backend::account_book::Account;
-use lyncpin_admin::{AccountStore, Done, NotDone, Role};
+use lyncpin_admin::{AccountStore, Done, NotDone};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
@@ -198,12 +198,7 @@ impl People {
         }
         self.change_accounts(accounts, |book, account| {
             // Err: the name is another person's by now, or the book is full. An invitation then creates a new account.
-            let _ = match book.account(&account.name) {
-                Some(kept) if kept.user.is_none() && kept.password == account.password => {
-                    book.change_user(&account.name, account.user.clone())
-                }
-                _ => book.add(Account { role: Role::User, ..account.clone() }),
-            };
+            let _ = book.add(account.clone());
         })
         .await?;
         self.change_records(&[address], |_, stored| stored.clone_from(&phone)).await

@@ -10,7 +10,7 @@ use lyncpin_admin::{NotDone, PhoneError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::kinds::READ_TOKENS_KEY;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenHolder, TokenRefusal, TokenScope, Tokens};
-use lyncpin_proto::machine::personal_phone::PhoneAccount;
+use lyncpin_proto::machine::personal_phone::PhoneSignIn;
 
 use super::token_view::{CreatedTokenView, NewToken};
 use super::tokens::{KEY, SiteTokens};
@@ -45,13 +45,13 @@ pub(super) fn of_site(node: &dyn Backend) -> Result<Tokens, NotDone> {
     Ok(Tokens { all })
 }
 
-/// `person`: the user and the account; `None` for a token of the site.
+/// `person`: the user and the sign-in; `None` for a token of the site.
 pub(crate) async fn issue(
     node: &dyn Backend,
-    person: Option<(String, PhoneAccount)>,
+    person: Option<(String, PhoneSignIn)>,
     NewToken { name, scope }: NewToken,
 ) -> Result<CreatedTokenView, PhoneError> {
-    let (user, account) = person.unzip();
+    let (user, sign_in) = person.unzip();
     if user.is_none() && of_site(node)?.all.iter().any(|other| other.name == name.trim()) {
         return Err(PhoneProblem::TokenNameTaken.refused());
     }
@@ -64,7 +64,7 @@ pub(crate) async fn issue(
     let id = hashed_token(&token);
     let book = node.accounts()?.load()?;
     let address = user.clone();
-    let holder = account.map(|account| TokenHolder { account, next_account: None, is_suspended: false });
+    let holder = sign_in.map(TokenHolder::from);
     let stored = ApiToken { id: id.clone(), name: name.trim().to_owned(), scope, created_ms: now_ms(), holder };
     let add = move |tokens: &mut Tokens| {
         if let Some(user) = &address {

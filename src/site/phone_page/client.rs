@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::OptionFuture;
-use lyncpin_admin::{Done, OrderError, PhoneBackend, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
+use lyncpin_admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::client::{CallView, RccUser, Reply, SignInError};

@@ -1,14 +1,15 @@
 //! Compares people's records with Active Directory: sign-ins end with their account, and belongings follow it.
 //!
 //! If a domain account no longer has a record's address, the record releases that account. The exception is a holder
-//! who is still in the user list, because the register of people then moves the whole record. Where a sign-in would
-//! end, a token is only suspended.
+//! who is still in the user list, because the register of people then moves the whole record. A token ends with
+//! the sign-ins of its account, but is only suspended while the account cannot be checked.
 
 use std::collections::BTreeSet;
 
 use lyncpin_admin::{AccountStore, PhoneBackend, PhoneError};
 use lyncpin_node::actor::personal_phone::key;
-use lyncpin_proto::machine::api_token::ApiToken;
+use lyncpin_proto::machine::access::AccountStatus;
+use lyncpin_proto::machine::api_token::{ApiToken, TokenHolder, Tokens};
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
 use lyncpin_users::active_directory::{DomainAccount, Person};
 use tracing::{info, warn};
@@ -119,8 +120,8 @@ impl PhonePage {
                     self.pass_call_backs_on(user, &call_backs, &review).await?;
                     self.pass_belongings_on(user, &ids, &review).await?;
                 }
-                self.suspend_tokens(user, phone, &review).await?;
-                self.end_sign_ins(user, phone, &review).await
+                self.end_sign_ins(user, phone, &review).await?;
+                self.review_tokens(user, phone, &review).await
             };
             if let Err(error) = checked.await {
                 return warn!(user, reason = %error, "sign-ins to the phone page cannot be updated yet");
@@ -191,7 +192,7 @@ impl PhonePage {
         let book = self.accounts.load()?;
         let mut local: Vec<&str> = Vec::new();
         for account in book.accounts() {
-            if account.user.as_deref().map(key) == Some(key(user)) {
+            if book.phone_user(account).map(key) == Some(key(user)) {
                 local.push(&account.name);
             }
         }
@@ -211,20 +212,35 @@ impl PhonePage {
         self.change_record(user, adopt).await
     }
 
-    /// A token pauses where a sign-in would end, because a program cannot sign in again. It survives a new password.
-    async fn suspend_tokens(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
+    async fn review_tokens(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
         for token in &phone.tokens.all {
-            let Some(holder) = &token.holder else { continue };
-            let is_suspended = match token.domain() {
-                Some(id) => !review.keeps(id, token.created_ms, Some(u64::MAX)),
-                None if token.is_provided() => {
-                    provided_account(phone).is_some_and(|id| !review.keeps_provided(id, None))
-                }
-                None => continue,
+            let Some(TokenHolder { account, signed_in_ms, password_set_ms, is_suspended }) = &token.holder else {
+                continue;
             };
+            let signed_in_ms = signed_in_ms.unwrap_or(token.created_ms);
+            let status = match (account, provided_account(phone)) {
+                (PhoneAccount::Domain(id), _) => review.status(id, signed_in_ms, *password_set_ms),
+                (PhoneAccount::Provider, Some(id)) => {
+                    review.status_of_provided(id, password_set_ms.or(Some(signed_in_ms)))
+                }
+                (PhoneAccount::Provider, None) => AccountStatus::Valid,
+                (PhoneAccount::Local { .. }, _) => continue,
+            };
+            // Without the section in this node's file, every account looks deleted. A node that serves alone cannot revoke.
+            if status == AccountStatus::Ended && self.domain.is_some() && !self.node.serves_alone {
+                info!(user, token = token.name, "a personal token has ended with its domain account or that password");
+                let id = token.id.clone();
+                let revoke = move |tokens: &mut Tokens| {
+                    tokens.all.retain(|other| other.id != id);
+                    Ok(())
+                };
+                self.edit_tokens(Some(user), Box::new(revoke)).await?;
+                continue;
+            }
             // Only an answer from Active Directory resumes a token.
-            if is_suspended != holder.is_suspended && (is_suspended || review.is_answered()) {
-                self.change_record(user, |phone| set_suspended(phone, token, is_suspended)).await?;
+            let must_pause = status != AccountStatus::Valid;
+            if must_pause != *is_suspended && (must_pause || review.is_answered()) {
+                self.change_record(user, |phone| set_suspended(phone, token, must_pause)).await?;
             }
         }
         Ok(())

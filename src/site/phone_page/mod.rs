@@ -48,6 +48,7 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::config::crm_url::CrmUrl;
+use lyncpin_proto::machine::access::Action;
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::call_back::Owner;
 use lyncpin_proto::machine::directory::Appearance;
@@ -72,8 +73,8 @@ use self::mirror::Mirror;
 use crate::accounts::Accounts;
 use crate::accounts::domain_sign_ins::DomainSignIns;
 use crate::accounts::names::Names;
+use crate::accounts::phone_access::PhoneAccess;
 use crate::accounts::records::SiteAccounts;
-use crate::accounts::standing::PersonStanding;
 use crate::people::People;
 use crate::sign_on::SignOn;
 
@@ -315,17 +316,16 @@ impl PhonePage {
     /// Whether this record of `user` has a valid sign-in, or a token whose call events need the client.
     fn is_signed_in(&self, user: &str, phone: &PersonalPhone) -> bool {
         let Ok(book) = self.accounts.load() else { return false };
-        let standing = PersonStanding { backend: self, book: &book, user, phone };
-        if phone.sign_ins(now_ms()).any(|sign_in| standing.check_sign_in(sign_in).is_ok()) {
+        let access = PhoneAccess { backend: self, book: &book, user, phone };
+        if access.sign_ins(now_ms()).next().is_some() {
             return true;
         }
         // If all phones are watched, call events need no client.
         if self.watches_all {
             return false;
         }
-        let mut readers = phone.tokens.all.iter().filter(|token| token.scope == TokenScope::Events);
-        let reads_events = readers.any(|token| standing.check_token(token).is_ok());
-        reads_events && !shared_phone::has_yielded(self, user, phone)
+        let reads_events = |token| access.check_token(token, Action::CallApi(TokenScope::Events)).is_ok();
+        phone.tokens.all.iter().any(reads_events) && !shared_phone::has_yielded(self, user, phone)
     }
 
     async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Sync) -> Result<(), PhoneError> {

@@ -8,7 +8,7 @@
 
 use std::slice;
 
-use lyncpin_admin::{NotDone, PageRefusal, PhoneBackend, PhoneError, PhoneProblem};
+use lyncpin_admin::{NotDone, PageRefusal, PhoneError, PhoneProblem};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::site::EditError;
 use lyncpin_proto::machine::person_id::Address;

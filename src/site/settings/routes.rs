@@ -10,7 +10,7 @@ use lyncpin_admin::http::response::{AuditDetail, answer, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused, Responses, json_response};
 use lyncpin_admin::routes::state::{AdminState, Shared};
-use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::view::link_test::LinkTestView;
 use lyncpin_admin::view::role::Role;
 use lyncpin_proto::config::site::{self, Field};
@@ -44,11 +44,16 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
         (routes!(try_number), Audit::None),
         (routes!(change), Audit::DetailedChange("changed the settings")),
         (routes!(restore), Audit::DetailedChange("restored the settings of version")),
+    ] {
+        table.add(route.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)), Role::Administrator, audit);
+    }
+    // These send a stored password to a server that the request names.
+    for (route, audit) in [
         (routes!(test_link), Audit::DetailedChange("tested a phone system")),
         (routes!(list_queues), Audit::DetailedChange("listed the queues of a phone system")),
         (routes!(test_directory), Audit::Change("tested Active Directory")),
     ] {
-        table.add(route.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)), Role::Administrator, audit);
+        table.add(route.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)), Access::Secrets, audit);
     }
 }
 

@@ -11,7 +11,7 @@ use lyncpin_admin::http::response::{AuditDetail, answer, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
-use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::view::role::Role;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -25,7 +25,7 @@ use crate::setup::token::MachineRole;
 const VALID_S_MAX: u64 = 7 * DAY_S;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
-    table.add(routes!(create_token), Role::Administrator, Audit::DetailedChange("created a join token"));
+    table.add(routes!(create_token), Access::Secrets, Audit::DetailedChange("created a join token"));
     table.add(routes!(balancer), Role::Operator, Audit::None);
 }
 

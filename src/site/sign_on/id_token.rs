@@ -92,13 +92,16 @@ impl Claims {
         hashed_token(&format!("{}\n{}", self.0[issuer], self.0[id]))
     }
 
+    /// A guest's name and mail address are chosen by another tenant.
+    fn is_guest(&self, settings: &SignOn) -> bool {
+        let is_foreign = self.0.get("idp").is_some_and(|idp| *idp != self.0["iss"]) || self.0["acct"] == 1;
+        settings.provider == Provider::Entra && is_foreign
+    }
+
     /// Err: why the account's name cannot be trusted.
     fn address(&self, settings: &SignOn) -> Result<&str, SignOnError> {
         let claim = settings.address_claim();
-        // A guest's name is chosen by another tenant.
-        let is_foreign = self.0.get("idp").is_some_and(|idp| *idp != self.0["iss"]) || self.0["acct"] == 1;
-        let is_guest = settings.provider == Provider::Entra && is_foreign;
-        let name = self.claim(claim).and_then(Value::as_str).filter(|name| !is_guest && is_plain(name));
+        let name = self.claim(claim).and_then(Value::as_str).filter(|name| !self.is_guest(settings) && is_plain(name));
         let name = name.ok_or_else(|| SignOnError::NoAddress { claim: claim.to_owned() })?;
         // The owner of an unverified address may have typed any. Some providers send this mark as text.
         let mark = &self.0["email_verified"];
@@ -108,8 +111,14 @@ impl Claims {
 
     /// The account's name for the audit log and the refused sign-ins.
     fn name(&self, settings: &SignOn) -> String {
-        let name = self.address(settings).ok().or(self.0["sub"].as_str());
-        name.unwrap_or_default().chars().filter(|c| !c.is_control()).take(128).collect()
+        let claimed = ["preferred_username", "email", "name"].into_iter().find_map(|claim| self.0[claim].as_str());
+        let name = match (self.address(settings), claimed) {
+            (Ok(name), _) => name.to_owned(),
+            // With the mark, it is not mistaken for a colleague's.
+            (Err(_), Some(claimed)) if self.is_guest(settings) => format!("guest {claimed}"),
+            (Err(_), _) => self.0["sub"].as_str().unwrap_or_default().to_owned(),
+        };
+        name.chars().filter(|c| !c.is_control()).take(128).collect()
     }
 
     pub(super) fn account(&self, settings: &SignOn) -> ProviderAccount {
@@ -127,7 +136,7 @@ impl Claims {
             shown: self.name(settings),
             name: self.address(settings).map(plain),
             sid: sids.find(|sid| sid.starts_with("S-1-5-21-")).map(str::to_owned),
-            mail: self.0["email"].as_str().map(plain),
+            mail: self.0["email"].as_str().filter(|_| !self.is_guest(settings)).map(plain),
         }
     }
 
@@ -234,7 +243,8 @@ mod tests {
             Claims(json!({ "email": "a@b", "email_verified": false, "_claim_names": { "roles": "src1" } }));
         assert!(matches!(unverified.address(&SignOn::default()), Err(SignOnError::Unverified)));
         let guest = Claims(json!({ "preferred_username": "a@b", "iss": "own", "idp": "other" }));
-        assert!(guest.address(&SignOn { provider: Provider::Entra, ..SignOn::default() }).is_err());
+        let guest = guest.account(&SignOn { provider: Provider::Entra, ..SignOn::default() });
+        assert_eq!((guest.name.is_err(), guest.shown.as_str()), (true, "guest a@b"));
         for (mark, address) in [("False", None), ("true", Some("a@b"))] {
             let claims = Claims(json!({ "email": "a@b", "email_verified": mark }));
             assert_eq!(claims.address(&SignOn::default()).ok(), address);

@@ -12,7 +12,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::{AccountBook, Backend, Failure, NotDone, PageRefusal, PhoneError, PhoneProblem, Role, Trouble};
+use lyncpin_admin::{AccountBook, Backend, Failure, NotDone, PageRefusal, PhoneError, PhoneProblem, Trouble};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(ways), Access::SignIn, Audit::None);
     table.add(routes!(begin), Access::SignIn, Audit::None);
     table.add(routes!(finish), Access::SignIn, Audit::None);
-    table.add(routes!(test), Role::Administrator, Audit::None);
+    table.add(routes!(test), Access::Secrets, Audit::None);
 }
 
 /// How people can sign in to this page.

@@ -11,6 +11,7 @@ use lyncpin_admin::{
     PhoneStatus, PhoneView, TokensChange,
 };
 use lyncpin_proto::config::Secret;
+use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::api_token::Tokens;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
@@ -56,9 +57,6 @@ impl PhoneBackend for OnePhone {
     ) -> BoxFuture<'_, Option<Result<(String, String), DomainRefusal>>> {
         Box::pin(ready(None))
     }
-    fn has_phone(&self, _: &str) -> bool {
-        true
-    }
     fn load(&self, _: &str) -> Result<PersonalPhone, NotDone> {
         Ok(self.record.lock().unwrap().clone())
     }
@@ -80,8 +78,8 @@ impl PhoneBackend for OnePhone {
     fn has_domain(&self) -> bool {
         true
     }
-    fn find_domain_account(&self, _: String) -> BoxFuture<'_, Option<FoundAccount>> {
-        Box::pin(ready(None))
+    fn find_domain_account(&self, _: String) -> BoxFuture<'_, Result<Option<FoundAccount>, DomainRefusal>> {
+        Box::pin(ready(Ok(None)))
     }
     fn is_address_of(&self, _: &str, _: &str) -> bool {
         true
@@ -92,8 +90,8 @@ impl PhoneBackend for OnePhone {
     fn trusts_password(&self, _: u64) -> bool {
         true
     }
-    fn is_in_doubt(&self, _: &str) -> bool {
-        false
+    fn person_status(&self, _: &str) -> PersonStatus {
+        PersonStatus::Active
     }
     fn listed_account(&self, _: String) -> BoxFuture<'_, Option<String>> {
         Box::pin(ready(None))

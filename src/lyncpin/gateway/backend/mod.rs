@@ -29,10 +29,10 @@ use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn, DirectoryEntryView,
-    DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
-    NodeView, NotDone, NotReady, PhoneBackend, Refusal, RefusalView, RestoredView, ServiceView, SessionColumn,
-    SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
+    Account, AccountBook, AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn,
+    DirectoryEntryView, DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView,
+    ListedUserView, NodeCommand, NodeView, NotDone, NotReady, PhoneBackend, Refusal, RefusalView, RestoredView,
+    ServiceView, SessionColumn, SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
 };
 use lyncpin_integrations::mail::Mail;
 use lyncpin_node::actor::node::Node;
@@ -44,6 +44,7 @@ use lyncpin_node::trace::Tracing;
 use lyncpin_node::transport::{TlsClient, are_short};
 use lyncpin_proto::config::Users;
 use lyncpin_proto::config::site::Merged;
+use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::sort_order::Order;
 use lyncpin_proto::machine::user_list::Source;
@@ -283,6 +284,14 @@ impl Backend for NodeBackend {
 
     fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
         Ok(&*self.features.accounts.local)
+    }
+
+    fn person_of_account(&self, book: &AccountBook, account: &Account) -> Option<PersonStatus> {
+        self.features.people.person_of_account(book, account)
+    }
+
+    fn settle_people(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.features.people.settle())
     }
 
     fn domain(&self) -> Option<&dyn DomainCheck> {

@@ -12,9 +12,11 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::machine::directory::{Directory, user_hash};
 use lyncpin_proto::machine::nearest::nearest;
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::phone_book::PhoneBook;
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::machine::user_list::Source;
+use lyncpin_site::people::Register;
 use lyncpin_users::active_directory::LeftOutAccounts;
 use lyncpin_users::{InUse, UserList};
 use parking_lot::Mutex;
@@ -28,6 +30,9 @@ const CACHED_MAX: usize = 1_024;
 
 /// The reason for an account that Active Directory has, but that is no user.
 const LEFT_OUT: &str = "left_out";
+
+/// The reason for a person who was in the user list.
+const HAS_LEFT: &str = "has_left";
 
 /// The remedy for `bad_request`.
 const NO_SIGN_IN: &str = "the request is no sign-in for remote call control. If it is a chat, a call or a conference, \
@@ -65,6 +70,18 @@ fn explain(refusals: &mut [RefusalView], user_list: &Directory, left_out: &[Left
             refusal.reason = LEFT_OUT.to_owned();
             refusal.cause = format!("in Active Directory, {}", group.why);
             refusal.remedy.clone_from(&group.remedy);
+        }
+    }
+}
+
+/// Replaces the advice to add a missing user, if that user has been removed or locked out.
+fn note_leavers(refusals: &mut [RefusalView], register: &Register) {
+    for refusal in refusals.iter_mut().filter(|refusal| depends_on_list(refusal) && !refusal.is_fixed) {
+        if register.has_left(&Address::of(&refusal.user)) {
+            refusal.reason = HAS_LEFT.to_owned();
+            refusal.cause = "this person has left the user list".to_owned();
+            refusal.remedy = "none, unless that was a mistake".to_owned();
+            refusal.nearest = None;
         }
     }
 }
@@ -166,8 +183,10 @@ impl NodeBackend {
         let users: Arc<UserList> = self.features.users.list.clone();
         let mut filled = refusals.clone();
         let page = self.features.phone_page.phones.clone();
+        let register = self.features.people.register.clone();
         let filling = spawn_blocking(move || {
             entries.fill(&users, &mut filled);
+            note_leavers(&mut filled, &register);
             if let Some(page) = page {
                 note_sign_ins(&mut filled, &*page);
             }

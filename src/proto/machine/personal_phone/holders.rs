@@ -174,6 +174,14 @@ impl PersonalPhone {
         }
     }
 
+    /// Ends the sign-ins and tokens of all accounts of the gateway, because the person uses a company account. Call it
+    /// after that account has signed in, so that the belongings stay.
+    pub fn release_all_local(&mut self) {
+        for name in Vec::from_iter(self.holders.local.keys().cloned()) {
+            self.release_local(&name);
+        }
+    }
+
     /// The account of these belongings has this address now. Receiving them twice changes nothing.
     pub fn receive(&mut self, belongings: &Belongings) {
         self.hold_for_domain(&belongings.id);

@@ -1,10 +1,12 @@
 //! `/api/v1/accounts`: who may sign in, and with which role.
 
-use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use lyncpin_admin::Failure;
 use lyncpin_admin::PhoneError;
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::auth::last_administrator::keep_an_administrator;
 use lyncpin_admin::auth::password::hash_of;
 use lyncpin_admin::backend::account_book::{Account, AccountBook, AccountRefusal, account_name};
 use lyncpin_admin::backend::{Backend, NotDone};
@@ -124,7 +126,7 @@ async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String
 
 /// Off the thread that answers health checks, because it is slow on purpose.
 pub(crate) async fn hashed(password: String) -> Result<String, PhoneError> {
-    if password.chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
+    if password.trim().chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
         let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
         return Err(PhoneProblem::WeakPassword.refused_with(&limits));
     }
@@ -180,7 +182,7 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Respo
     answer(added.await)
 }
 
-/// Change the role or the password of an account. A new password ends its sign-ins.
+/// Change the role or the password of an account. A new password ends its sign-ins and tokens.
 #[utoipa::path(
     put, path = "/api/v1/accounts/{name}", operation_id = "changeAccount", tag = "Account",
     params(("name" = String, Path, example = "grace")),
@@ -189,6 +191,7 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Respo
 )]
 async fn change(
     State(state): Shared,
+    Extension(sender): Extension<Identity>,
     Path(name): Path<String>,
     JsonBody(AccountChange { role, password, user }): JsonBody<AccountChange>,
 ) -> Response {
@@ -219,15 +222,16 @@ async fn change(
             None => None,
         };
         let warning = unknown_user(&state, user.clone().flatten()).await.unwrap_or_default();
-        let keeps_administrator = !state.authenticator.has_secret();
         // Also with the same address: the account then takes the phone of the person who has that address now.
         let previous = store.load()?.account(&name).cloned().zip(user.clone());
+        let node = backend.clone();
         let change = move |book: &mut AccountBook| {
-            book.change(&name, role, password.clone(), keeps_administrator)?;
+            book.change(&name, role, password.clone())?;
             if let Some(user) = &user {
                 book.change_user(&name, user.clone())?;
             }
-            book.account(&name).map_or(Ok(()), check_user)
+            book.account(&name).map_or(Ok(()), check_user)?;
+            keep_an_administrator(&*node, &sender, book, |_| false)
         };
         store.change(Box::new(change)).await?;
         if let Some((previous, user)) = previous {
@@ -245,15 +249,19 @@ async fn change(
     params(("name" = String, Path, example = "linus")),
     responses(Executed, Refused, Failed),
 )]
-async fn remove(State(state): Shared, Path(name): Path<String>) -> Response {
+async fn remove(State(state): Shared, Extension(sender): Extension<Identity>, Path(name): Path<String>) -> Response {
     let removed = async {
         let name = account_name(&name)?;
-        let keeps_administrator = !state.authenticator.has_secret();
         let details = format!("{name} is removed and signed out");
         let backend = state.backend();
         let store = backend.accounts()?;
         let previous = store.load()?.account(&name).cloned();
-        store.change(Box::new(move |book| book.remove(&name, keeps_administrator))).await?;
+        let node = backend.clone();
+        let remove = move |book: &mut AccountBook| {
+            book.remove(&name)?;
+            keep_an_administrator(&*node, &sender, book, |_| false)
+        };
+        store.change(Box::new(remove)).await?;
         if let Some(previous) = previous {
             release_local(&*backend, &previous, Release::Always).await;
         }

@@ -42,7 +42,7 @@ impl RequestBody for OwnPassword {
     const EXAMPLE: &str = r#"{"old": "...", "new": "..."}"#;
 }
 
-pub(crate) const CHANGED: &str = "you have a new password; other pages must sign in again";
+pub(crate) const CHANGED: &str = "you have a new password; other pages must sign in again, and your tokens have ended";
 
 impl OwnPassword {
     /// Checks the old password, too: a page that was left open must not be enough. Returns the account as it was
@@ -64,7 +64,7 @@ impl OwnPassword {
     }
 }
 
-/// Change the password of the account that sends this request. Its other sign-ins end.
+/// Change the password of the account that sends this request. Its other sign-ins and its tokens end.
 #[utoipa::path(
     put, path = "/api/v1/me/password", operation_id = "changeOwnPassword", tag = "Account",
     request_body = OwnPassword,

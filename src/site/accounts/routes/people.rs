@@ -207,7 +207,7 @@ async fn checked_account(
 /// A repeated request finds the account of the same person, and only sets its password.
 fn put(book: &mut AccountBook, new: &Account) -> Result<(), NotDone> {
     if book.account(&new.name).is_some_and(|existing| existing.role == new.role && existing.user == new.user) {
-        book.change(&new.name, None, Some(new.password.clone()), false)
+        book.change(&new.name, None, Some(new.password.clone()))
     } else {
         book.add(new.clone())
     }

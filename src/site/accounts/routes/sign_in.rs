@@ -12,10 +12,10 @@ use lyncpin_admin::Failure;
 use lyncpin_admin::auth::guesses::{Guesser, Page, locked_out};
 use lyncpin_admin::auth::identity::{Identity, new_token, unauthorized};
 use lyncpin_admin::auth::password::Verdict;
-use lyncpin_admin::backend::NotDone;
 use lyncpin_admin::backend::account_book::AccountRefusal;
 use lyncpin_admin::backend::account_book::{Account, AccountBook, SignIn};
 use lyncpin_admin::backend::domain_check::{DomainCheck, DomainRefusal, DomainSignIn};
+use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::response::{answer, problem};
@@ -30,6 +30,7 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::config::Secret;
+use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
 use serde::{Deserialize, Serialize};
 use tracing::info;
 use utoipa::ToSchema;
@@ -96,20 +97,33 @@ async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: St
     let by = Guesser { from, page: Page::Admin };
     let node = state.backend();
     let local = check_local(&state.slot(), by, (&typed, &password), node.domain().is_some()).await?;
-    if let (None, Some(domain)) = (&local, node.domain()) {
-        return Ok(check_domain(&state, domain, by, typed, Secret::new(password)).await);
-    }
     let refused = |reason: String| Checked::Refused { reason, is_down: false };
-    Ok(match local {
-        Some((Verdict::Granted, Some(account))) if account.role == Role::User => {
-            refused(format!("{} may only use the phone page", account.name))
-        }
-        Some((Verdict::Granted, Some(account))) => Checked::Account(account),
-        Some((Verdict::LockedOut, _)) => Checked::LockedOut,
+    let checked = match (local, node.domain()) {
+        (None, Some(domain)) => check_domain(&state, domain, by, typed.clone(), Secret::new(password)).await,
+        (Some((Verdict::Granted, Some(account))), _) => match admit(&*node, &account).await? {
+            Ok(()) => Checked::Account(account),
+            Err(Denial::NotPermitted) => refused(format!("{} may only use the phone page", account.name)),
+            Err(_) => refused(format!("the person of {} has left the user list, or may not sign in", account.name)),
+        },
+        (Some((Verdict::LockedOut, _)), _) => Checked::LockedOut,
         // Unknown names are not logged: people type their password there by mistake.
-        Some((_, Some(account))) => refused(format!("{}: the password is wrong", account.name)),
+        (Some((_, Some(account))), _) => refused(format!("{}: the password is wrong", account.name)),
         _ => refused("there is no such account".to_owned()),
-    })
+    };
+    // While the domain is down, every failure gets the same answer. Any other would show that the name is a local one.
+    if let (Checked::Refused { is_down: false, .. } | Checked::LockedOut, Some(domain)) = (&checked, node.domain())
+        && let Err(DomainRefusal { reason, is_down }) = domain.find(typed).await
+    {
+        return Ok(Checked::Refused { reason, is_down });
+    }
+    Ok(checked)
+}
+
+/// Whether a local account, whose password was right, may use the admin page.
+async fn admit(node: &dyn Backend, account: &Account) -> Result<Result<(), Denial>, NotDone> {
+    node.settle_people().await;
+    let person = node.person_of_account(&*node.accounts()?.load()?, account);
+    Ok(decide(Credential::AdminPage(account.role), AccountStatus::Valid, person, Action::Read(Role::Viewer)))
 }
 
 async fn check_domain(
@@ -180,12 +194,12 @@ async fn sign_in(
 }
 
 /// Refuses a sign-in with the same answer after the same time, whichever account it was and whether there is one.
-/// `is_down`: this password was not checked, even if the domain has answered another question since.
 async fn refused(state: &AdminState, started_at: Instant, is_down: bool) -> Response {
-    let backend = state.backend();
-    let Some(domain) = backend.domain() else { return unauthorized("name or password is wrong") };
+    if state.backend().domain().is_none() {
+        return unauthorized("name or password is wrong");
+    }
     tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
-    unauthorized(if is_down || domain.is_down() {
+    unauthorized(if is_down {
         "domain accounts cannot sign in now, because Active Directory does not answer; with an account of the \
              gateway, name or password is wrong"
     } else {

@@ -17,6 +17,7 @@ use lyncpin_node::actor::record;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::csta::{Features, Outcome, Service};
+use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::api_token::Tokens;
 use lyncpin_proto::machine::appearance::split_phone;
 use lyncpin_proto::machine::attempts::Repeats;
@@ -37,6 +38,16 @@ use crate::phone_check::question::{ask_about, ask_link};
 const PROBED_MAX: usize = 16;
 
 impl PhonePage {
+    /// Whether the user list has an entry of this person.
+    pub(super) fn has_phone(&self, user: &str) -> bool {
+        self.node.rules.load().directory.appearances_of(user).next().is_some()
+    }
+
+    /// Whether it is not known yet who the person at this address is.
+    pub(super) fn is_in_doubt(&self, user: &str) -> bool {
+        self.person_status(user) == PersonStatus::InDoubt
+    }
+
     pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
         let user_list = self.node.rules.load().directory.clone();
         let Some(appearance) = user_list.entry_of(&user, &choice) else {
@@ -97,8 +108,11 @@ impl PhoneBackend for PhonePage {
         self.domain.is_some()
     }
 
-    fn find_domain_account(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>> {
-        Box::pin(async move { self.domain.as_ref()?.find(&name).await })
+    fn find_domain_account(&self, name: String) -> BoxFuture<'_, Result<Option<FoundAccount>, DomainRefusal>> {
+        Box::pin(async move {
+            let Some(domain) = &self.domain else { return Ok(None) };
+            domain.find(&name).await.inspect_err(|_| self.note_refusal("", PageRefusal::DomainDown))
+        })
     }
 
     fn is_address_of(&self, user: &str, account: &str) -> bool {
@@ -115,20 +129,14 @@ impl PhoneBackend for PhonePage {
         sign_on.settings().accepts_passwords() || sign_on.is_recent(checked_ms)
     }
 
-    fn is_in_doubt(&self, user: &str) -> bool {
-        let holder = self.people.register.address_record(&Address::of(user)).holder;
-        // A row has returned, and no review has decided yet whose it is.
-        holder.is_closed() || (holder.left_ms.is_some() && self.has_phone(user))
+    fn person_status(&self, user: &str) -> PersonStatus {
+        self.people.register.status(&self.node.rules.load().directory, &Address::of(user))
     }
 
     fn listed_account(&self, user: String) -> BoxFuture<'_, Option<String>> {
         let users = self.users.clone();
         // Err: it has panicked.
         Box::pin(async { spawn_blocking(move || users.account_of(&user)).await.ok()? })
-    }
-
-    fn has_phone(&self, user: &str) -> bool {
-        self.node.rules.load().directory.appearances_of(user).next().is_some()
     }
 
     fn load(&self, user: &str) -> Result<PersonalPhone, NotDone> {

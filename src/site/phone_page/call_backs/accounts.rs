@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{PhoneBackend, PhoneError};
+use lyncpin_admin::PhoneError;
 use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 

@@ -7,12 +7,12 @@ use lyncpin_admin::auth::identity::{hashed_token, user_of_token};
 use lyncpin_admin::backend::NotDone;
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_node::clock::now_ms;
-use lyncpin_proto::machine::api_token::TokenScope;
+use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
 use lyncpin_proto::machine::person_id::Address;
 
 use super::identity::{self, Owner};
 use super::state::PhoneState;
-use crate::accounts::standing::PersonStanding;
+use crate::accounts::phone_access::{PhoneAccess, problem_of_token};
 use crate::people::People;
 use crate::phone_page::api_token::{PERSONAL_PREFIX, SITE_PREFIX};
 
@@ -72,27 +72,22 @@ impl Bearer {
         }
     }
 
-    /// Why it may not use a route now. `needed`: `None` if the route requires a sign-in. Err: the node cannot check it.
-    pub fn refusal(&self, state: &PhoneState, needed: Option<TokenScope>) -> Result<Option<PhoneProblem>, NotDone> {
+    /// Why it may not carry out `action` now. Err: the node cannot check it.
+    pub fn refusal(&self, state: &PhoneState, action: Action) -> Result<Option<PhoneProblem>, NotDone> {
         let node = state.backend();
         let backend = node.phone()?;
-        let scope = match self {
-            Self::SignIn(owner) => return state.refusal(owner),
+        let decision = match self {
+            Self::SignIn(owner) => return state.refusal(owner, action),
             Self::Personal { user, id } => {
-                let phone = backend.load(user)?;
-                let book = node.accounts()?.load()?;
-                let standing = PersonStanding { backend, book: &book, user, phone: &phone };
-                let token = phone.tokens.find(id);
-                if let Some(Err(refusal)) = token.map(|token| standing.check_token(token)) {
-                    return Ok(Some(refusal));
-                }
-                token.map(|token| token.scope)
+                let (phone, book) = (backend.load(user)?, node.accounts()?.load()?);
+                let access = PhoneAccess { backend, book: &book, user, phone: &phone };
+                phone.tokens.find(id).map(|token| access.check_token(token, action))
             }
-            Self::Site { id } => backend.site_tokens()?.find(id).map(|token| token.scope),
+            Self::Site { id } => {
+                let scope = backend.site_tokens()?.find(id).map(|token| token.scope);
+                scope.map(|scope| decide(Credential::Token(scope), AccountStatus::Valid, None, action))
+            }
         };
-        Ok(match scope {
-            None => Some(PhoneProblem::TokenInvalid),
-            Some(_) => (scope != needed).then_some(PhoneProblem::TokenScope),
-        })
+        Ok(decision.unwrap_or(Err(Denial::Ended)).err().map(problem_of_token))
     }
 }

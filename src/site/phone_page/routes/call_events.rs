@@ -16,6 +16,7 @@ use lyncpin_admin::http::stream_limit::{Reader, StreamLimit};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_node::calls::CallEventBody;
+use lyncpin_proto::machine::access::Action;
 use lyncpin_proto::machine::api_token::TokenScope;
 use serde::Deserialize;
 use tokio::time::timeout;
@@ -55,7 +56,8 @@ impl Subscription {
             Err(_) if self.state.time().is_some() => ": serving\n\n".to_owned(),
             Err(_) => ": not serving\n\n".to_owned(),
         };
-        (self.bearer.refusal(&self.state, Some(TokenScope::Events)) == Ok(None)).then_some((Ok(text), self))
+        let refusal = self.bearer.refusal(&self.state, Action::CallApi(TokenScope::Events));
+        (refusal == Ok(None)).then_some((Ok(text), self))
     }
 }
 

@@ -14,6 +14,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_node::logging::AUDIT;
+use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::transaction::fingerprint;
@@ -27,6 +28,7 @@ use super::bearer::Bearer;
 use super::control::order_with;
 use super::state::{PhoneState, Shared};
 use crate::accounts::names::to_sip;
+use crate::accounts::phone_access::problem_of_page;
 use crate::accounts::routes::accounts::phone_user;
 
 const KEY_BYTES_MAX: usize = 255;
@@ -96,12 +98,14 @@ async fn dial(
         (None, Some(named)) => phone_user(&named).unwrap_or_default(),
         (None, None) => None,
     };
-    let user = match user {
-        Some(user) if state.backend().phone().is_ok_and(|backend| backend.has_phone(&user)) => user,
-        _ => return answer(Err(PhoneProblem::UnknownUser.refused())),
-    };
-    if state.backend().phone().is_ok_and(|backend| backend.is_in_doubt(&user)) {
-        return answer(Err(PhoneProblem::InDoubt.refused()));
+    let Some(user) = user else { return answer(Err(PhoneProblem::UnknownUser.refused())) };
+    // The guard has not seen the person for whom a token of the site dials.
+    let person = state.backend().phone().ok().map(|backend| backend.person_status(&user));
+    let dial = TokenScope::Dial;
+    match decide(Credential::Token(dial), AccountStatus::Valid, person, Action::CallApi(dial)) {
+        Ok(()) => {}
+        Err(Denial::Missing) => return answer(Err(PhoneProblem::UnknownUser.refused())),
+        Err(denial) => return answer(Err(problem_of_page(denial).refused())),
     }
 
     info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");

@@ -21,6 +21,7 @@ use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::phone::{PhoneCommand, PhoneView};
 use lyncpin_admin::view::role::Role;
 use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::machine::access::Action;
 use serde::Deserialize;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
@@ -83,7 +84,7 @@ impl Following {
             Some(silence) => timeout(silence, self.phone.changed()).await,
         };
         // Err: the accounts cannot be read. The page connects again.
-        if self.state.refusal(&self.owner) != Ok(None) {
+        if self.state.refusal(&self.owner, Action::UsePhone) != Ok(None) {
             return None;
         }
         let mut event = match changed {

@@ -14,6 +14,7 @@ use lyncpin_admin::http::{Caller, OPERATOR_HEADER};
 use lyncpin_admin::routes::table::{Access, Policies};
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::view::role::Role;
+use lyncpin_proto::machine::access::Action;
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::bearer::Bearer;
@@ -30,10 +31,8 @@ pub(super) async fn guard(
     next: Next,
 ) -> Response {
     let access = policies.find(&request).map(|policy| policy.access);
-    if let Some(Access::Role(least)) = access
-        && least > Role::User
-    {
-        return problem(StatusCode::FORBIDDEN, format!("this requires the role {least}"));
+    if !matches!(access, None | Some(Access::SignIn | Access::Token(_) | Access::Role(Role::User))) {
+        return problem(StatusCode::FORBIDDEN, "this requires a role at the admin page");
     }
     if let Ok(people) = state.backend().feature::<People>() {
         people.migration.wait().await;
@@ -81,8 +80,8 @@ fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> 
     let Some(bearer) = Bearer::from_headers(headers).map(|bearer| bearer.at_present_address(state)) else {
         return Err(Box::new(phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::SignedOut)));
     };
-    let scope = if let Some(Access::Token(scope)) = access { Some(scope) } else { None };
-    Err(Box::new(match bearer.refusal(state, scope) {
+    let action = if let Some(Access::Token(scope)) = access { Action::CallApi(scope) } else { Action::UsePhone };
+    Err(Box::new(match bearer.refusal(state, action) {
         Ok(None) => return Ok(bearer),
         Ok(Some(refusal @ PhoneProblem::TokenScope)) => phone_problem(StatusCode::FORBIDDEN, refusal),
         Ok(Some(refusal)) => phone_problem(StatusCode::UNAUTHORIZED, refusal),

@@ -6,10 +6,11 @@ use lyncpin_admin::backend::NotDone;
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
-use lyncpin_proto::machine::personal_phone::PhoneAccount;
+use lyncpin_proto::machine::access::Action;
+use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn};
 
 use super::state::PhoneState;
-use crate::accounts::standing::PersonStanding;
+use crate::accounts::phone_access::{PhoneAccess, problem_of_page};
 
 const TOKEN_PREFIX: &str = "lyncpin-phone-";
 
@@ -34,24 +35,27 @@ pub(super) fn user_of(token: &str) -> Option<String> {
 }
 
 impl PhoneState {
-    /// The account with which this person has signed in.
-    pub(super) fn account_of(&self, owner: &Owner) -> Result<PhoneAccount, PhoneError> {
+    pub(super) fn sign_in_of(&self, owner: &Owner) -> Result<PhoneSignIn, PhoneError> {
         let phone = self.backend().phone()?.load(&owner.user)?;
-        let account = phone.sign_in(&owner.sign_in, now_ms()).map(|sign_in| sign_in.account.clone());
-        account.ok_or_else(|| PhoneProblem::SignedOut.refused())
+        phone.sign_in(&owner.sign_in, now_ms()).cloned().ok_or_else(|| PhoneProblem::SignedOut.refused())
     }
 
-    /// Why this sign-in gives no access now. Err: the node cannot check it.
-    pub(super) fn refusal(&self, owner: &Owner) -> Result<Option<PhoneProblem>, NotDone> {
+    /// The account with which this person has signed in.
+    pub(super) fn account_of(&self, owner: &Owner) -> Result<PhoneAccount, PhoneError> {
+        Ok(self.sign_in_of(owner)?.account)
+    }
+
+    /// Why this sign-in may not carry out `action` now. Err: the node cannot check it.
+    pub(super) fn refusal(&self, owner: &Owner, action: Action) -> Result<Option<PhoneProblem>, NotDone> {
         let node = self.backend();
         let backend = node.phone()?;
         let now_ms = now_ms();
         let phone = backend.load(&owner.user)?;
         let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(Some(PhoneProblem::SignedOut)) };
         let book = node.accounts()?.load()?;
-        let standing = PersonStanding { backend, book: &book, user: &owner.user, phone: &phone };
-        if let Err(refusal) = standing.check_sign_in(sign_in) {
-            return Ok(Some(refusal));
+        let access = PhoneAccess { backend, book: &book, user: &owner.user, phone: &phone };
+        if let Err(denial) = access.check_sign_in(sign_in, action) {
+            return Ok(Some(problem_of_page(denial)));
         }
         if sign_in.is_use_due(now_ms) {
             let backend = self.backend();

@@ -32,7 +32,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(change), Role::User, Audit::None);
 }
 
-/// Change the password of the person's Lyncpin account. Its other sign-ins end.
+/// Change the password of the person's Lyncpin account. Its other sign-ins and its tokens end.
 #[utoipa::path(
     put, path = "/api/v1/phone/password", operation_id = "phoneChangePassword", tag = "Phone",
     request_body(
@@ -67,18 +67,14 @@ async fn change(
     answer(stored.await)
 }
 
-/// This sign-in is valid after each step. All others of the account end with the second one.
+/// This sign-in is valid after each step. All others of the account, and its tokens, end with the second one.
 async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String) -> Result<(), PhoneError> {
     let node = state.backend();
     let next = local_account(&Account { password: hash.clone(), ..checked.clone() });
     let announce = {
         let id = owner.sign_in.clone();
-        let present = local_account(&checked);
         let next = next.clone();
-        move |phone: &mut PersonalPhone| {
-            phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()));
-            phone.tokens.announce_password(&present, &next);
-        }
+        move |phone: &mut PersonalPhone| phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()))
     };
     state.change(owner.user.clone(), Box::new(announce)).await?;
 

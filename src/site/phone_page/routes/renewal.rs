@@ -25,6 +25,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::identity::Owner;
+use super::sign_in::end_local_passwords;
 use super::state::{PhoneState, Shared};
 use crate::accounts::routes::sign_in::run_detached;
 use crate::phone_page::PhonePage;
@@ -150,8 +151,10 @@ async fn renew_through_provider(page: &PhonePage, owner: &Owner, returned: SignO
             sign_in.began_ms = person.provided.confirmed_ms;
             sign_in.password_set_ms = person.password_set_ms;
         });
+        phone.release_all_local();
     };
     page.change_record(&owner.user, change).await?;
+    end_local_passwords(&page.people, &owner.user).await;
     Ok(renewed(owner))
 }
 

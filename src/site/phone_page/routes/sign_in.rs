@@ -26,10 +26,11 @@ use lyncpin_admin::view::Done;
 use lyncpin_admin::view::phone::PhoneSignedInView;
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{PhoneBackend, PhoneError};
+use lyncpin_admin::{Account, PhoneBackend, PhoneError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::config::Secret;
+use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
@@ -71,6 +72,26 @@ enum Checked {
     LockedOut,
 }
 
+impl Checked {
+    fn of_local(backend: &dyn PhoneBackend, verdict: Verdict, account: Option<Account>) -> Self {
+        let with_user = account.and_then(|account| Some((account.user.clone()?, local_account(&account))));
+        match (verdict, with_user) {
+            (Verdict::Granted, Some((user, account))) => {
+                Self::Right(Verified { user, account, password_set_ms: None, provided: None })
+            }
+            (Verdict::LockedOut, _) => Self::LockedOut,
+            (_, account) => {
+                match account {
+                    Some((user, _)) => backend.note_refusal(&user, PageRefusal::WrongPassword),
+                    None => backend.note_refusal("", PageRefusal::AccountUnknown),
+                }
+                let reason = "name or password of an account of the gateway is wrong, or it names no user".to_owned();
+                Self::Wrong { reason, is_down: false }
+            }
+        }
+    }
+}
+
 impl PhoneState {
     async fn check(self: Arc<Self>, from: IpAddr, typed: String, password: String) -> Result<Checked, PhoneError> {
         let node = self.backend();
@@ -79,26 +100,17 @@ impl PhoneState {
         if let Ok(people) = node.feature::<People>() {
             people.catch_up().await?;
         }
-        let Some((verdict, account)) = check_local(&self.slot, by, (&typed, &password), backend.has_domain()).await?
-        else {
-            return Ok(self.check_domain(backend, by, typed, password).await);
+        let checked = match check_local(&self.slot, by, (&typed, &password), backend.has_domain()).await? {
+            Some((verdict, account)) => Checked::of_local(backend, verdict, account),
+            None => self.check_domain(backend, by, typed.clone(), password).await,
         };
-
-        let with_user = account.and_then(|account| Some((account.user.clone()?, local_account(&account))));
-        Ok(match (verdict, with_user) {
-            (Verdict::Granted, Some((user, account))) => {
-                Checked::Right(Verified { user, account, password_set_ms: None, provided: None })
-            }
-            (Verdict::LockedOut, _) => Checked::LockedOut,
-            (_, account) => {
-                match account {
-                    Some((user, _)) => backend.note_refusal(&user, PageRefusal::WrongPassword),
-                    None => backend.note_refusal("", PageRefusal::AccountUnknown),
-                }
-                let reason = "name or password of an account of the gateway is wrong, or it names no user".to_owned();
-                Checked::Wrong { reason, is_down: false }
-            }
-        })
+        // While the domain is down, every failure gets the same answer. Any other would show that the name is a local one.
+        if matches!(checked, Checked::Wrong { is_down: false, .. } | Checked::LockedOut)
+            && let Err(DomainRefusal { reason, is_down }) = backend.find_domain_account(typed).await
+        {
+            return Ok(Checked::Wrong { reason, is_down });
+        }
+        Ok(checked)
     }
 
     /// Checks the credentials against Active Directory, unless the lock-out forbids another guess.
@@ -118,39 +130,34 @@ impl PhoneState {
         }
     }
 
-    /// `None`: this person has no phone.
-    async fn begin(&self, verified: Verified) -> Result<Option<PhoneSignedInView>, PhoneError> {
+    /// The inner Err: this person may not use the phone page.
+    async fn begin(&self, verified: Verified) -> Result<Result<PhoneSignedInView, Denial>, PhoneError> {
         let node = self.backend();
         let Verified { user, account, password_set_ms, provided } = verified;
         let backend = node.phone()?;
         let book = node.accounts()?.load()?;
-        if backend.is_in_doubt(&user) {
-            return Err(PhoneProblem::InDoubt.refused());
-        }
-        if !backend.has_phone(&user) {
-            backend.note_refusal(&user, PageRefusal::NoPhone);
-            return Ok(None);
-        }
-
         let people = node.feature::<People>().ok();
-        let holder = people.as_ref().map(|people| people.register.address_record(&Address::of(&user)).holder);
+
+        let mut status = backend.person_status(&user);
         let mut person = None;
+        let is_local = matches!(account, PhoneAccount::Local { .. });
         if let PhoneAccount::Local { name, .. } = &account {
-            let names_other = match (book.person_of(name), &holder) {
-                (Some(named), Some(holder)) => !holder.has_id(named),
-                (Some(_), None) => true,
-                (None, _) => false,
-            };
-            if names_other || !is_with_its_person(backend, &user, &backend.load(&user)?, name) {
+            let holder = people.as_ref().map(|people| people.register.address_record(&Address::of(&user)).holder);
+            let names_other = book.person_of(name).is_some_and(|named| !holder.is_some_and(|one| one.has_id(named)));
+            if status == PersonStatus::Active
+                && (names_other || !is_with_its_person(backend, &user, &backend.load(&user)?, name))
+            {
                 warn!(
                     user,
                     account = name,
                     "this address has passed to another person; give the account its user again"
                 );
-                backend.note_refusal(&user, PageRefusal::AddressMoved);
-                return Ok(None);
+                status = PersonStatus::Removed;
             }
             person = backend.listed_account(user.clone()).await;
+        }
+        if let Err(denial) = decide(Credential::PhonePage, AccountStatus::Valid, Some(status), Action::UsePhone) {
+            return Ok(Err(denial));
         }
 
         let (token, id) = new_token(&user).ok_or_else(|| NotDone::failed(Failure::NoRandomness))?;
@@ -166,10 +173,20 @@ impl PhoneState {
         self.change(user.clone(), Box::new(change)).await?;
 
         if let Some(people) = people {
+            if !is_local {
+                end_local_passwords(&people, &user).await;
+            }
             people.note_sign_in(&user);
         }
         backend.note_sign_in(&user);
-        Ok(Some(PhoneSignedInView { token, user }))
+        Ok(Ok(PhoneSignedInView { token, user }))
+    }
+}
+
+/// Call it after a sign-in with a company account.
+pub(super) async fn end_local_passwords(people: &People, user: &str) {
+    if let Err(error) = people.end_local_passwords(&Address::of(user)).await {
+        warn!(user, reason = %error, "this person's local password ends only at the next sign-in with the company account");
     }
 }
 
@@ -187,8 +204,8 @@ impl PhoneState {
         (
             status = 403,
             body = Problem,
-            description = "The header is missing, or this Lyncpin account has no phone. A domain account without \
-                one gets 401.",
+            description = "The header is missing, or this person has no phone or may not sign in. A domain account \
+                without a phone gets 401.",
         ),
         Refused,
         Failed,
@@ -222,13 +239,22 @@ async fn sign_in(
 pub(super) async fn admit(state: &PhoneState, verified: Verified, from: SocketAddr) -> Response {
     let user = verified.user.clone();
     match state.begin(verified).await {
-        Ok(Some(view)) => {
+        Ok(Ok(view)) => {
             info!(target: AUDIT, user, peer = %from, "audit: a person signed in to the phone page");
             Json(view).into_response()
         }
-        Ok(None) => {
-            info!(target: AUDIT, user, peer = %from, "audit: a person without a phone tried to sign in to the phone page");
-            phone_problem(StatusCode::FORBIDDEN, PhoneProblem::NoPhoneYet)
+        Ok(Err(Denial::InDoubt)) => answer(Err(PhoneProblem::InDoubt.refused())),
+        Ok(Err(denial)) => {
+            let (refusal, problem) = match denial {
+                Denial::Blocked => (PageRefusal::Blocked, PhoneProblem::NoLicence),
+                Denial::Ended => (PageRefusal::AddressMoved, PhoneProblem::NoPhoneYet),
+                _ => (PageRefusal::NoPhone, PhoneProblem::NoPhoneYet),
+            };
+            info!(target: AUDIT, user, reason = refusal.cause(), peer = %from, "audit: a sign-in to the phone page was refused");
+            if let Ok(backend) = state.backend().phone() {
+                backend.note_refusal(&user, refusal);
+            }
+            phone_problem(StatusCode::FORBIDDEN, problem)
         }
         Err(error) => answer(Err(error)),
     }

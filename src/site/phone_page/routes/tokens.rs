@@ -60,7 +60,7 @@ async fn add(
     let name = new.name.clone();
     let scope = new.scope.name();
     let issuing =
-        async { api_token::issue(&*state.backend(), Some((owner.user.clone(), state.account_of(&owner)?)), new).await };
+        async { api_token::issue(&*state.backend(), Some((owner.user.clone(), state.sign_in_of(&owner)?)), new).await };
     match issuing.await {
         Ok(created) => {
             info!(target: AUDIT, user = owner.user, name, scope, "audit: a person added a token");

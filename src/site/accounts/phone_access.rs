@@ -1,0 +1,98 @@
+//! Collects the facts with which [`decide`] judges a sign-in or personal token of the phone page, at each use.
+//!
+//! The answers of a domain controller and of the provider reach it through the person's record.
+
+use lyncpin_admin::{AccountBook, PhoneBackend, PhoneProblem};
+use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
+use lyncpin_proto::machine::api_token::ApiToken;
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+
+use super::phone_holders::{is_current, is_with_its_person};
+
+/// The sources of the facts about one person's credentials.
+pub(crate) struct PhoneAccess<'a> {
+    pub backend: &'a dyn PhoneBackend,
+    pub book: &'a AccountBook,
+    pub user: &'a str,
+    /// The record of `user`.
+    pub phone: &'a PersonalPhone,
+}
+
+impl PhoneAccess<'_> {
+    pub fn check_sign_in(&self, sign_in: &PhoneSignIn, action: Action) -> Result<(), Denial> {
+        let account = match &sign_in.next_account {
+            Some(next) if is_current(self.book, self.user, next) => next,
+            _ => &sign_in.account,
+        };
+        let status = self.account_status(account, sign_in.began_ms);
+        decide(Credential::PhonePage, status, Some(self.backend.person_status(self.user)), action)
+    }
+
+    pub fn check_token(&self, token: &ApiToken, action: Action) -> Result<(), Denial> {
+        let status = match &token.holder {
+            None => AccountStatus::Ended,
+            Some(holder) if holder.is_suspended => AccountStatus::Unconfirmed,
+            Some(holder) => self.account_status(&holder.account, token.created_ms),
+        };
+        decide(Credential::Token(token.scope), status, Some(self.backend.person_status(self.user)), action)
+    }
+
+    /// The sign-ins that give access now.
+    pub fn sign_ins(&self, now_ms: u64) -> impl Iterator<Item = &PhoneSignIn> {
+        self.phone.sign_ins(now_ms).filter(|sign_in| self.check_sign_in(sign_in, Action::UsePhone).is_ok())
+    }
+
+    /// The tokens that work now, or will as soon as their account is confirmed again.
+    pub fn tokens(&self) -> impl Iterator<Item = &ApiToken> {
+        let decision = |token: &ApiToken| self.check_token(token, Action::CallApi(token.scope));
+        self.phone.tokens.all.iter().filter(move |token| matches!(decision(token), Ok(()) | Err(Denial::Unconfirmed)))
+    }
+
+    fn account_status(&self, account: &PhoneAccount, issued_ms: u64) -> AccountStatus {
+        let Self { backend, book, user, phone } = *self;
+        let is_own = match account {
+            PhoneAccount::Domain(id) => backend.is_address_of(user, id),
+            PhoneAccount::Local { name, .. } => {
+                is_current(book, user, account) && is_with_its_person(backend, user, phone, name)
+            }
+            PhoneAccount::Provider => true,
+        };
+        // If passwords are turned off, only the provider can show that the person has not left.
+        let is_proved = match account {
+            PhoneAccount::Provider => self.is_confirmed(),
+            _ => backend.trusts_password(issued_ms) || (phone.provided.is_some() && self.is_confirmed()),
+        };
+        match (is_own, is_proved) {
+            (false, _) => AccountStatus::Ended,
+            (true, false) => AccountStatus::Unconfirmed,
+            (true, true) => AccountStatus::Valid,
+        }
+    }
+
+    /// Whether the person's last sign-in at the provider still gives access at this address.
+    fn is_confirmed(&self) -> bool {
+        let Self { backend, user, phone, .. } = *self;
+        let is_own = |id| backend.is_address_of(user, id) && phone.domain_holder().is_none_or(|own| own == id);
+        let provided = phone.provided.as_ref();
+        backend.is_confirmed(provided) && provided.and_then(|one| one.domain.as_deref()).is_none_or(is_own)
+    }
+}
+
+/// The answer to a page. After `InDoubt` or `NoPhone`, it keeps its sign-in and tries again.
+pub(crate) fn problem_of_page(denial: Denial) -> PhoneProblem {
+    match denial {
+        Denial::InDoubt => PhoneProblem::InDoubt,
+        Denial::Missing => PhoneProblem::NoPhone,
+        Denial::Blocked => PhoneProblem::NoLicence,
+        Denial::Ended | Denial::Unconfirmed | Denial::NotPermitted | Denial::NoQuorum => PhoneProblem::SignedOut,
+    }
+}
+
+/// The answer to a program.
+pub(crate) fn problem_of_token(denial: Denial) -> PhoneProblem {
+    match denial {
+        Denial::InDoubt => PhoneProblem::InDoubt,
+        Denial::NotPermitted => PhoneProblem::TokenScope,
+        _ => PhoneProblem::TokenInvalid,
+    }
+}

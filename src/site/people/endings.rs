@@ -1,0 +1,121 @@
+//! Tells the status of a person, and ends the credentials of those who may no longer sign in.
+//!
+//! [`decide`] refuses such a credential at once. It is also removed here, so that it does not return with its person.
+
+use std::collections::BTreeSet;
+
+use lyncpin_admin::{Account, AccountBook, AccountStore, NotDone, Role, SignIn};
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
+use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::person_id::Address;
+use tracing::info;
+
+use super::People;
+use super::access::end_admin_sign_ins;
+use super::machine::{Holder, State};
+use super::register::Register;
+
+impl Holder {
+    fn status(&self, in_list: PersonStatus) -> PersonStatus {
+        // A row has returned, and no review has decided yet whose it is.
+        let is_undecided = self.left_ms.is_some() && in_list != PersonStatus::Missing;
+        if self.is_closed() || is_undecided { PersonStatus::InDoubt } else { in_list }
+    }
+}
+
+impl Register {
+    /// The status of the person who has this address now.
+    pub(crate) fn status(&self, list: &Directory, address: &Address) -> PersonStatus {
+        self.address_record(address).holder.status(PersonStatus::in_list(list, address.as_str()))
+    }
+
+    /// Whether the last person at this address has left it, and no other one has come.
+    pub fn has_left(&self, address: &Address) -> bool {
+        let record = self.address_record(address);
+        let Holder { state, left_ms, disputed, .. } = &record.holder;
+        left_ms.is_some()
+            || disputed.has_left()
+            || (*state == State::Vacant && !record.is_first() && record.moved.is_empty())
+    }
+}
+
+impl People {
+    /// See [`lyncpin_admin::Backend::person_of_account`].
+    pub fn person_of_account(&self, book: &AccountBook, account: &Account) -> Option<PersonStatus> {
+        let address = match book.person_of(&account.name) {
+            None => Address::of(account.user.as_deref()?),
+            Some(person) => match self.register.address_of(person) {
+                Some(address) => address,
+                None if self.register.is_untraceable(person) => return Some(PersonStatus::InDoubt),
+                None => return Some(PersonStatus::Removed),
+            },
+        };
+        let holder = self.register.address_record(&address).holder;
+        match holder.status(PersonStatus::in_list(&self.list.in_use().directory, address.as_str())) {
+            // An account may be added before its person, or be restored before the person's source is set up.
+            PersonStatus::Missing if holder.left_ms.is_none() => None,
+            status => Some(status),
+        }
+    }
+
+    /// Whether a sign-in to the admin page gives access now.
+    pub(super) fn admits(&self, book: &AccountBook, sign_in: &SignIn, role: Role) -> Result<(), Denial> {
+        let person = book.account_of(sign_in).and_then(|account| self.person_of_account(book, account));
+        decide(Credential::AdminPage(role), AccountStatus::Valid, person, Action::Read(Role::Viewer))
+    }
+
+    /// Ends the sign-ins, tokens and invitations of the people whom the list in use blocks. Their passwords stay.
+    pub(super) async fn end_access_of_blocked(&self) -> Result<(), NotDone> {
+        let stakes = self.last_review.lock().stakes.clone();
+        let (register, list) = (self.register.clone(), self.list.in_use().directory.clone());
+        let blocked = run_blocking(move || {
+            let is_blocked = |address: &&Address| {
+                PersonStatus::in_list(&list, address.as_str()) == PersonStatus::Blocked
+                    && register.status(&list, address) == PersonStatus::Blocked
+            };
+            Vec::from_iter(stakes.0.iter().filter(is_blocked).cloned())
+        });
+        let mut with_access = Vec::new();
+        for address in blocked.await {
+            self.end_invitation(&address).await?;
+            let phone = self.record_at(&address)?;
+            if phone.sign_ins(now_ms()).next().is_some() || !phone.tokens.is_empty() {
+                info!(user = address.as_str(), "this person may not sign in, so the sign-ins and tokens end");
+                with_access.push(address);
+            }
+        }
+        self.end_sign_ins_and_tokens(&with_access, |_| true).await?;
+
+        let book = self.accounts.load()?;
+        let denied =
+            book.sign_ins(now_ms()).filter(|(one, role)| self.admits(&book, one, *role) == Err(Denial::Blocked));
+        let denied: BTreeSet<&str> = denied.map(|(sign_in, _)| sign_in.id.as_str()).collect();
+        end_admin_sign_ins(&*self.accounts, |sign_in| denied.contains(sign_in.id.as_str())).await?;
+        Ok(())
+    }
+
+    /// Ends the passwords and the invitation with which this person could open the phone page without the company
+    /// account. Otherwise they would outlive that account.
+    pub(crate) async fn end_local_passwords(&self, address: &Address) -> Result<(), NotDone> {
+        self.end_invitation(address).await?;
+        let book = self.accounts.load()?;
+        let mut accounts = self.names.accounts_at(&book, address).await;
+        accounts.retain(|account| book.phone_user(account).is_some());
+        for account in &accounts {
+            info!(
+                account = account.name,
+                "this password no longer opens the phone page: its person uses a company account"
+            );
+        }
+        self.change_accounts(accounts, AccountBook::close_phone_page).await
+    }
+
+    pub(super) async fn end_invitation(&self, address: &Address) -> Result<(), NotDone> {
+        if self.register.address_record(address).holder.invitation.is_none() {
+            return Ok(());
+        }
+        self.change_address_record(address, |record| record.holder.invitation = None).await
+    }
+}
