@@ -32,12 +32,13 @@ export function set_operator(name) {
   sessionStorage.setItem(OPERATOR, name);
 }
 
-export const has_token = () => sessionStorage.getItem(TOKEN) !== null;
+export const token = () => sessionStorage.getItem(TOKEN);
+
+export const has_token = () => token() !== null;
 
 /** @param {Record<string, string>} more */
 function headers(more) {
-  const token = sessionStorage.getItem(TOKEN);
-  return token === null ? more : { ...more, authorization: `Bearer ${token}` };
+  return has_token() ? { ...more, authorization: `Bearer ${token()}` } : more;
 }
 
 /**

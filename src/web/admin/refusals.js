@@ -15,6 +15,7 @@ const OF_LIST = [
   "line_not_allowed",
   "no_phone",
   "no_client_license",
+  "blocked",
   "system_unknown",
   "user_ambiguous",
   "station_in_use_by_another_user",

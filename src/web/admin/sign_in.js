@@ -1,11 +1,14 @@
 // Signing in with name and password or with the token, and who is signed in.
 
-import { forget, has_token, send, set_operator, set_token, sign_in } from "./api.js";
+import { forget, has_token, set_operator, set_token, sign_in, token } from "./api.js";
 import { by, set_text } from "./dom.js";
 import { error_text, sentence } from "./labels.js";
 import * as sign_on from "./sign_on.js";
+import * as ending from "./sign_out.js";
 
 const SIGN_ON = "/api/v1/sign-on";
+const SIGN_OUT_PENDING =
+  "Your sign-in could not be ended yet, because the node does not answer. This page keeps trying, so leave it open.";
 
 /** @type {Api.MeView | null} */
 let me = null;
@@ -92,10 +95,23 @@ async function submit(after) {
 async function sign_out(prompt) {
   if (me?.proof === "nothing") return prompt();
   sign_on.ask_again();
-  // Err: the node does not answer. The sign-in ends by itself.
-  if (has_sign_in()) await send("DELETE", "/api/v1/sign-in").catch(() => {});
+  if (has_sign_in()) ending.begin(token());
   forget();
+  await finish_sign_out(prompt);
   location.reload();
+}
+
+/**
+ * Until the node confirms the end of a sign-in, the form states that it is still valid.
+ * @param {() => void} prompt shows the form
+ */
+async function finish_sign_out(prompt) {
+  const has_ended = await ending.finish(["/api/v1/sign-in"], () => {
+    if (has_token()) return;
+    if (by("sign-in").hidden) prompt();
+    set_text(by("sign-in-problem"), SIGN_OUT_PENDING);
+  });
+  if (has_ended) set_text(by("sign-in-problem"), "");
 }
 
 /**
@@ -119,4 +135,5 @@ export function begin(follow, prompt) {
   });
   by("by-token").addEventListener("toggle", () => by("by-token").open && by("token").focus());
   by("sign-out").addEventListener("click", () => sign_out(prompt));
+  void finish_sign_out(prompt);
 }

@@ -230,7 +230,9 @@ export function begin(changed) {
         {
           text: `${address(user)} can no longer control ${device} (${line_words(line)}), unless another source has the user too.`,
         },
-        { text: "If this is the person's last line, their account, tokens, favourites and recent calls end too." },
+        {
+          text: "If this is the person's last line, their accounts of any role, tokens, favourites and recent calls end too.",
+        },
         { text: "A person without a line loses call control in Lync within seconds. A call continues." },
       ];
       const path = `/api/v1/users/${encodeURIComponent(id)}?version=${version}`;

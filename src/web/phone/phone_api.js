@@ -69,12 +69,6 @@ export async function send(method, path, body) {
   return (await request(`${nodes.present}${path}`, options)).json();
 }
 
-export async function sign_out() {
-  // Err: the node does not answer. The sign-in ends by itself.
-  await send("DELETE", "/api/v1/phone/sign-in").catch(() => {});
-  forget();
-}
-
 /**
  * @param {string} name
  * @param {string} password

@@ -2,9 +2,10 @@
 
 import { by, set_text } from "./dom.js";
 import { sleep } from "./http.js";
-import { SignedOut, fetch_json, forget, remember, request, send, sign_in, sign_out, token } from "./phone_api.js";
+import { SignedOut, fetch_json, forget, nodes, remember, request, send, sign_in, token } from "./phone_api.js";
 import { explain, t } from "./phone_language.js";
 import * as sign_on from "./sign_on.js";
+import * as sign_out from "./sign_out.js";
 
 const SIGN_ON = "/api/v1/phone/sign-on";
 const INVITATION = "#invitation=";
@@ -85,6 +86,7 @@ function accept_invitation() {
 
 /** Resolves when this tab has a token: a stored one, that of another tab, or a new one. */
 export async function signed_in() {
+  void finish_sign_out();
   if (location.hash.startsWith(INVITATION)) return accept_invitation();
   try {
     const provided = await sign_on.complete(SIGN_ON, (returned) =>
@@ -162,9 +164,21 @@ by("invitation-form").addEventListener("submit", async (event) => {
 });
 
 by("phone-sign-out").addEventListener("click", async () => {
-  const ended = token();
   sign_on.ask_again();
-  await sign_out();
-  tabs.postMessage({ kind: "ended", token: ended });
+  sign_out.begin(token());
+  tabs.postMessage({ kind: "ended", token: token() });
+  forget();
+  await finish_sign_out();
   location.reload();
 });
+
+/** Until a node confirms the end of a sign-in, the form states that it is still valid. */
+async function finish_sign_out() {
+  const urls = [nodes.present, "", ...nodes.others].map((node) => `${node}/api/v1/phone/sign-in`);
+  const has_ended = await sign_out.finish(urls, () => {
+    if (token()) return;
+    if (by("phone-sign-in").hidden) void show_form("").then(() => location.reload());
+    set_text(by("phone-sign-in-problem"), t("sign_out_pending"));
+  });
+  if (has_ended) set_text(by("phone-sign-in-problem"), "");
+}

@@ -235,7 +235,9 @@ export const de = {
   password_title: "Passwort ändern",
   password_old: "Aktuelles Passwort",
   password_new: "Neues Passwort, mindestens 12 Zeichen",
-  password_changed: "Sie haben ein neues Passwort. Ihre anderen Anmeldungen sind beendet.",
+  password_changed: "Sie haben ein neues Passwort. Ihre anderen Anmeldungen und Ihre Tokens sind beendet.",
+  sign_out_pending:
+    "Ihre Anmeldung konnte noch nicht beendet werden, weil der Server nicht antwortet. Diese Seite versucht es weiter. Bitte lassen Sie sie geöffnet.",
   tokens: "Tokens",
   tokens_hint: "Ein Programm für Sie wählen oder Anrufe lesen lassen",
   tokens_manage: "Verwalten",

@@ -236,7 +236,9 @@ export const en = {
   password_title: "Change your password",
   password_old: "Current password",
   password_new: "New password, at least 12 characters",
-  password_changed: "You have a new password. Your other sign-ins have ended.",
+  password_changed: "You have a new password. Your other sign-ins and your tokens have ended.",
+  sign_out_pending:
+    "Your sign-in could not be ended yet, because the server does not answer. This page keeps trying, so please leave it open.",
   tokens: "Tokens",
   tokens_hint: "Let a program dial for you or read your calls",
   tokens_manage: "Manage",

@@ -235,7 +235,9 @@ export const ja = {
   password_title: "パスワードの変更",
   password_old: "現在のパスワード",
   password_new: "新しいパスワード（12 文字以上）",
-  password_changed: "パスワードを変更しました。他の端末はサインアウトされました。",
+  password_changed: "パスワードを変更しました。他の端末はサインアウトされ、トークンは無効になりました。",
+  sign_out_pending:
+    "サーバーが応答しないため、まだサインアウトできていません。このページは再試行を続けますので、開いたままにしてください。",
   tokens: "トークン",
   tokens_hint: "プログラムに発信や通話情報の取得を許可します",
   tokens_manage: "管理",
