@@ -104,7 +104,7 @@ def leaver_at_the_provider(site: Site) -> None:
 def access_ends_by_default(site: Site) -> None:
     anna = at_phone(with_anna(site), "anna", "5101")
     anna.dials_from(site, "5101")
-    site.skip_days(40)
+    site.skip_days(1)
     until(
         "her token is refused",
         lambda: exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, anna.token)[0] == 401,

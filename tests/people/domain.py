@@ -6,7 +6,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from installation import PAGE, Person, Site
+from installation import ADMIN, PAGE, Person, Site
 from missed_calls import FIRST, SECOND, owes
 from rig import Lab, exchange, until
 
@@ -136,4 +136,38 @@ def call_backs_follow_an_account_outside_the_user_list(site: Site) -> None:
         owes(newcomer, SECOND)
 
 
-CASES: list[Callable[[Site], None]] = [changes_in_the_domain, call_backs_follow_an_account_outside_the_user_list]
+def former_password_lasts_an_hour(site: Site) -> None:
+    """A domain controller accepts it for that long."""
+    new_password = "An0ther long password"
+    with closing(Domain(site)) as domain:
+        before = Person("bert", PASSWORD)
+        domain.change_account("setpassword", "bert", f"--newpassword={new_password}")
+        before.loses_access()
+        thief = Person("bert", PASSWORD)
+        thief.dials_from(site, "5102")
+        site.skip_days(1)
+        thief.loses_access()
+        bert = Person("bert", new_password)
+        site.skip_days(2)
+        domain.change_user("add", "marker", PASSWORD, "--userou=OU=People", "--telephone-number=5109")
+        bert.dials_from(site, "5102")
+
+
+def outage_hides_which_names_are_local(site: Site) -> None:
+    site.add("Anna", "5101")
+    with closing(Domain(site)):
+        site.restart_with('operator_group = "CN=Domain Users,CN=Users,DC=contoso,DC=test"\n')
+    wrong = {"password": "a wrong password"}
+    for api in (f"{PAGE}/api/v1/phone", f"{ADMIN}/api/v1"):
+        # From the eleventh guess on, a local account is locked.
+        names = ["unknown", "admin", *["5101"] * 12, "unknown"]
+        answers = {str(exchange("POST", f"{api}/sign-in", {"name": name} | wrong)) for name in names}
+        assert len(answers) == 1, answers
+
+
+CASES: list[Callable[[Site], None]] = [
+    former_password_lasts_an_hour,
+    outage_hides_which_names_are_local,
+    changes_in_the_domain,
+    call_backs_follow_an_account_outside_the_user_list,
+]

@@ -131,7 +131,7 @@ class Site(Gateway):
     def add(self, name: str, device: str, user: str = "", password: str = PASSWORD) -> None:
         self.admin("POST", "people", {"name": name, "device": device, "user": user, "password": password})
 
-    def change(self, device: str, /, **fields: str) -> None:
+    def change(self, device: str, /, **fields: object) -> None:
         entry = self.entry(device)
         body = {name: entry[name] for name in ("user", "line", "device", "name")} | fields
         self.admin("PUT", f"users/{urllib.parse.quote(entry['id'])}?version={entry['version']}", body)
@@ -183,6 +183,7 @@ class Person:
             f"{self.account} is signed out",
             lambda: exchange("GET", f"{PAGE}/api/v1/phone", None, self.sign_in)[0] == 401,
         )
+        until("the token is refused", lambda: exchange("POST", f"{PAGE}/api/v1/phone/dial", {}, self.token)[0] == 401)
         self.has_no_access()
 
     def has_no_access(self) -> None:

@@ -14,6 +14,8 @@ import contacts
 import cost
 import domain
 import edits
+import ended_pages
+import endings
 import identity
 import mail_addresses
 import manual
@@ -36,6 +38,7 @@ CASES: list[Callable[[Site], None]] = [
     *bad_rows.CASES,
 ]
 CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
+CASES += [*endings.CASES, *ended_pages.CASES]
 CASES += [*missed_calls.CASES, *shared_phones.CASES]
 CASES += [*mail_addresses.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
 IF_NAMED = [cost.sign_in_cost, contacts.contacts_and_week_cost, *upgrades.CASES]

@@ -114,8 +114,8 @@ def tokens_from_before_single_sign_on(site: Site) -> None:
     )
     site.skip_days(40)
     anna.has_no_access()
-    anna.sign_in = at_phone(provider, "anna", "5101").sign_in
-    anna.dials_from(site, "5101")
+    at_phone(provider, "anna", "5101").dials_from(site, "5101")
+    anna.has_no_access()
 
 
 def renewal_through_the_provider(site: Site) -> None:

@@ -60,7 +60,9 @@ SAMPLE: Sample = {
         "setup": ["setup::a_node_grows_into_a_pair"],
         "others": ["alone::the_last_node_serves_alone", "lagging::", "up::the_printed_pages_work", "webhooks::"],
     },
-    "people": {"": ["edits::edits_with_lync_and_one_page", "identity::", "single_sign_on::"]},
+    "people": {
+        "": ["edits::edits_with_lync_and_one_page", "endings::", "ended_pages::", "identity::", "single_sign_on::"]
+    },
     "phone_page": {"": ["phone::"], "failover": ["survive_a_killed_node"]},
     # It checks every crate and library once more, with other features.
     "shipped": {},
