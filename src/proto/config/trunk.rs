@@ -51,7 +51,8 @@ settings! {
         calls_max: usize = 5000, 1 to 100000;
         /// Most new calls in a second, for each node.
         calls_per_second_max: usize = 100, 1 to 10000;
-        /// Emergency numbers as people dial them, without the access code for an outside line.
+        /// Emergency numbers beside those of the dial plan's country, which always count. Write them as people dial
+        /// them, without the access code for an outside line.
         emergency_numbers: Vec<String> = ["112", "911"].map(str::to_owned).to_vec();
         peers: Vec<TrunkPeer> = Vec::new();
         code: Vec<TrunkCode> = Vec::new();

@@ -9,14 +9,17 @@ use super::{Call, Settings, begins_call};
 /// The timers apply again after this time. Otherwise a call whose parties have both vanished would keep its record.
 const EXEMPT_MS: u64 = 2 * 3_600_000;
 
-/// The digits to dial, if the called number is an emergency number. It may follow the access code for an outside line,
-/// a plus, or the site's country code: Lync's dial plans make all of these.
+/// The digits to dial, if the called number is an emergency number of the site's country, or a listed one. It may follow
+/// the access code for an outside line, a plus, or the site's country code: Lync's dial plans make all of these.
 pub(super) fn number(user: &str, settings: &Settings) -> Option<String> {
     let tel = Tel::parse(&format!("tel:{user}")).ok()?;
     let (plan, listed) = (&settings.rules.dial_plan, &settings.trunk.emergency_numbers);
     let is_listed = |digits: &str| listed.iter().any(|emergency| emergency == digits);
-    let is_dialled =
-        |digits: &&str| is_listed(digits) || digits.strip_prefix(plan.outside_line()).is_some_and(is_listed);
+    let is_dialled = |digits: &&str| {
+        plan.is_emergency(digits)
+            || is_listed(digits)
+            || digits.strip_prefix(plan.outside_line()).is_some_and(is_listed)
+    };
     let global = tel.number.strip_prefix('+');
     let national =
         global.zip(plan.settings().country_code.as_deref()).and_then(|(digits, country)| digits.strip_prefix(country));

@@ -73,6 +73,26 @@ fn limits_refuse_calls_with_503_but_never_an_emergency() {
 }
 
 #[test]
+fn the_emergency_numbers_of_the_country_pass_the_limits() {
+    for (country, number, expected) in [
+        ("44", "999", "pbx1: INVITE"),
+        ("44", "9999", "pbx1: INVITE"),
+        ("44", "+44999", "pbx1: INVITE"),
+        ("44", "112", "pbx1: INVITE"),
+        ("44", "2222", "pbx1: INVITE"),
+        ("44", "110", "lync: SIP/2.0"),
+        ("49", "110", "pbx1: INVITE"),
+        ("49", "999", "lync: SIP/2.0"),
+        ("61", "000", "pbx1: INVITE"),
+    ] {
+        let mut rig = Rig::new("emergency_numbers = [\"2222\"]");
+        rig.set_dial_plan(&format!("country_code = \"{country}\"\noutside_line = \"9\""));
+        rig.peers.set_calls("pbx1", 50);
+        assert_eq!(place(&mut rig, number), expected, "{number} in {country}");
+    }
+}
+
+#[test]
 fn a_code_of_the_configuration_replaces_the_answer() {
     let code = "code = [{ received = 486, cause = 17, sent = 600 }, { received = 404, sent = 503 }]";
     let mut rig = Rig::new(code);

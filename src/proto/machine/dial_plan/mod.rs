@@ -338,7 +338,7 @@ impl DialPlan {
     }
 
     /// With or without the outside line.
-    pub(super) fn is_emergency(&self, digits: &str) -> bool {
+    pub fn is_emergency(&self, digits: &str) -> bool {
         let is_listed = |digits: &str| {
             self.country.map_or(EMERGENCY_ANYWHERE.contains(&digits), |country| country.is_emergency(digits))
         };
