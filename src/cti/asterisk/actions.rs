@@ -8,6 +8,9 @@ use super::channel::Channel;
 
 pub const NORMAL_CLEARING: u16 = 16;
 
+/// The variable that `MixMonitor` sets on the channel that it records. No other channel inherits it.
+pub const RECORDING: &str = "MIXMONITOR_FILENAME";
+
 pub const NO_EXTENSION: &str = "Extension does not exist.";
 pub const NO_MODULE: &str = "Module not loaded";
 /// Messages of refusals that answer [`look_up`] and [`check_module`].

@@ -184,13 +184,13 @@ pub fn effect(side_effect: SideEffect) -> &'static str {
             "an answer on a phone without remote control adds call records with NO ANSWER, as a call pickup does"
         }
         SideEffect::Resume => {
-            "resuming a call that such a phone holds itself splits the call record, and ends a recording or a queue \
-             log's entry that belongs to the phone's channel"
+            "resuming a call that such a phone holds itself splits the call record, and ends a queue log's entry \
+             that belongs to the phone's channel"
         }
         SideEffect::Redirect => "a queue without Local channels logs a redirected call as ABANDON",
         SideEffect::Transfer => {
             "a queue without Local channels logs a transfer after consultation or a conference as a completed call, \
-             and a conference can end a recording on the phone's held channel"
+             and a conference or a resumption can end a recording on the phone's held channel"
         }
     }
 }

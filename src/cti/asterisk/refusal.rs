@@ -91,6 +91,12 @@ impl Refusal {
         Self { failure: Failure::privilege_violation_specified_device(), advice: Some(advice) }
     }
 
+    pub fn recording_would_end() -> Self {
+        let advice = "a client could not resume or consult, because that would end the call's recording. The user can do \
+                      it at the phone. Switch remote control and call waiting on there";
+        Self { failure: Failure::privilege_violation_specified_device(), advice: Some(advice) }
+    }
+
     pub fn no_auto_answer() -> Self {
         let advice = "a phone did not pick up the call that was to answer for it. Allow auto-answer by SIP header and \
                       call waiting at the phone";

@@ -51,7 +51,7 @@ choice! {
         Resume = "resume",
         /// Redirect a call from a queue that calls the phone directly.
         Redirect = "redirect",
-        /// Join a call whose queue entry or recording ends with the user's own channel.
+        /// Join a call whose queue entry or recording ends with the user's own channel, or resume such a recorded one.
         Transfer = "transfer",
     }
 }

@@ -159,6 +159,44 @@ fn a_call_that_the_phone_holds_is_resumed_by_a_second_call_if_the_site_accepts_i
 
 #[test]
 #[ignore = "needs Asterisk and root"]
+fn by_default_no_resumption_ends_a_recording() {
+    for cti in ["", "side_effects = [\"resume\", \"transfer\"]"] {
+        with_all(Wanted { mode: "plain", cti, ..Wanted::default() }, async |site, [ann]| {
+            ann.at_phone("dial 0398550");
+            let call = ann.shows_one(Talking).await;
+            ann.at_phone("hold");
+            ann.shows_one(Held).await;
+            let answer = ann.retrieve(&call).await;
+            if cti.is_empty() {
+                assert_eq!(refused(answer), "privilegeViolationSpecifiedDevice");
+                ann.at_phone("resume");
+            } else {
+                done(answer);
+            }
+            ann.shows_one(Talking).await;
+            ann.phone_has(&["up"]).await;
+            let own = format!("PJSIP/{}-", ann.phone);
+            until("the recording is as the site has chosen", || is_recorded(site.lab, &own) == cti.is_empty()).await;
+            done(ann.hang_up(&call).await);
+        });
+    }
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn a_consultation_without_call_waiting_does_not_end_a_recording() {
+    with("single plain", async |site, [ann, bob]| {
+        ann.at_phone("dial 0398550");
+        let call = ann.shows_one(Talking).await;
+        assert_eq!(refused(ann.consult(&call, &bob.line()).await), "privilegeViolationSpecifiedDevice");
+        ann.shows_one(Talking).await;
+        assert!(is_recorded(site.lab, &format!("PJSIP/{}-", ann.phone)));
+        done(ann.hang_up(&call).await);
+    });
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
 fn a_consultation_is_not_ended_if_the_held_call_may_not_be_resumed() {
     with_all(Wanted { mode: "plain", cti: "side_effects = []", ..Wanted::default() }, async |_, [ann, bob]| {
         let (customer, held) = ann.takes_call("").await;

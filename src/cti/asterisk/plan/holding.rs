@@ -10,7 +10,7 @@ use lyncpin_proto::csta::{ConnectionId, DeviceRef, Failure, LocalState};
 use super::answering::{notify, second_call};
 use super::calls::end;
 use super::{Goal, Planned, Planner, Step, Steps, fallback, is_plain, setting};
-use crate::asterisk::actions::{NORMAL_CLEARING, hang_up, mute, read_on};
+use crate::asterisk::actions::{NORMAL_CLEARING, RECORDING, hang_up, mute, read_on};
 use crate::asterisk::block::Action;
 use crate::asterisk::channel::{Channel, ChannelId, Stage};
 use crate::asterisk::channels::{BridgeKind, End};
@@ -18,6 +18,7 @@ use crate::asterisk::dial_plan::{entering, local_pair, taking};
 use crate::asterisk::hold_channel;
 use crate::asterisk::modules::Module;
 use crate::asterisk::originated::{hold_id, second_half};
+use crate::asterisk::refusal::Refusal;
 use crate::asterisk::view::Leg;
 
 const WAIT: (&str, &str) = ("Wait", "86400");
@@ -123,11 +124,15 @@ impl Planner<'_> {
         self.replace(leg, channel, self.call_phone(device, Some(channel), true)?)
     }
 
-    /// Puts the channel that this action opens in the place of the device's channel.
+    /// Puts the channel that this action opens in the place of the device's channel. A recording on that channel would
+    /// end with it.
     pub(super) fn replace(&self, leg: &Leg, channel: &Channel, originate: Action) -> Steps {
         self.loaded(Module::BridgeAdd)?;
         if self.channels.bridge_kind(channel) != Some(BridgeKind::Call) {
             return Err(Failure::request_incompatible_with_connection().into());
+        }
+        if self.allowed(SideEffect::Transfer).is_err() && self.ask([read_on(&channel.id, RECORDING)])? != [""] {
+            return Err(Refusal::recording_would_end().into());
         }
         let presented = leg.call.parties.keys().next().cloned().map_or(DeviceRef::NotKnown, DeviceRef::Device);
         let originate = self.with_codecs_of(channel, originate)?;

@@ -11,7 +11,7 @@ use super::calls::end;
 use super::codecs::no_translator;
 use super::features::FREEPBX_CONTEXT;
 use super::{Finish, Goal, Plan, Planned, Planner, Step, Steps, setting};
-use crate::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, read_on, set_on};
+use crate::asterisk::actions::{NORMAL_CLEARING, RECORDING, bridge, hang_up, read_on, set_on};
 use crate::asterisk::block::Action;
 use crate::asterisk::channel::{Channel, ChannelId, DialState};
 use crate::asterisk::channels::BridgeKind;
@@ -219,7 +219,7 @@ impl<'a> Planner<'a> {
 
         // One of the phone's channels ends, and its recording with it.
         let [held_file, active_file] =
-            self.ask([first.stand_in, second.stand_in].map(|channel| read_on(&channel.id, "MIXMONITOR_FILENAME")))?;
+            self.ask([first.stand_in, second.stand_in].map(|channel| read_on(&channel.id, RECORDING)))?;
         let (mut conference, mut stays, mut ends) = (active, &second, &first);
         let mut steps = Vec::new();
         if !held_file.is_empty() && active_file.is_empty() {
