@@ -87,6 +87,21 @@ async def filtered_address_is_refused(site: Site) -> None:
     writer.close()
 
 
+async def closed_trunk_port_is_named(site: Site) -> None:
+    async def is_named() -> bool:
+        return f"cannot connect to the trunk of node2 at {NODES[2]}:5066" in str(await site.pair.status(1))
+
+    async def is_well() -> bool:
+        return not await is_named()
+
+    network.drop(2, "inet", 'iifname != "lo" tcp dport 5066')
+    try:
+        await until_reported("node 1 names the port", is_named)
+    finally:
+        network.run("ip netns exec voter2 nft flush ruleset")
+    await until_reported("the warning ends", is_well)
+
+
 async def address_moves_before_the_calls(site: Site) -> None:
     await until("one node has the address", lambda: len(holders()) == 1)
     [drained] = holders()
@@ -155,6 +170,7 @@ async def pair_address(site: Site) -> None:
     site.names.names[GATEWAY] = [PAIR_ADDRESS]
     await start_with_asterisk(site, Settings(has_pair_address=True), at_pair_address)
     await site.checks(a_filtered_address_is_refused=filtered_address_is_refused(site))
+    await site.checks(a_closed_trunk_port_is_named=closed_trunk_port_is_named(site))
     await site.checks(the_address_moves_before_the_calls=address_moves_before_the_calls(site))
     await site.checks(a_short_second_holder_resets_nothing=short_second_holder_resets_nothing(site))
     for name, fail in {"unplugged": Pair.unplug, "killed": Pair.kill, "frozen": Pair.freeze, "stopped": stop}.items():

@@ -28,8 +28,8 @@ settings! {
         /// Whether each node tests that sip.fqdn leads to the pair. Default: yes with `ip`. Without it, a pair of
         /// `lyncpin init` reports only a name that has worked before.
         test_name: Option<bool> = None;
-        /// Whether each node tests that it can connect to the phone page and to SIP at the other node. Default: yes with
-        /// `ip`, and for a pair of `lyncpin init`.
+        /// Whether each node tests that it can connect to the pages, SIP and the trunk at the other node.
+        /// Default: yes with `ip`, and for a pair of `lyncpin init`.
         test_ports: Option<bool> = None;
         /// The day of a weekly failover test, in UTC. Without one, the test runs only on request.
         rehearsal_day: Option<Weekday> = None;

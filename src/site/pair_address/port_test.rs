@@ -13,7 +13,7 @@ use lyncpin_admin::TroubleView;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{ConnectOptions, Connector, expect_port_tests_from};
 use lyncpin_proto::alert_name::AlertName;
-use lyncpin_proto::config::{Config, ListenAddress, PairFolder, Sip};
+use lyncpin_proto::config::{Config, ListenAddress, PairFolder, Sip, TrunkPeer};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
@@ -26,11 +26,12 @@ const INTERVAL: Duration = Duration::from_secs(2);
 const TIMEOUT_MS: u64 = 2_000;
 /// A node that applies new settings closes its ports for a moment.
 const FAILURES_MIN: u32 = 3;
+const TRUNK: &str = "the trunk";
 
 /// Where users connect to one node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct UserPort {
-    /// "the phone page", "the admin page" or "SIP".
+    /// "the phone page", "the admin page", "SIP" or "the trunk".
     purpose: String,
     host: String,
     port: u16,
@@ -39,6 +40,8 @@ pub struct UserPort {
 pub(super) struct PortTest {
     /// This node's ports that the other one must test.
     pub own_ports: Vec<UserPort>,
+    /// The other node would take a connection from this machine for one of a trunk's peer, and send calls over it.
+    is_trunk_peer: bool,
     pair: ClusterNode,
     number: u32,
     alerts: Mutex<Vec<TroubleView>>,
@@ -59,8 +62,11 @@ impl PortTest {
             Some(UserPort { purpose: purpose.to_owned(), host, port: listener.port })
         };
         let of_admin = of_admin.map(|listener| ("the admin page", listener));
-        let own_ports = of_page.chain(of_sip).chain(of_admin).filter_map(port).collect();
-        Some(Self { own_ports, pair, number: config.node.id, alerts: Mutex::default() })
+        let of_trunk = config.trunk.listen.iter().filter(|_| config.trunk.is_on()).map(|listener| (TRUNK, listener));
+        let mut peers = config.trunk.peers.iter().flat_map(TrunkPeer::sources);
+        let is_trunk_peer = own.host().parse().is_ok_and(|own| peers.any(|network| network.contains(own)));
+        let own_ports = of_page.chain(of_sip).chain(of_trunk).chain(of_admin).filter_map(port).collect();
+        Some(Self { own_ports, is_trunk_peer, pair, number: config.node.id, alerts: Mutex::default() })
     }
 
     pub fn alerts(&self) -> Vec<TroubleView> {
@@ -82,7 +88,8 @@ impl PortTest {
         let mut closed = Vec::new();
         for NodeStatus { node, user_ports, .. } in NodeStatus::of_others(&self.pair).await {
             if node.service.is_some_and(|service| !service.is_stopping) {
-                let tests = user_ports.iter().map(|port| test(&node.name, port));
+                let ports = user_ports.iter().filter(|port| !self.is_trunk_peer || port.purpose != TRUNK);
+                let tests = ports.map(|port| test(&node.name, port));
                 closed.extend(join_all(tests).await.into_iter().flatten());
             }
         }
