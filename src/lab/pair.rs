@@ -90,6 +90,9 @@ pub fn log_of(folder: &Path, id: u32) -> PathBuf {
 pub fn configure(folder: &Path, addresses: &Addresses, settings: &Settings<'_>) -> io::Result<()> {
     let Settings { node, store, cluster, has_witness, scheme, sip, sections } = settings;
     let ids = 1..=WITNESS - u32::from(!has_witness);
+    // The machines share one computer, which may start them more slowly than a node waits before it serves alone.
+    let cluster =
+        if cluster.contains("without_quorum") { cluster } else { &format!("without_quorum = \"stop\"\n{cluster}") };
     for (id, voters) in ids.clone().zip(&addresses.voters) {
         let mut text = format!("[node]\nid = {id}\ndata_dir = \"data{id}{store}\"\n{node}\n[cluster]\n{cluster}\n");
         for (id, address) in ids.clone().zip(voters) {

@@ -99,6 +99,7 @@ fn pair() -> tempfile::TempDir {
     let configuration = [
         "[sip]\nfqdn = \"rccgw.contoso.com\"\nlisten = [\"mtls://127.0.0.1:5065\"]\npeer_names = [\"fe01.contoso.com\"]\n".to_owned(),
         tls("sip.tls", "sip", "sip-ca"),
+        "[cluster]\nwithout_quorum = \"serve_alone\"\n".to_owned(),
         tls("cluster.tls", "node-1", "voters-ca"),
         voter(1) + &voter(2) + &voter(3) + "role = \"witness\"\n",
         "[[cti]]\nname = \"cm1\"\naddress = \"dmcc://127.0.0.1:4721\"\nuser = \"svc\"\nswitch_name = \"cm\"\npassword_file = \"password\"\n".to_owned(),

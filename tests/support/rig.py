@@ -89,6 +89,9 @@ def voter_tables(
 ) -> str:
     """`[node]` and `[cluster]`, each with these further keys. A single node has no `addresses`. `lyncpin certs` makes the files for TLS."""
     text = f'[node]\nid = {voter}\ndata_dir = "data{voter}"\n{node}\n'
+    if addresses and "without_quorum" not in cluster:
+        # A busy machine must not change the mode of a pair whose test is about something else.
+        cluster += '\nwithout_quorum = "stop"'
     if cluster:
         text += f"[cluster]\n{cluster}\n"
     for other, address in addresses.items():

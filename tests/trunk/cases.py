@@ -362,9 +362,9 @@ async def handed_over(links: dict[int, str], site: Site) -> None:
 
 
 async def without_quorum(serves_alone: bool, site: Site) -> None:
-    """An emergency call at the last node."""
+    """An emergency call at the last node, which serves alone by default."""
     site.phones = await phone_systems.kamailio(site.folder)
-    await site.pair.start(Settings(cluster=f'without_quorum = "{"serve_alone" if serves_alone else "stop"}"'))
+    await site.pair.start(Settings(states_without_quorum=not serves_alone))
     for voter in (2, WITNESS):
         site.pair.kill(voter)
 

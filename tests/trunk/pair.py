@@ -41,6 +41,8 @@ class Settings:
     phone_system: str = ""
     # The phone system is reached over TLS, by its name.
     has_secure_phone_system: bool = False
+    # False: the files leave `without_quorum` to its default.
+    states_without_quorum: bool = True
     # The CTI link of each node.
     links: dict[int, str] = field(default_factory=lambda: dict.fromkeys(NODES, SIMULATED_LINK))
 
@@ -67,6 +69,8 @@ class Pair:
         text = voter_tables(
             voter, addresses, settings.node, f'name = "contoso"\npace = "wan"\n{settings.cluster}', has_tls=True
         )
+        if not settings.states_without_quorum:
+            text = text.replace('without_quorum = "stop"\n', "")
         if voter == WITNESS:
             return text
         tables = (
@@ -92,7 +96,10 @@ class Pair:
             file = self.folder / f"voter{voter}.toml"
             file.write_text(self.configuration(voter, settings))
             is_good, report = await self.command(voter, "check-config", str(file))
-            require(is_good and "warning" not in report, f"check-config finds nothing: {report}")
+            if settings.states_without_quorum or voter == WITNESS:
+                require(is_good and "warning" not in report, f"check-config finds nothing: {report}")
+            else:
+                require(is_good and "1 warning" in report and "without_quorum" in report, f"it is named: {report}")
         for node in NODES if settings.has_pair_address else []:
             await self.spawn(node, "keep-address", "--dir", f"{self.folder}/keeper{node}")
         for voter in VOTERS:

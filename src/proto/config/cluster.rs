@@ -39,9 +39,10 @@ settings! {
         /// default: a heartbeat every 50 ms, an election after 150 to 300 ms without one; lan: 30 ms, 90 to 150 ms;
         /// wan: 150 ms, 500 to 1000 ms, for distant voters or busy machines.
         pace: Pace = Pace::Default;
-        /// stop: a node without a quorum serves no users. serve_alone: after 5 s it serves from its own copy of users
-        /// and accounts, and clients sign in again; the load balancer must use it as the last resort.
-        without_quorum: WithoutQuorum = WithoutQuorum::Stop;
+        /// serve_alone: after 5 s, a node without a quorum serves from its own copy of users and accounts, and clients
+        /// sign in again; the load balancer must use it as the last resort. stop: it serves no users, and its trunk
+        /// refuses even emergency calls.
+        without_quorum: WithoutQuorum = WithoutQuorum::ServeAlone;
         /// For two data nodes without a witness, and without_quorum = "stop": if one of them or the network between
         /// them fails, no node serves until an administrator acts.
         accept_manual_failover: bool = false;

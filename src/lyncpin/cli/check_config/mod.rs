@@ -57,6 +57,18 @@ impl CheckConfig {
     }
 }
 
+/// Names a node's file whose meaning has changed with the default. The running node does not warn, because it is safe.
+fn unstated_without_quorum(Checked { config, lines, .. }: &Checked) -> Option<Problem> {
+    const KEY: &str = "cluster.without_quorum";
+    (config.cluster.voter.len() > 1 && !config.is_witness() && !lines.has(KEY)).then(|| {
+        Problem::warning("unstated_without_quorum", KEY)
+            .allowed("without this key, a node that has no quorum serves alone; the previous release stopped")
+            .remedy(
+                "state \"serve_alone\", or \"stop\" if the pair must never split; see docs/operate/serving-alone.md",
+            )
+    })
+}
+
 impl Report {
     /// Checks the file and everything that it names.
     pub(crate) fn of_file(path: &Path) -> Self {
@@ -66,7 +78,10 @@ impl Report {
     /// Like `of_file`, with the faults that do not prevent a start. A node without a name must still start after an
     /// upgrade, and one whose users file is held back starts with its copy.
     fn strict(path: &Path) -> Self {
-        let (Self { file, links, users, mut problems, .. }, config, users_file) = Self::read(path);
+        let checked = load(path);
+        let changed_default = unstated_without_quorum(&checked);
+        let (Self { file, links, users, mut problems, .. }, config, users_file) = Self::from_checked(path, checked);
+        problems.extend(changed_default);
         for problem in problems.iter_mut().filter(|problem| problem.rule == NO_NAME) {
             problem.severity = Severity::Fault;
         }

@@ -96,6 +96,8 @@ fn read<T: Setting + Default>(text: &str) -> (T, Vec<Problem>, Lines) {
 /// Converts the old forms of a file to the present ones. A key that moves keeps its line.
 ///
 /// The reference of 0.2.0 listed two keys of `[cluster]` below `[[cluster.voter]]`. The last one in the file counts.
+///
+/// Until 0.9.0, `without_quorum` had the default "stop". A file with `accept_manual_failover` has chosen that, and keeps it.
 fn migration(file: &mut DeTable<'_>) {
     let Some(DeValue::Table(cluster)) = file.get_mut("cluster").map(Spanned::get_mut) else { return };
     let Some(DeValue::Array(voters)) = cluster.get_mut("voter").map(Spanned::get_mut) else { return };
@@ -109,6 +111,13 @@ fn migration(file: &mut DeTable<'_>) {
         // `insert` alone would keep the line of the key that it replaces.
         cluster.remove(&key);
         cluster.insert(key, value);
+    }
+    let accepted = cluster.get("accept_manual_failover").filter(|value| value.get_ref().as_bool() == Some(true));
+    if let Some(span) = accepted.map(Spanned::span)
+        && cluster.get("without_quorum").is_none()
+    {
+        let stop = Spanned::new(span.clone(), DeValue::String("stop".into()));
+        cluster.insert(Spanned::new(span, "without_quorum".into()), stop);
     }
 }
 

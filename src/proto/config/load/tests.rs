@@ -313,13 +313,13 @@ fn the_voters_of_a_pair_are_checked_together() {
     assert!(with(&three.replace("127.0.0.1:7402", "7402")).ends_with("cluster.voter[1].address form\n"));
     assert_eq!(with(&three.replace("\"data\"", "\"witness\"")), "cluster.voter no_data_node\n");
     let two = voter(1, "127.0.0.1:7401", "data") + &voter(2, "127.0.0.1:7402", "data");
-    assert_eq!(with(&two), "cluster.voter no_witness\n");
+    assert_eq!(with(&format!("[cluster]\nwithout_quorum = \"stop\"\n{two}")), "cluster.voter no_witness\n");
     assert_eq!(
         with(&format!("[cluster]\naccept_manual_failover = true\n{two}")),
         "cluster.accept_manual_failover manual_failover\n",
         "a warning with its explanation"
     );
-    assert_eq!(with(&format!("[cluster]\nwithout_quorum = \"serve_alone\"\n{two}")), "", "two machines are enough");
+    assert_eq!(with(&two), "", "two machines are enough");
     let remote = three.replace("127.0.0.1:7402", "10.0.0.2:7402");
     let no_tls = ["ca", "cert", "key"].map(|name| format!("cluster.tls.{name} voters_without_tls\n")).concat();
     assert_eq!(with(&remote), no_tls);
