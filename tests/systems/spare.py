@@ -7,6 +7,7 @@ A case is named `STATE::CHECK` or `STATE_without_node::CHECK`. An argument selec
   tests/run systems spare ::parking          this check in each state
 """
 
+import socket
 import sys
 import tempfile
 from collections.abc import Callable
@@ -472,6 +473,35 @@ def cut_from_primary(site: Site) -> None:
     site.until_whole()
 
 
+def same_id(site: Site) -> None:
+    """Without a `systemname`, both servers can give a call the same id in the same second."""
+    pbx_id, system = "1800000000.42", site.system
+    site.reach("both_run")
+    for server, phone in [(system.primary, A), (system.spare, UNPLUGGED)]:
+        if phone == UNPLUGGED:
+            system.plug_in(phone, server)
+            system.until_registered_as_meant(phone)
+        actions = (
+            "Action: Login\nUsername: lyncpin\nSecret: lab\nEvents: off\n\n"
+            f"Action: Originate\nChannel: PJSIP/{phone}\nChannelId: {pbx_id}\nAsync: true\n"
+            "Context: from-internal\nExten: 0301234560\nPriority: 1\n\n"
+        )
+        with socket.create_connection((server.host, 5038)) as panel:
+            panel.sendall(actions.replace("\n", "\r\n").encode())
+            server.phone_is(phone, "ringing")
+        server.ask(f"{phone} answer")
+        site.shows(phone, f"the call through {system.name(server)}", "talking")
+    system.primary.ask(f"{A} hangup")
+    system.spare.ask(f"{UNPLUGGED} hangup")
+    site.until_idle()
+    system.unplug(UNPLUGGED)
+
+    def keys() -> set[str]:
+        return {event["key"] for event in site.crm.events("completed", pbx_id=pbx_id)}
+
+    has("the CRM has two whole calls", lambda: len(keys()), 2)
+
+
 def in_state(state: str, is_without_node: bool, check: Callable[[Site], None], site: Site) -> None:
     site.reach(state, is_without_node)
     check(site)
@@ -487,6 +517,7 @@ def all_cases() -> dict[str, Callable[[Site], None]]:
             for check in CHECKS:
                 cases[f"{state}{suffix}::{check.__name__}"] = partial(in_state, state, bool(suffix), check)
     cases["phones_return::at_once"] = at_once
+    cases["both_run::same_id"] = same_id
     cases["one_node::cut_from_primary"] = cut_from_primary
     return cases | {f"single_phone::{case.__name__}": case for case in (settings_follow, unplugged, baresip)}
 

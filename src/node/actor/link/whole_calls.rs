@@ -23,6 +23,9 @@ use crate::actor::node::links::LinkEntry;
 use crate::actor::personal_phone::{choice, credited_users};
 use crate::calls::LostCall;
 
+/// The feature level from which on ids include their server. A node of a lower level would record the same call again.
+const SERVER_IN_IDS_SINCE: u32 = 5;
+
 pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
     let feed = &node.call_feed;
     match news {
@@ -426,10 +429,19 @@ impl Entries<'_> {
         self.numbers.shown_from(by, Origin::Written)
     }
 
-    /// The hash includes the phone system, because two of them may use the same id. It includes `kind`, because a call
-    /// has the id of its first part.
+    /// The hash includes the phone system and its server, because two of them may use the same id. It includes `kind`,
+    /// because a call has the id of its first part.
     fn hash(&self, kind: &str, id: &str) -> String {
         let system = self.link.system.as_deref().unwrap_or_default();
-        format!("{:016x}", fingerprint(format!("{id}\n{system}\n{kind}").as_bytes()))
+        let server = self.further_server().map(|name| format!("\n{name}")).unwrap_or_default();
+        format!("{:016x}", fingerprint(format!("{id}\n{system}\n{kind}{server}").as_bytes()))
+    }
+
+    /// The link's name, unless it is the first of its phone system. So the ids of that one never change.
+    fn further_server(&self) -> Option<&str> {
+        let Self { node, link, .. } = *self;
+        let is_further = node.links.of_system(&link.system).any(|other| other.position < link.position);
+        let is_allowed = || node.pair.as_ref().is_none_or(|pair| pair.allows(SERVER_IN_IDS_SINCE));
+        (is_further && is_allowed()).then_some(&*link.name)
     }
 }
