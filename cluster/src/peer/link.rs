@@ -255,7 +255,7 @@ impl Shared {
             return Err(io::Error::new(io::ErrorKind::NotConnected, "the link is closed"));
         }
         if !attempts.may_retry() {
-            return Err(io::Error::new(io::ErrorKind::NotConnected, "it could not be reached a moment ago"));
+            return Err(io::Error::new(io::ErrorKind::NotConnected, "the last attempt to connect has failed"));
         }
         let address = {
             let addresses = self.addresses.lock();

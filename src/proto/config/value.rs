@@ -30,6 +30,9 @@ macro_rules! whole_numbers {
             }
 
             fn read(input: &Input<'_>, value: &Spanned<DeValue<'_>>, key: &str, allowed: &str) -> Option<Self> {
+                // A key without bounds of its own has those of its type.
+                let bounded = (allowed == Self::allowed()).then(|| format!("{allowed} from 0 to {}", <$type>::MAX));
+                let allowed = bounded.as_deref().unwrap_or(allowed);
                 let DeValue::Integer(integer) = value.get_ref() else {
                     input.wrong("type", value, key, allowed);
                     return None;

@@ -236,7 +236,7 @@ fn find_keys(row: &mut Row, record: &Record, table: &Table<'_>) {
 fn no_mail_address(cell: &str) -> Problem {
     Problem::warning("mail_address", "mail")
         .value(format!("{cell:?}"))
-        .allowed("a cell without a mail address counts as empty, first this one")
+        .allowed("a cell without a mail address counts as empty; this is the first one")
         .remedy("enter an address such as alice@contoso.com, or empty the cell")
 }
 
@@ -280,7 +280,7 @@ fn with_unknown_states(states: &[String]) -> Problem {
 fn disabled_rows(rows: usize) -> Problem {
     Problem::warning("rows_disabled", "entry")
         .value(counted(rows, "row"))
-        .allowed("rows that mark their person as disabled give no access, first this one")
+        .allowed("rows that mark their person as disabled give no access; this is the first one")
         .remedy("if these people have not left, correct the column with their status")
 }
 
@@ -329,7 +329,7 @@ pub(super) fn swallowed_rows(record: &Record, table: &Table<'_>) -> Option<Probl
 fn without_phone(rows: usize) -> Problem {
     Problem::warning("no_phone", "entry")
         .value(counted(rows, "row"))
-        .allowed("rows without a phone at work are left out, first this one")
+        .allowed("rows without a phone at work are left out; this is the first one")
         .remedy("if another column has the phones, choose it (--columns device=NAME)")
 }
 

@@ -101,7 +101,10 @@ impl Report {
         let mut problems = checked.problems;
         let mut users_file = None;
         if problems.iter().all(|problem| !matches!(problem.rule, "unreadable" | "syntax" | "too_long")) {
-            problems.extend(named_files::check(&checked.config));
+            let mut of_files = named_files::check(&checked.config);
+            // A key that is missing names no file.
+            of_files.retain(|of_file| !problems.iter().any(|one| one.rule == "missing" && one.key == of_file.key));
+            problems.extend(of_files);
             // Do not report a fault of a `[[user]]` table a second time as a fault of the users.
             let is_reported = |key: &str| {
                 problems.iter().any(|reported| reported.is_fault() && reported.file.is_none() && reported.key == key)
