@@ -1,5 +1,7 @@
 //! Users as administrators enter, import and export them.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
+
 use lyncpin_admin::view::schema;
 use lyncpin_admin::view::users::{ListedUserView, entry_of};
 use lyncpin_proto::config::{Encoding, Problem};
@@ -50,6 +52,10 @@ pub struct FieldProblemView {
 pub struct ImportView {
     /// The users were entered. `false`: this is a preview.
     pub is_entered: bool,
+    /// The version of the list with which a preview has compared the file. Empty: this is no preview.
+    #[serde(default)]
+    #[schema(required)]
+    pub version: String,
     /// Valid users of the file.
     pub users: usize,
     pub new: usize,
@@ -79,6 +85,13 @@ pub struct ImportView {
     #[serde(default)]
     #[schema(required)]
     pub decoded: Vec<String>,
+}
+
+/// The version of these entries, as a preview or a form sends it back. It follows from their content in any order, so
+/// both nodes have the same one.
+pub(crate) fn version_of(entries: impl IntoIterator<Item = impl Hash>) -> String {
+    let hashes = entries.into_iter().map(|entry| BuildHasherDefault::<DefaultHasher>::new().hash_one(entry));
+    format!("{:016x}", hashes.fold(0, u64::wrapping_add))
 }
 
 /// The names for [`ImportView::decoded`]. A person whose name is ASCII may have another such text.

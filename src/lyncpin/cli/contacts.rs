@@ -110,7 +110,8 @@ impl Contacts {
             What::Edit { id, fields } => {
                 let stored = read::<ContactsView>(find(id)?)?.contacts.into_iter().find(|one| one.id == *id);
                 let stored = stored.ok_or_else(|| Failed::Reason(format!("no contact has the id {id:?}")))?;
-                call.send(Method::Put, &format!("{PATH}/{id}"), &fields.over(stored.contact))?
+                let path = format!("{PATH}/{id}?version={}", stored.version);
+                call.send(Method::Put, &path, &fields.over(stored.contact))?
             }
             What::Remove { id } => call.send(Method::Delete, &format!("{PATH}/{}", escaped(id)), &[])?,
             What::Export { workbook: Some(file) } => {
@@ -129,7 +130,7 @@ impl Contacts {
 }
 
 fn list(out: &mut impl Write, ContactsView { total, contacts }: ContactsView) -> Result<(), Failed> {
-    let row = |ContactView { id, contact }| vec![id, contact.name, contact.company, contact.numbers.join(", ")];
+    let row = |ContactView { id, contact, .. }| vec![id, contact.name, contact.company, contact.numbers.join(", ")];
     let rows = Vec::from_iter(contacts.into_iter().map(row));
     table(out, &["ID", "NAME", "COMPANY", "NUMBERS"], &rows)?;
     if total > rows.len() {

@@ -9,6 +9,7 @@ use lyncpin_proto::machine::phone_book::{Contact, Namesakes, name_key, uri_of_nu
 use super::{CONTACTS_MAX, ContactRefused};
 use crate::contacts::ListedContact;
 use crate::records::stable_hash;
+use crate::view::version_of;
 
 /// The stored contacts, and the changes of one request.
 pub(super) struct ContactChanges {
@@ -17,6 +18,8 @@ pub(super) struct ContactChanges {
     pub stored: BTreeMap<String, ListedContact>,
     /// `None`: it is removed.
     pub changed: BTreeMap<String, Option<ListedContact>>,
+    /// The contact that a form has shown. It must still be stored when the change is committed.
+    pub shown: Option<ListedContact>,
     /// By [`name_key`].
     by_name: HashMap<String, WithName>,
 }
@@ -41,7 +44,7 @@ impl ContactChanges {
         for (id, listed) in &stored {
             by_name.entry(name_key(&listed.contact.person.name)).or_default().ids.push(id.clone());
         }
-        Self { plan, stored, changed: BTreeMap::new(), by_name }
+        Self { plan, stored, changed: BTreeMap::new(), shown: None, by_name }
     }
 
     /// The id under which this contact is stored.
@@ -89,9 +92,24 @@ impl ContactChanges {
         Ok(())
     }
 
-    /// `None` removes it.
-    pub fn replace(&mut self, id: String, next: Option<Contact>) -> Result<(), ContactRefused> {
+    /// `next`: `None` removes it. `version`: the one from which the change was made; `None` accepts any.
+    pub fn replace(
+        &mut self,
+        id: String,
+        version: Option<String>,
+        next: Option<Contact>,
+    ) -> Result<(), ContactRefused> {
         let stored = self.stored.get(&id).ok_or(ContactRefused::Unknown)?;
+        // A repeated request finds its own result, which is no conflict.
+        if next.as_ref() == Some(&stored.contact) {
+            return Ok(());
+        }
+        if let Some(version) = version {
+            if version != version_of([&stored.contact]) {
+                return Err(ContactRefused::Outdated);
+            }
+            self.shown = Some(stored.clone());
+        }
         let next = next.map(|contact| ListedContact { contact, ..stored.clone() });
         self.changed.insert(id, next);
         Ok(())

@@ -15,7 +15,7 @@ use crate::files::{
     ContactColumns, FileContact, FileContacts, Loss, NUMBERS_MAX, Purpose, complete_person, import_contacts,
 };
 use crate::identity::are_readings_of_one_name;
-use crate::view::{ImportChangeView, ImportView, RowProblemView, decoded_names};
+use crate::view::{ImportChangeView, ImportView, RowProblemView, decoded_names, version_of};
 
 /// Changes, or problems, in a preview.
 const SHOWN_MAX: usize = 200;
@@ -43,6 +43,8 @@ pub(super) struct ImportTerms {
     /// The encoding of a text file, such as `windows-1250`, unless it is UTF-8 or has a byte-order mark.
     #[param(value_type = Option<String>)]
     pub encoding: Option<Encoding>,
+    /// The `version` of the preview. If the contacts have changed since, nothing is imported, and the status is 409.
+    version: Option<String>,
 }
 
 impl ContactChanges {
@@ -52,6 +54,10 @@ impl ContactChanges {
         terms: &ImportTerms,
         config: &Config,
     ) -> Result<ImportView, ContactRefused> {
+        let version = version_of(self.stored.values());
+        if terms.version.as_ref().is_some_and(|shown| *shown != version) {
+            return Err(ContactRefused::OutdatedPreview);
+        }
         let room = Room::now().replacing(self.stored.len());
         let FileContacts { contacts, faults, warnings, columns, incomplete } =
             self.read(file, terms, config.users.file_bytes_max)?;
@@ -92,6 +98,7 @@ impl ContactChanges {
 
         if terms.dry_run {
             self.changed.clear();
+            view.version = version;
         } else if view.users == 0 || loss.is_some() {
             let Problem { allowed: says, remedy, .. } = problems.swap_remove(0);
             return Err(ContactRefused::File { says, remedy });

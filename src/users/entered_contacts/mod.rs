@@ -12,6 +12,7 @@ mod view;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use lyncpin_admin::{NotDone, Refusal};
 use lyncpin_node::memory_limit::NoRoom;
@@ -43,6 +44,10 @@ enum ContactRefused {
     NoRoom(#[from] NoRoom),
     #[error("there is no such contact; it may have been removed")]
     Unknown,
+    #[error("another administrator has changed this contact in the meantime; open it again")]
+    Outdated,
+    #[error("the contacts have changed since the preview; read a new preview")]
+    OutdatedPreview,
     #[error("a contact with this name and number exists; edit that one")]
     Exists,
     #[error("a contact needs a name or a company, and 1 to {NUMBERS_MAX} numbers")]
@@ -82,9 +87,9 @@ impl Users {
         let plan = self.dial_plan();
         let deciding = run_blocking(move || {
             let mut changes = ContactChanges::new(list.listed_contacts(ENTERED_CONTACTS), plan);
-            decide(&mut changes).map(|result| (result, changes.changed))
+            decide(&mut changes).map(|result| (result, changes.changed, changes.shown))
         });
-        let (result, changed) = deciding.await.map_err(NotDone::refused)?;
+        let (result, changed, shown) = deciding.await.map_err(NotDone::refused)?;
 
         let removed = Vec::from_iter(changed.iter().filter(|(_, next)| next.is_none()).map(|(id, _)| right_of(id)));
         records.note_removed(&removed, self.list.now_ms()).await.map_err(NotDone::failed)?;
@@ -93,16 +98,22 @@ impl Users {
         for (id, next) in changed {
             by_key.entry(bucket_of(ENTERED_CONTACTS, &id).into()).or_default().insert(id, next);
         }
+        let is_outdated = AtomicBool::new(false);
         let apply = |key: &str, stored: Option<&ContactBucket>| {
             let mut bucket = stored.cloned().unwrap_or_default();
             for (id, next) in &by_key[key] {
+                let present = bucket.contacts.iter().find(|listed| listed.id == *id);
+                if shown.is_some() && present != shown.as_ref() && present != next.as_ref() {
+                    is_outdated.store(true, Ordering::Relaxed);
+                    return Edit::Keep;
+                }
                 bucket.contacts.retain(|listed| listed.id != *id);
                 bucket.contacts.extend(next.clone());
             }
             if bucket.contacts.is_empty() { Edit::Remove } else { Edit::Put(bucket) }
         };
         self.list.edit_many(&Vec::from_iter(by_key.keys().cloned()), BATCH, apply).await.map_err(NotDone::failed)?;
-        Ok(result)
+        if is_outdated.into_inner() { Err(NotDone::refused(ContactRefused::Outdated)) } else { Ok(result) }
     }
 
     /// Adds the contacts of a backup that are missing, unless they were removed after it.

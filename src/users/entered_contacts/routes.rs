@@ -132,26 +132,43 @@ async fn add(State(state): Shared, JsonBody(fields): JsonBody<ContactFields>) ->
     answer(added.map(|()| Done::new("the contact was added")))
 }
 
+/// The version that the administrator saw.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Shown {
+    /// As in the list. If the contact has changed since, nothing is changed, and the status is 409.
+    version: Option<String>,
+}
+
 /// Change a contact.
 #[utoipa::path(
     put, path = "/api/v1/contacts/{id}", operation_id = "changeContact", tag = "Act",
-    params(("id" = String, Path, description = "As in the list.")),
+    params(("id" = String, Path, description = "As in the list."), Shown),
     request_body = ContactFields,
     responses(Executed, Refused, Failed),
 )]
-async fn edit(State(state): Shared, Path(id): Path<String>, JsonBody(fields): JsonBody<ContactFields>) -> Response {
-    let changed = change(&state, |contacts| contacts.replace(id, Some(fields.checked(&contacts.plan)?))).await;
+async fn edit(
+    State(state): Shared,
+    Path(id): Path<String>,
+    Query(Shown { version }): Query<Shown>,
+    JsonBody(fields): JsonBody<ContactFields>,
+) -> Response {
+    let changed = change(&state, |contacts| contacts.replace(id, version, Some(fields.checked(&contacts.plan)?))).await;
     answer(changed.map(|()| Done::new("the contact was changed")))
 }
 
 /// Remove a contact.
 #[utoipa::path(
     delete, path = "/api/v1/contacts/{id}", operation_id = "removeContact", tag = "Act",
-    params(("id" = String, Path, description = "As in the list.")),
+    params(("id" = String, Path, description = "As in the list."), Shown),
     responses(Executed, Refused, Failed),
 )]
-async fn remove(State(state): Shared, Path(id): Path<String>) -> Response {
-    answer(change(&state, |contacts| contacts.replace(id, None)).await.map(|()| Done::new("the contact was removed")))
+async fn remove(State(state): Shared, Path(id): Path<String>, Query(Shown { version }): Query<Shown>) -> Response {
+    answer(
+        change(&state, |contacts| contacts.replace(id, version, None))
+            .await
+            .map(|()| Done::new("the contact was removed")),
+    )
 }
 
 /// Add the contacts of a file, or show what that would change.

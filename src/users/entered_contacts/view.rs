@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 use super::ContactRefused;
 use crate::contacts::ListedContact;
 use crate::files::{NUMBERS_MAX, visible, without_pin};
+use crate::view::version_of;
 
 /// The fields of a contact that an operator can edit.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
@@ -31,6 +32,10 @@ impl RequestBody for ContactFields {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ContactView {
     pub id: String,
+    /// It changes with the contact.
+    #[serde(default)]
+    #[schema(required)]
+    pub version: String,
     pub contact: ContactFields,
 }
 
@@ -102,9 +107,10 @@ impl ContactsView {
         let total = found.len();
         let mut contacts = Vec::new();
         for ListedContact { id, contact, .. } in found.into_iter().take(max) {
+            let version = version_of([&contact]);
             let Contact { person, numbers, .. } = contact;
             let Person { name, department: company, title, mail } = person;
-            contacts.push(ContactView { id, contact: ContactFields { name, company, title, mail, numbers } });
+            contacts.push(ContactView { id, version, contact: ContactFields { name, company, title, mail, numbers } });
         }
         Self { total, contacts }
     }

@@ -33,10 +33,12 @@ use crate::feature::Users;
 use crate::files::{ColumnChoice, ImportRules};
 use crate::identity::{Answers, PeopleRegister, QuestionsView, summary};
 use crate::source_rows::SourceRow;
-use crate::view::ImportView;
+use crate::view::{ImportView, version_of};
 
 const EXAMPLE_FILE: &str =
     "sip,line,device,name\nsip:erin@contoso.com,tel:+14255550105;ext=5105,5105,Erin Ager\nsip:bob,tel:5102,5102,Bob\n";
+
+const OUTDATED: &str = "the user list has changed since the preview; read a new preview";
 
 /// The bytes of an uploaded file.
 #[derive(ToSchema)]
@@ -76,6 +78,8 @@ struct ImportOptions {
     /// The encoding of a text file, such as `windows-1250`, unless it is UTF-8 or has a byte-order mark.
     #[param(value_type = Option<String>)]
     encoding: Option<Encoding>,
+    /// The `version` of the preview. If the user list has changed since, nothing is imported, and the status is 409.
+    version: Option<String>,
 }
 
 /// The result of an import, or its preview. It also lists the questions that the request has answered.
@@ -125,7 +129,7 @@ async fn import(
     Query(answers): Query<Answers>,
     request: Request,
 ) -> Result<Response, NotReceived> {
-    let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet, encoding } = how;
+    let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet, encoding, version } = how;
     let limits = state.backend().users_config();
     let (bytes, turn) = imports.receive(request, &limits).await?;
     let Upload { name, bytes, sheets, notes, is_ambiguous } = Upload::from_file(name, bytes, sheet, &limits).await?;
@@ -149,14 +153,20 @@ async fn import(
     let planning = move |backend: &dyn Backend| {
         let rules = ImportRules { bytes_max, users_max, encoding, columns: &columns, plan: &dial_plan(backend) };
         let terms = Terms { replace, accept_loss, backend: Some(backend), voters: voters.as_deref() };
-        (Plan::new(&present_list(backend), (&name, bytes), &rules, &answers, terms), turn)
+        // The version is read before a preview and after the plan of an import, so a change meanwhile is a conflict too.
+        let shown = if dry_run { list_version(backend) } else { String::new() };
+        let plan = Plan::new(&present_list(backend), (&name, bytes), &rules, &answers, terms);
+        let is_outdated = version.is_some_and(|version| version != list_version(backend));
+        ((!is_outdated).then_some(plan), shown, turn)
     };
-    let (mut plan, _turn) = match state.scans.run(state.backend(), planning).await {
-        Ok((Ok(plan), turn)) => (plan, turn),
-        Ok((Err(error), _)) => return Ok(problem(StatusCode::CONFLICT, error.to_string())),
+    let (mut plan, shown, _turn) = match state.scans.run(state.backend(), planning).await {
+        Ok((Some(Ok(plan)), shown, turn)) => (plan, shown, turn),
+        Ok((None, ..)) => return Ok(problem(StatusCode::CONFLICT, OUTDATED)),
+        Ok((Some(Err(error)), ..)) => return Ok(problem(StatusCode::CONFLICT, error.to_string())),
         Err(unanswered) => return Ok(unanswered.into_response()),
     };
 
+    plan.view.version = shown;
     plan.view.sheets = sheets;
     plan.view.workbook = notes;
     if plan.entered_after > users_max {
@@ -196,6 +206,10 @@ fn present_list(backend: &dyn Backend) -> PresentList {
     let mut entries = Vec::new();
     backend.visit_users(&mut |source, user| entries.push(SourceRow::new(source, user, None)));
     PresentList::Copied(entries)
+}
+
+fn list_version(backend: &dyn Backend) -> String {
+    version_of(present_list(backend).entries().map(|row| (row.source.name(), row.user, row.employee_id)))
 }
 
 async fn enter(backend: &dyn Backend, mut plan: Plan) -> Result<ImportView, NotDone> {
