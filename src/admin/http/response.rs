@@ -39,6 +39,10 @@ pub struct AuditTarget(pub String);
 #[derive(Clone, Debug)]
 pub struct AuditDetail(pub String);
 
+/// The request has succeeded without changing anything, so the history gets no entry. Its handler adds it to the response.
+#[derive(Clone, Copy, Debug)]
+pub struct Unchanged;
+
 pub fn json_or_problem(outcome: Result<impl Serialize, impl Into<PhoneError>>) -> Response {
     outcome.map_or_else(|error| answer(Err(error)), |view| Json(view).into_response())
 }

@@ -6,7 +6,7 @@ use axum::response::Response;
 use lyncpin_node::history::{Entry, Kind};
 
 use crate::http::dry_run::is_preview;
-use crate::http::response::{AuditDetail, AuditTarget};
+use crate::http::response::{AuditDetail, AuditTarget, Unchanged};
 
 /// The entry that a route adds to the history. The text follows the operator's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +41,7 @@ impl Audit {
         (Request::from_parts(parts, body), text.map(|text| Entry::new(Kind::Change, text)))
     }
 
-    /// Completes the entry of [`Self::change`] with the response. `None`: the request was refused.
+    /// Completes the entry of [`Self::change`] with the response. `None`: the request was refused, or changed nothing.
     pub(crate) fn with_outcome(self, entry: Entry, response: &Response) -> Option<Entry> {
         if response.status().is_server_error() {
             let says = format!("{}: this failed, and may have been done in part", entry.says);
@@ -52,7 +52,8 @@ impl Audit {
             (Self::DetailedChange(_), Some(AuditDetail(detail))) => format!("{}: {detail}", entry.says),
             _ => entry.says.clone(),
         };
-        response.status().is_success().then_some(Entry { user, says, ..entry })
+        let has_changed = response.status().is_success() && response.extensions().get::<Unchanged>().is_none();
+        has_changed.then_some(Entry { user, says, ..entry })
     }
 
     /// The entry for a request that downloads a file. A HEAD request receives none.

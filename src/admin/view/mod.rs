@@ -15,6 +15,7 @@ mod trouble;
 pub mod trunk;
 pub mod users;
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 pub use lyncpin_node::store::cluster_node::Status as VoterView;
@@ -90,6 +91,10 @@ pub struct ServiceView {
     #[serde(default)]
     #[schema(required)]
     pub may_serve_alone: bool,
+    /// The port of its admin page for each scheme that it serves: `http`, `https`.
+    #[serde(default)]
+    #[schema(required)]
+    pub admin_ports: BTreeMap<String, u16>,
     /// Sessions it serves.
     pub sessions: usize,
     /// Calls in those sessions. A call between two users of this node counts once.

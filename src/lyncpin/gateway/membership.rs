@@ -36,6 +36,8 @@ pub(crate) struct Membership {
     lone_store: Option<Arc<dyn FencedStore>>,
     /// `None`: the node has no configuration file.
     pub settings: Option<Arc<NodeSettings>>,
+    /// The previous gateway was drained, so the next one starts drained.
+    pub is_drained: bool,
     /// The pages' certificate. Their listeners outlast a gateway.
     pub page_certificate: PreferredCertificate,
     /// The trunk's listeners and connections, between the gateways of two modes.
@@ -54,6 +56,7 @@ impl Membership {
             admin_backend: None,
             lone_store: None,
             settings: None,
+            is_drained: false,
             page_certificate: PreferredCertificate::default(),
             trunk: None,
             unwritten_calls: Arc::default(),

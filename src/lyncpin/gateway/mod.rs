@@ -23,7 +23,6 @@ mod tests;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::Weak;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::{OptionFuture, select_all};
@@ -75,7 +74,7 @@ use self::file_checks::FileChecks;
 use self::links::add_links;
 use self::listeners::{accept, network};
 pub(crate) use self::membership::Membership;
-use self::options::{collector, flow_options};
+use self::options::{admin_ports, collector, flow_options};
 use self::takeover::takeover_child;
 
 /// Below `[node] data_dir`: entered users and accounts of a node that runs alone.
@@ -176,6 +175,8 @@ impl Gateway {
             centre: Arc::new(CentreBoard::new(config.presence.is_used())),
             ..Node::new(rules, Clock::start(), records, links, connect)
         });
+        let is_drained = membership.is_drained && !serves_alone;
+        backend::set_drained(&node, is_drained);
         let threads = WorkerThreads::new(options.arbiters);
         let sessions = session::supervisor::install(&node, threads.executors());
 
@@ -226,6 +227,7 @@ impl Gateway {
                 status: Arc::default(),
                 started_at: membership.started_at(),
                 may_serve_alone: membership.may_serve_alone(),
+                admin_ports: admin_ports(&config),
                 drain_state: Default::default(),
                 nearest: Default::default(),
                 link_report: Default::default(),
@@ -269,6 +271,10 @@ impl Gateway {
             // The sessions of this process's previous gateway.
             let node = node.clone();
             spawn_local(async move { take_over(&node).await });
+        }
+
+        if is_drained {
+            backend.watch_drain();
         }
 
         // The listeners accept connections only now, when the links and the features have started.
@@ -325,8 +331,7 @@ impl Gateway {
     /// Answers new sign-ins and OPTIONS with 503, so that the load balancer uses another node. Existing
     /// sessions continue.
     pub fn drain(&self) {
-        self.node.is_draining.store(true, Ordering::Relaxed);
-        self.node.is_red.store(true, Ordering::Relaxed);
+        backend::set_drained(&self.node, true);
     }
 
     /// Resolves when a part of the gateway has failed permanently: the process must exit.

@@ -1,4 +1,6 @@
-//! Converts the configuration to options of flows and traces.
+//! Converts the configuration to options of flows and traces, and to the ports in the status.
+
+use std::collections::BTreeMap;
 
 use lyncpin_admin::feature::start_error::StartError;
 use lyncpin_node::actor::node::flows::FlowOptions;
@@ -16,6 +18,16 @@ pub(super) fn flow_options(config: &Config) -> FlowOptions {
         },
         head_timeout_ms: u64::from(limits.head_timeout_s) * 1000,
     }
+}
+
+/// The first port of the admin page for each scheme of a URL.
+pub(super) fn admin_ports(config: &Config) -> BTreeMap<String, u16> {
+    let mut ports = BTreeMap::new();
+    for address in &config.admin.listen {
+        let scheme = if address.security.is_secure() { "https" } else { "http" };
+        ports.entry(scheme.to_owned()).or_insert(address.port);
+    }
+    ports
 }
 
 /// `None`: no collector is configured.

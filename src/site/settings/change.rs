@@ -197,7 +197,7 @@ fn refuse(faults: Vec<Problem>) -> Result<(), SettingsError> {
     if faults.is_empty() { Ok(()) } else { Err(SettingsError::Invalid(faults)) }
 }
 
-fn conflicts(keys: Vec<String>) -> SettingsError {
+pub(super) fn conflicts(keys: Vec<String>) -> SettingsError {
     let fault = |key| {
         Problem::fault("conflict", key)
             .allowed("another administrator has changed this in the meantime")

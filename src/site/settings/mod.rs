@@ -38,7 +38,8 @@ use self::error::{SettingsError, SettingsRefusal};
 pub use self::node_settings::NodeSettings;
 use self::number_trial::NumberTrialView;
 use self::view::{
-    DirectoryTestView, NodeSettingsView, SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView,
+    DirectoryTestView, NodeSettingsView, SettingsChange, SettingsChangedView, SettingsRestorePreview,
+    SettingsVersionView, SettingsView,
 };
 use crate::pair_address::PairAddress;
 use crate::phone_check::PhoneCheck;
@@ -146,17 +147,32 @@ impl Settings {
         self.store_settings(change, author).await
     }
 
-    /// Stores the content of an earlier version as a new one.
+    /// The version with this number, and the newest one.
+    async fn earlier_and_newest(&self, number: u64) -> Result<(Version, Version), NotDone> {
+        self.node.records.store().catch_up().await.map_err(NotDone::failed)?;
+        let mut all = versions::all(&self.node.records);
+        let earlier = all.iter().find(|one| one.number == number).cloned();
+        earlier.zip(all.pop()).ok_or_else(|| NotDone::refused(SettingsRefusal::NoSuchVersion { number }))
+    }
+
+    pub(crate) async fn preview_restore(&self, number: u64) -> Result<SettingsRestorePreview, NotDone> {
+        let (earlier, newest) = self.earlier_and_newest(number).await?;
+        Ok(SettingsRestorePreview { base: newest.number, changes: earlier.changes_since(&newest) })
+    }
+
+    /// Stores the content of an earlier version as a new one. `base`: the newest version that the administrator saw.
     pub(crate) async fn restore_version(
         &self,
         number: u64,
+        base: Option<u64>,
         force: bool,
         author: String,
     ) -> Result<SettingsChangedView, SettingsError> {
-        let all = versions::all(&self.node.records);
-        let (Some(earlier), Some(newest)) = (all.iter().find(|one| one.number == number), all.last()) else {
-            return Err(NotDone::refused(SettingsRefusal::NoSuchVersion { number }).into());
-        };
+        let (earlier, newest) = self.earlier_and_newest(number).await?;
+        // A repeated request finds its own result, which is no conflict.
+        if base.is_some_and(|base| base != newest.number) && !earlier.changes_since(&newest).is_empty() {
+            return Err(change::conflicts(vec![String::new()]));
+        }
         let section = |name: &str| (name.to_owned(), earlier.sections.get(name).cloned().unwrap_or_default());
         let sections = SECTIONS.into_iter().map(section).collect();
         let comment = format!("restored version {number}");

@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, answer, problem};
+use lyncpin_admin::http::response::{AuditDetail, Unchanged, answer, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused, Responses, json_response};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -23,7 +23,8 @@ use super::Settings;
 use super::error::SettingsError;
 use super::number_trial::{self, CountryView, NumberTrialView};
 use super::view::{
-    DirectoryTestView, SettingsChange, SettingsChangedView, SettingsRefusedView, SettingsVersionView, SettingsView,
+    DirectoryTestView, SettingsChange, SettingsChangedView, SettingsRefusedView, SettingsRestorePreview,
+    SettingsVersionView, SettingsView,
 };
 use crate::phone_check::routes::link_test::{NO_PHONE, may_name_phone};
 use crate::phone_check::view::QueueNamesView;
@@ -39,6 +40,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
         (routes!(show), Audit::None),
         (routes!(schema), Audit::None),
         (routes!(versions), Audit::None),
+        (routes!(preview_restore), Audit::None),
         (routes!(countries), Audit::None),
         (routes!(check), Audit::None),
         (routes!(try_number), Audit::None),
@@ -86,6 +88,9 @@ impl RequestBody for SettingsChange {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SettingsRestore {
+    /// The newest version that was shown. If there is a later one, the restore is refused as a conflict.
+    #[serde(default)]
+    base: Option<u64>,
     /// Restore it although it would stop all links or lock everyone out.
     #[serde(default)]
     force: bool,
@@ -134,6 +139,9 @@ impl RequestBody for SettingsNumberTrial {
 }
 
 fn audited(changed: SettingsChangedView) -> Response {
+    if changed.changes.is_empty() {
+        return (Extension(Unchanged), Json(changed)).into_response();
+    }
     let mut words = vec![format!("version {}", changed.version)];
     words.extend(changed.changes.iter().take(AUDITED_KEYS_MAX).map(|change| change.key.clone()));
     words.extend((changed.changes.len() > AUDITED_KEYS_MAX).then(|| "...".to_owned()));
@@ -169,6 +177,19 @@ async fn schema() -> Json<Vec<Field>> {
 )]
 async fn versions(State(state): Shared) -> Result<Json<Vec<SettingsVersionView>>, SettingsError> {
     Ok(Json(Settings::running(&*state.backend())?.versions()))
+}
+
+/// The changes that a restore of this version would make.
+#[utoipa::path(
+    get, path = "/api/v1/settings/versions/{id}", operation_id = "previewSettingsRestore", tag = "Look",
+    params(("id" = u64, Path, description = "The number of the version.")),
+    responses((status = 200, body = SettingsRestorePreview, description = "Nothing is stored."), Refused, Failed),
+)]
+async fn preview_restore(
+    State(state): Shared,
+    Path(number): Path<u64>,
+) -> Result<Json<SettingsRestorePreview>, SettingsError> {
+    Ok(Json(Settings::running(&*state.backend())?.preview_restore(number).await?))
 }
 
 /// The countries whose numbers the dial plan can translate.
@@ -230,9 +251,9 @@ async fn restore(
     State(state): Shared,
     Path(number): Path<u64>,
     Extension(by): Extension<Identity>,
-    JsonBody(SettingsRestore { force }): JsonBody<SettingsRestore>,
+    JsonBody(SettingsRestore { base, force }): JsonBody<SettingsRestore>,
 ) -> Result<Response, SettingsError> {
-    Ok(audited(Settings::running(&*state.backend())?.restore_version(number, force, by.name).await?))
+    Ok(audited(Settings::running(&*state.backend())?.restore_version(number, base, force, by.name).await?))
 }
 
 /// Log in to a phone system with settings that are not stored yet. No phone rings.

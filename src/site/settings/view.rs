@@ -116,6 +116,15 @@ pub struct SettingsVersionView {
     pub changes: Vec<KeyChange>,
 }
 
+/// The changes that a restore of a version would make.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct SettingsRestorePreview {
+    /// The newest version. Send it with the restore.
+    pub base: u64,
+    /// From the newest version to the restored one.
+    pub changes: Vec<KeyChange>,
+}
+
 /// The result of reading Active Directory once.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct DirectoryTestView {

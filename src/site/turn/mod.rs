@@ -33,6 +33,7 @@ use lyncpin_node::store::site::EditError;
 use lyncpin_node::store::voter::LocalVoter;
 use lyncpin_node::supervision::spec::ChildSpec;
 
+pub use self::record::applying_settings;
 use self::record::{PlannedStop, THIS_PROCESS, planned_stop};
 pub(crate) use self::record::{pass_on, take_for_settings};
 
@@ -79,6 +80,11 @@ impl StopTurn {
 
     pub fn for_witness(pair: ClusterNode) -> Self {
         Self { pair, node: None, covers_drain: AtomicBool::new(false) }
+    }
+
+    /// Whether a drain of this node belongs to its turn, and so ends with it.
+    pub fn covers_drain(&self) -> bool {
+        self.covers_drain.load(Ordering::Relaxed)
     }
 
     async fn take(&self, hold_s: u64, until_restart: bool) -> Result<Done, NotDone> {

@@ -113,6 +113,11 @@ pub(super) fn planned_stop(store: &dyn FencedStore) -> Option<(String, PlannedSt
     read(store).stop
 }
 
+/// The node that replaces its gateway for new settings, according to this copy of the records.
+pub fn applying_settings(records: &Records) -> Option<String> {
+    read(records.store().as_ref()).settings
+}
+
 /// False: the turn is taken, or there is no quorum.
 pub(crate) async fn take_for_settings(records: &Records, node: &str) -> bool {
     let take = |holders: &mut Holders| {

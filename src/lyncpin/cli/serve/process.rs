@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use actix_rt::Arbiter;
-use lyncpin_admin::{AdminCommand, AdminServer, Backend};
+use lyncpin_admin::AdminServer;
 use lyncpin_node::actor::hang_watch::HangWatch;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::PhonePage;
@@ -56,18 +56,15 @@ impl Process {
         let mut on_first_start = Some(on_first_start);
         self.membership.page_certificate = self.admin.slot.page_certificate.clone();
         let mut trial = None;
-        let mut is_drained = false;
         loop {
             let one_gateway = async {
                 let Some(mut gateway) = self.start(trial.take()).await? else { return Ok(End::StartAgain) };
                 if let Some(on_first_start) = on_first_start.take() {
                     on_first_start(&gateway);
                 }
-                if is_drained && let Err(error) = gateway.backend().execute(AdminCommand::Drain).await {
-                    warn!(reason = %error, "the drain of this node has ended");
-                }
                 let end = self.serve(&mut gateway).await;
-                is_drained = matches!(end, End::NewSettings(_)) && gateway.node().is_draining();
+                self.membership.is_drained =
+                    matches!(end, End::NewSettings(_)) && gateway.backend().has_lasting_drain();
                 self.stop(gateway, &end).await;
                 Ok::<_, Box<dyn Error>>(end)
             };
@@ -153,7 +150,8 @@ impl Process {
         if let End::Exit(_) = end {
             return self.exit(gateway).await;
         }
-        if let End::NewSettings(_) = end {
+        // A drained node may be stopped at any time, so it gets no users. They wait here for the next gateway.
+        if matches!(end, End::NewSettings(_)) && !gateway.backend().is_other_node_drained().await {
             tokio::select! {
                 () = gateway.hand_over_users() => {}
                 never = notify::while_users_move(|| gateway.node().routes.sessions_count()) => match never {},

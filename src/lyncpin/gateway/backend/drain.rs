@@ -1,5 +1,6 @@
 //! Drain and planned switchover: moves users to the other node. A drain ends by itself if no other node serves.
-//! So stopping the wrong machine leaves no user without service.
+//! So stopping the wrong machine leaves no user without service. New settings end no drain, because a drained node may be
+//! stopped at any time: it starts its next gateway drained, and the other node replaces its own without a switchover.
 //!
 //! A drain finds a successor, and then moves the virtual IP, the leadership, the sessions and the trunk's calls, in this
 //! order. The admin API's `/readyz` fails before the leadership moves, and SIP OPTIONS fails last.
@@ -19,7 +20,7 @@ use lyncpin_node::actor::tasks::has_panicked;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::text::plural::counted;
-use lyncpin_site::turn::contacts;
+use lyncpin_site::turn::{StopTurn, applying_settings, contacts};
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -44,6 +45,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const TRANSIENT_MAX: Duration = Duration::from_secs(1);
 /// A node that does not answer this one may still serve, as long as the cluster has not fenced it.
 const SILENT_MAX: Duration = Duration::from_secs(5);
+/// A node that replaces its gateway for new settings serves again within this time, also after a rollback.
+const NEW_SETTINGS_MAX: Duration = Duration::from_secs(30);
 
 /// Why a drain or switchover has left users at this node.
 #[derive(Debug, thiserror::Error)]
@@ -85,7 +88,7 @@ impl DrainState {
     }
 }
 
-fn set_drained(node: &Node, is_drained: bool) {
+pub(in crate::gateway) fn set_drained(node: &Node, is_drained: bool) {
     node.is_draining.store(is_drained, Ordering::Relaxed);
     node.is_red.store(is_drained, Ordering::Relaxed);
 }
@@ -96,6 +99,21 @@ impl NodeBackend {
         self.drain_state.is_stopping.store(true, Ordering::Relaxed);
         let _lock = self.drain_state.in_progress.lock().await;
         self.drain(|| true).await
+    }
+
+    /// Whether the next gateway must start drained. The drain of a turn to stop is over when new settings apply.
+    pub(crate) fn has_lasting_drain(&self) -> bool {
+        let turn = (self as &dyn Backend).feature::<StopTurn>();
+        self.node.is_draining() && !turn.is_ok_and(|turn| turn.covers_drain())
+    }
+
+    /// Whether an administrator has drained the other node.
+    pub(crate) async fn is_other_node_drained(&self) -> bool {
+        let Some(pair) = &self.node.pair else { return false };
+        let cluster = cluster_view(pair, self.node()).await;
+        let others = cluster.nodes.iter().filter(|node| node.name != self.name);
+        let mut services = others.filter_map(|node| node.says.as_ref()?.service.as_ref());
+        services.any(|service| service.is_draining && !service.is_stopping)
     }
 
     /// Executes an administrator's command for the users of this node.
@@ -137,7 +155,7 @@ impl NodeBackend {
     }
 
     /// Starts the task that ends the drain when this node is needed again, unless it runs already.
-    fn watch_drain(&self) {
+    pub(in crate::gateway) fn watch_drain(&self) {
         if self.node.pair.is_none() || self.drain_state.is_watched.swap(true, Ordering::Relaxed) {
             return;
         }
@@ -342,9 +360,13 @@ async fn undrain_if_alone(node: Arc<Node>, drain_state: Arc<DrainState>, name: S
         let cluster = cluster_view(&pair, local_view).await;
         let members = node.records.store().members();
         let is_member = |name: &str| members.iter().any(|member| *member.node == *name);
+        let is_restarting = applying_settings(&node.records).is_some_and(|applying| applying != name);
+        let patience = if is_restarting { NEW_SETTINGS_MAX } else { Duration::ZERO };
         let needed = match no_other_node_serves(&cluster, &name, is_member) {
-            None => handover::needed_for(&node).await.map(|reason| (reason, Duration::ZERO)),
-            found => found,
+            None => handover::needed_for(&node).await.map(|reason| (reason, patience)),
+            // The other node is fenced, or its process ends.
+            Some((reason, Duration::ZERO)) => Some((reason, Duration::ZERO)),
+            Some((reason, time_max)) => Some((reason, time_max.max(patience))),
         };
         let Some((reason, time_max)) = needed else {
             alone_since = None;

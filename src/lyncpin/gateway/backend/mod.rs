@@ -20,6 +20,7 @@ mod version_troubles;
 pub(super) mod witness;
 
 use std::any::{Any, TypeId};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -53,6 +54,7 @@ use tokio::time::timeout;
 
 use self::cluster_status::{cluster_view, ms, takeover_view};
 use self::drain::DrainState;
+pub(super) use self::drain::set_drained;
 use self::links::{LinkReport, centre_alerts};
 use self::peer_requests::execute_at;
 use self::refusals::NearestEntries;
@@ -86,6 +88,7 @@ pub struct NodeBackend {
     pub(super) status: Arc<PublishedStatus>,
     pub(super) started_at: Instant,
     pub(super) may_serve_alone: bool,
+    pub(super) admin_ports: BTreeMap<String, u16>,
     pub(super) drain_state: Arc<DrainState>,
     pub(super) nearest: Arc<NearestEntries>,
     pub(super) link_report: parking_lot::Mutex<LinkReport>,
@@ -169,6 +172,7 @@ impl Backend for NodeBackend {
             is_starting: false,
             serves_alone: node.serves_alone,
             may_serve_alone: self.may_serve_alone,
+            admin_ports: self.admin_ports.clone(),
             sessions: node.routes.sessions_count(),
             calls: node.calls.count(),
             flows: node.flows.count_sockets(),
