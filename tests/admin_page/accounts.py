@@ -6,7 +6,7 @@ from urllib.request import Request
 from browser import ENTER, TAB
 from company import Company, Page
 from gateway import ADMIN
-from lab_pair import TOKEN
+from lab_pair import TOKEN, received
 from rig import DIRECT, PATIENCE
 
 # Counts the requests that have no response yet.
@@ -67,9 +67,9 @@ def token_for_monitoring_is_added_and_revoked(site: Company, page: Page) -> None
     page.shows("#crm-tokens", "reads the status and metrics")
     token = page.act("#crm-token", "property/value")
     assert status_of_scrape(token) == 200
-    # The second click confirms.
-    page.activate("#crm-tokens button", "#crm-tokens button")
-    page.shows("#crm-tokens-says", "is revoked")
+    page.activate("#crm-tokens button")
+    page.confirm("Revoke the token wallboard?", "is revoked")
+    page.has_count("#crm-tokens li", 0)
     assert status_of_scrape(token) == 401
 
 
@@ -91,9 +91,70 @@ def accounts_are_added_changed_and_removed(site: Company, page: Page) -> None:
     page.shows("#accounts", "operator")
     page.is_legible("accounts")
     page.activate("[data-account=linus]", "#account-remove")
+    page.shows("#confirm-title", "Remove the account linus?")
     assert "linus" in site.accounts(), "the page asks first"
-    page.activate("#account-remove")
+    page.activate("#confirm-yes")
     page.has("[...document.querySelectorAll('#accounts li b')].map((one) => one.textContent)", ["ada"])
+
+
+def people_without_an_address_are_named(site: Company, page: Page) -> None:
+    def shows_no_address() -> None:
+        assert ".invalid" not in page.text("body") + page.run("return document.getElementById('account-user').value")
+
+    def give_phone(text: str) -> None:
+        page.enter("#account-user", text)
+        page.activate("#account-yes")
+
+    for name, device in [("Ida Berg", "5111"), ("Jan Roth", "5112"), ("Jan Roth", "5113")]:
+        site.admin("POST", "people", {"name": name, "device": device})
+    site.ensure_account("desk", "viewer")
+    site.open("settings/accounts")
+    for text, shown in [
+        ("ida berg", "Ida Berg (5111)"),
+        ("5112", "Jan Roth (5112)"),
+        ("Alice Ager", "alice@contoso.com"),
+        ("Jan Roth (5113)", "Jan Roth (5113)"),
+    ]:
+        page.activate("[data-account=desk]")
+        give_phone(text)
+        page.shows("#accounts", f"phone of {shown}")
+        page.shows("#accounts-says", shown)
+        shows_no_address()
+    [jan] = site.admin("GET", "users?like=5113")["users"]
+    assert site.accounts()["desk"]["user"] == jan["user"]
+
+    page.activate("[data-account=desk]")
+    shows_no_address()
+    give_phone("Jan Roth")
+    page.shows("#account-outcome", "fits 2 people")
+    page.has_count("#account-people option", 2)
+    give_phone("Ida")
+    page.shows("#account-outcome", "No person has")
+    page.activate("#account-no")
+    site.admin("DELETE", "accounts/desk")
+
+    site.refuse_sign_in("mallory")
+    site.interceptor.edits["refusals"] = lambda refusals: refusals[0].update(user="sip:phone.abc@lyncpin.invalid")
+    page.go(f"users/{jan['id']}")
+    page.shows("#refused", "A removed person")
+    page.activate("#remove-entry")
+    page.shows("#confirm-says", "Jan Roth can no longer control 5113")
+    shows_no_address()
+    page.confirm("Remove Jan Roth?", "The entry of Jan Roth was removed")
+
+
+def operator_places_a_test_call(site: Company, page: Page) -> None:
+    site.ensure_account("grace", "operator")
+    sign_in(page, "grace")
+    page.go("systems")
+    page.enter("#test-call-phone", "5103")
+    page.enter("#test-call-number", "5104")
+    page.activate("#test-call-start")
+    page.shows("#test-call-outcome [data-level=ok]")
+    assert received("MakeCall")[-1]["called"] == "5104"
+    page.is_legible("test-call")
+    page.activate("#sign-out")
+    page.has_focus("#account")
 
 
 def operator_is_not_asked_for_a_name_and_signs_out(site: Company, page: Page) -> None:
@@ -135,6 +196,8 @@ CASES = [
     token_is_asked_for_and_kept_in_the_tab,
     token_for_monitoring_is_added_and_revoked,
     accounts_are_added_changed_and_removed,
+    people_without_an_address_are_named,
+    operator_places_a_test_call,
     operator_is_not_asked_for_a_name_and_signs_out,
     viewer_is_offered_nothing_that_is_refused,
 ]

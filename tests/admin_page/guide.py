@@ -48,7 +48,9 @@ def guide_leads_to_a_first_call_and_a_pair(site: NewSite, page: CheckedPage) -> 
     site.start_pbx("--listen", "127.0.0.1:8801")
     connect_the_pbx(site, page)
 
-    page.activate("#guide-by-hand")
+    page.activate("#guide-from-file")
+    page.shows("#import-file")
+    page.activate("#import-no", "#guide-by-hand")
     page.enter("#edit-name", "Ada Lovelace")
     page.enter("#edit-device", "5101")
     page.activate("#edit-yes")
@@ -64,6 +66,12 @@ def guide_leads_to_a_first_call_and_a_pair(site: NewSite, page: CheckedPage) -> 
     page.shows("#guide-call-outcome [data-level=ok]")
     assert [request["called"] for request in received("MakeCall")] == ["5102"]
     page.shows("#guide-phone-page", site.printed("Phone page"))
+    page.reload()
+    page.shows("#guide-step-call[data-done]")
+    page.go("overview")
+    page.shows("[data-node=node1]")
+    page.has_count("#drain", 0)
+    page.go("setup/call")
 
     page.activate("#guide-next")
     page.shows("#guide-desk", "Ada Lovelace (5101)")

@@ -4,6 +4,7 @@ import os
 
 import accounts
 import appearance
+import conflicts
 import failures
 import history
 import operations
@@ -17,6 +18,7 @@ PARTS = {
     "views": [*history.CASES, *views.CASES, *appearance.CASES, *operations.CASES, *users.CASES, *accounts.CASES],
     # The first case needs a pair that has not started yet, and the last one leaves it without a PBX.
     "changes": [failures.starting_node_shows_the_missing_voters, *failures.CASES, *setting_forms.CASES],
+    "conflicts": conflicts.CASES,
 }
 
 

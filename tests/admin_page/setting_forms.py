@@ -171,6 +171,10 @@ def conflict_loses_no_input(site: Company, page: Page) -> None:
 
 def password_is_kept_and_not_shown(site: Company, page: Page) -> None:
     page.activate("#topic-mail")
+    page.enter("#set-mail-port", "70000")
+    save(page, "mail", "Correct the marked fields")
+    page.shows("#set-mail-port-problems", "an integer from 0 to 65535")
+    page.enter("#set-mail-port", "")
     page.enter("#set-mail-password_file", "a secret")
     save(page, "mail", IN_USE)
     page.has_value("#set-mail-password_file", "")
@@ -202,8 +206,11 @@ def version_is_restored(site: Company, page: Page) -> None:
 def receiver_gets_a_generated_secret(page: Page) -> None:
     crm, fields = Crm(), "#set-webhooks-receivers-0"
     page.activate("#webhooks-link", "#set-webhooks-receivers-add")
-    for key, value in {"name": "crm", "url": f"http://127.0.0.1:{PORT}/hook", "password_file": "too short"}.items():
+    for key, value in {"name": "crm", "url": f"http://127.0.0.1:{PORT}/hook"}.items():
         page.enter(f"{fields}-{key}", value)
+    save(page, "webhooks", "Correct the marked fields")
+    assert page.text(f"{fields}-password_file-problems") == "Fill in this field."
+    page.enter(f"{fields}-password_file", "too short")
     save(page, "webhooks", "Correct the marked fields")
     page.activate(f"{fields}-password_file-generate")
     secret = base64.b64decode(page.text(f"{fields}-password_file-new").removeprefix("whsec_"))

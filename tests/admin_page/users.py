@@ -150,12 +150,13 @@ def import_shows_faulty_rows_before_any_change(site: Company, page: Page) -> Non
 def columns_of_an_import_are_chosen(site: Company, page: Page) -> None:
     site.open("users")
     page.activate("#import-users")
-    page.upload("#import-file", "users.csv", "Who;Family;Desk\nHeidi;Ager;5108")
+    page.upload("#import-file", "users.csv", "Who;Family;Desk\nHeidi;Ager;5108\nOtto;Ager;\n")
     page.shows("#import-preview", "The column with the extensions was not found")
     for field, column in {"first_name": "Who", "last_name": "Family", "device": "Desk"}.items():
         page.focus(f"#import-column-{field}")
         page.press(*column)
     page.shows("#import-preview", "Heidi Ager: tel:5108 at 5108")
+    page.shows("#import-preview", "Row 3: Rows without a phone at work are left out; this is the first one (1 row).")
     page.activate("#import-yes")
     page.shows("#users", "Heidi Ager")
     page.has_clean_console(422)

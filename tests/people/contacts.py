@@ -153,8 +153,10 @@ def contacts_on_the_admin_page(site: Site) -> None:
     browser.type("#contact-mail", "zoe@hafen.test\n")
     browser.sees("#contacts", "zoe@hafen.test")
     browser.click("#contacts button")
-    for _ in range(2):
-        browser.click("#contact-remove")
+    browser.click("#contact-remove")
+    browser.sees("#confirm-title", "Remove <b>Sales</b>?")
+    browser.run("document.getElementById('operator').value = 'on call'")
+    browser.click("#confirm-yes")
     browser.sees("#phone-book-status", "1 person")
     assert [one["contact"] for one in listed(site)] == [ZOE | {"mail": "zoe@hafen.test"}]
 

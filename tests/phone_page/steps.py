@@ -939,8 +939,11 @@ class Steps:
         page.use("#own-settings")
         page.check("settings")
         page.use("#own-tokens-open")
-        page.paste(MARKUP, ENTER)
+        page.paste(MARKUP)
+        # The second submission does not wait for the first.
+        page.run("for (const _ of [1, 2]) document.getElementById('own-token-form').requestSubmit()")
         page.shows("#own-tokens", MARKUP)
+        page.has("document.getElementById('own-tokens-problem').textContent", "")
         page.check("tokens")
         token = page.run("return document.activeElement.value")
         assert exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": ZOE}, token)[0] == 200

@@ -190,6 +190,7 @@ def table() -> list[Job]:
         suite("admin_page", "views"),
         # This part mostly waits for the timers of failovers and new settings.
         replace(suite("admin_page", "changes"), load=0.5),
+        replace(suite("admin_page", "conflicts"), load=0.5),
         suite("admin_page", "guide", "guide.py"),
         *phone_page(),
         suite("calls"),

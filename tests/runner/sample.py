@@ -20,6 +20,7 @@ PREPARATIONS = ("build", "install")
 SAMPLE: Sample = {
     "admin_page": {
         "views": ["address_selects_the_view", "foreign_texts_stay_text", "user_is_added", "viewer_is_offered"],
+        "conflicts": ["import_of_users", "contact_keeps", "double_click"],
         "guide": ["guide_leads_to_a_first_call"],
     },
     "calls": {

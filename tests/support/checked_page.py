@@ -109,6 +109,15 @@ class CheckedPage(Browser):
         for selector in selectors:
             self.focus(selector, "it.click()")
 
+    def double_click(self, selector: str) -> None:
+        """With the mouse, which stays in its place. The page may change between the two clicks."""
+        self.focus(selector, "it.scrollIntoView({ block: 'center' })")
+        box = self.run("return document.querySelector(arguments[0]).getBoundingClientRect().toJSON()", selector)
+        place = {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2, "button": "left"}
+        for count in (1, 2):
+            for kind in ("mousePressed", "mouseReleased"):
+                self.devtools("Input.dispatchMouseEvent", type=kind, clickCount=count, **place)
+
     def enter(self, selector: str, value: str) -> None:
         """Replaces the value of a field or a list."""
         notify = "for (const kind of ['input', 'change']) it.dispatchEvent(new Event(kind, { bubbles: true }))"

@@ -1,17 +1,21 @@
 // The accounts that may sign in. An administrator adds, changes and removes them.
 
+import * as actions from "./actions.js";
 import { fetch_json, send } from "./api.js";
-import { by, el, fill, set_text } from "./dom.js";
+import { by, el, fill, on_submit, set_text } from "./dom.js";
 import * as views from "./views.js";
-import { address, error_text, sentence } from "./labels.js";
+import { address, error_text, is_generated, person_name, sentence } from "./labels.js";
+import { PersonField, label_of } from "./person_field.js";
 
 const PATH = "/api/v1/accounts";
+const GENERATED_ADDRESS = /(?:sip:)?[^\s:]+@lyncpin\.invalid/g;
+const USERS_MAX = 200000;
 
 /** @type {Record<string, string>} */
 const ROLES = {
   user: "Only the phone page, with the phone of the person below.",
   viewer: "For the help desk: sees everything with numbers masked, and changes nothing.",
-  operator: "Also traces users, drains and switches over nodes, and changes users.",
+  operator: "Also traces users, drains and switches over nodes, and changes users and contacts.",
   administrator: "May do everything, also change accounts and download backups.",
 };
 
@@ -22,6 +26,16 @@ const ROLES = {
 let opened = null;
 /** @type {Map<string | undefined, Api.AccountView>} */
 let listed = new Map();
+/**
+ * The name and phone of each person with a generated address.
+ * @type {Map<string, string>}
+ */
+let labels = new Map();
+
+const whose_phone = new PersonField(by("account-user"));
+
+/** @param {string} user */
+const person_words = (user) => (is_generated(user) ? (labels.get(address(user)) ?? "a removed person") : address(user));
 
 /** @param {Api.AccountView} account */
 const row = ({ name, role, sign_ins, user }) =>
@@ -36,7 +50,7 @@ const row = ({ name, role, sign_ins, user }) =>
       el(
         "span.quiet",
         {},
-        [user ? `, phone of ${user.replace("sip:", "")}` : "", sign_ins > 0 ? ", signed in" : ""].join(""),
+        [user ? `, phone of ${person_words(user)}` : "", sign_ins > 0 ? ", signed in" : ""].join(""),
       ),
     ),
     el("button", { type: "button", "data-account": name, "aria-label": `Change ${name}` }, "Change …"),
@@ -46,6 +60,10 @@ async function read() {
   if (document.body.dataset.role !== "administrator") return;
   try {
     const accounts = await fetch_json(PATH);
+    if (accounts.some(({ user }) => user && is_generated(user))) {
+      const { users } = await fetch_json("/api/v1/users", `?like=@lyncpin.invalid&max=${USERS_MAX}`);
+      labels = new Map(users.map((person) => [address(person.user), label_of(person)]));
+    }
     listed = new Map(accounts.map((account) => [account.name, account]));
     fill(by("accounts"), accounts.map(row));
     set_text(
@@ -83,7 +101,7 @@ function open(account) {
     ?.toggleAttribute("hidden", account !== null);
   by("account-role").value = account?.role ?? "viewer";
   explain();
-  by("account-user").value = account?.user ?? "";
+  whose_phone.show(account?.user ?? "", account?.user ? person_words(account.user) : "");
   by("account-password").value = "";
   by("account-password").required = account === null;
   set_text(
@@ -93,7 +111,6 @@ function open(account) {
       : "At least 12 characters.",
   );
   by("account-remove").hidden = account === null;
-  set_text(by("account-remove"), "Remove …");
   outcome("", "");
   by("account-dialog").showModal();
   by(account ? "account-role" : "account-name").focus();
@@ -103,15 +120,17 @@ function open(account) {
  * Sets a person's password for the phone page. A person without an account gets one, named after the extension.
  * @param {Api.ListedUserView} person
  */
-export async function open_for({ user, name, device }) {
+export async function open_for(person) {
+  const { user, device } = person;
   await read();
   const is_theirs = (/** @type {Api.AccountView} */ one) =>
     address(one.user ?? "").toLowerCase() === address(user).toLowerCase();
   const account = [...listed.values()].find(is_theirs) ?? null;
   open(account);
   if (!account) {
-    set_text(by("account-title"), `Add an account for ${name || address(user)}`);
-    [by("account-name").value, by("account-role").value, by("account-user").value] = [device, "user", user];
+    set_text(by("account-title"), `Add an account for ${person_name(person)}`);
+    [by("account-name").value, by("account-role").value] = [device, "user"];
+    whose_phone.show(user, label_of(person));
     explain();
   }
   by("account-password").focus();
@@ -120,26 +139,32 @@ export async function open_for({ user, name, device }) {
 /**
  * @param {string} method
  * @param {string} path
- * @param {object} [body]
+ * @param {object} body
  */
 async function execute(method, path, body) {
-  try {
-    const { done } = await send(method, path, body && JSON.stringify(body));
-    by("account-dialog").close();
-    await read();
-    // It may end with a warning.
-    set_text(by("accounts-says"), sentence(done));
-  } catch (error) {
-    outcome("bad", error_text(error));
-  }
+  const { done } = await send(method, path, JSON.stringify(body));
+  by("account-dialog").close();
+  await read();
+  // It may end with a warning.
+  set_text(by("accounts-says"), sentence(done.replace(GENERATED_ADDRESS, person_words)));
 }
 
-function save() {
-  const [role, password, user] = [
-    by("account-role").value,
-    by("account-password").value,
-    by("account-user").value.trim(),
-  ];
+/**
+ * Whether the account still has the role and the person that were shown. If not, the dialog shows the present ones.
+ * @param {Api.AccountView} shown
+ */
+async function is_as_shown(shown) {
+  await read();
+  const current = listed.get(shown.name);
+  // The node reports a removed account.
+  if (!current || (current.role === shown.role && current.user === shown.user)) return true;
+  open(current);
+  outcome("warn", "Not done: this account was changed meanwhile. These are its present values.");
+  return false;
+}
+
+async function save() {
+  const [role, password, user] = [by("account-role").value, by("account-password").value, await whose_phone.user()];
   if (!opened)
     return execute("POST", PATH, { name: by("account-name").value, role, password, ...(user ? { user } : {}) });
   const change = {
@@ -148,15 +173,19 @@ function save() {
     ...(user === (opened.user ?? "") ? {} : { user }),
   };
   if (Object.keys(change).length === 0) return by("account-dialog").close();
-  return execute("PUT", `${PATH}/${encodeURIComponent(opened.name)}`, change);
+  const path = `${PATH}/${encodeURIComponent(opened.name)}`;
+  if (await is_as_shown(opened)) await execute("PUT", path, change);
 }
 
-function remove() {
-  if (!opened) return undefined;
-  const really = `Remove ${opened.name}`;
-  // The second click removes the account.
-  if (by("account-remove").textContent !== really) return set_text(by("account-remove"), really);
-  return execute("DELETE", `${PATH}/${encodeURIComponent(opened.name)}`);
+async function remove() {
+  const account = opened;
+  if (!account || !(await is_as_shown(account)) || !by("account-dialog").open) return;
+  const phone = account.user ? `, and the phone of ${person_words(account.user)}` : "";
+  const says = [{ text: `It has the role ${account.role}${phone}.` }, { text: "Its sign-ins end." }];
+  const request = { method: "DELETE", path: `${PATH}/${encodeURIComponent(account.name)}` };
+  const title = `Remove the account ${account.name}?`;
+  by("account-dialog").close();
+  actions.open({ id: "add-account", button: "Remove", title, says, ...request }, read);
 }
 
 export function begin() {
@@ -171,8 +200,5 @@ export function begin() {
   by("account-role").addEventListener("change", explain);
   by("account-no").addEventListener("click", () => by("account-dialog").close());
   by("account-remove").addEventListener("click", remove);
-  by("account-form").addEventListener("submit", (event) => {
-    event.preventDefault();
-    save();
-  });
+  on_submit(by("account-form"), () => save().catch((error) => outcome("bad", error_text(error))));
 }

@@ -72,6 +72,8 @@ function choices_of(cluster, own) {
       },
     ];
   }
+  // No node could take the users. The reasons are shown below the nodes.
+  if (!next?.says) return [];
   const drain = {
     id: "drain",
     empties: own,
@@ -82,28 +84,19 @@ function choices_of(cluster, own) {
     button: `Drain ${own}${anyway} …`,
     title: `Drain ${own}?`,
     yes: `Drain ${own}`,
-    says: other
-      ? [
-          {
-            text: `${other} takes over ${sessions}, one by one. Calls continue, and users stay signed in. Each session pauses for a few milliseconds.`,
-          },
-          {
-            text: `${own} then accepts no users until you let it accept users again. The result shows whether you may stop ${own}. Do not stop ${other}.`,
-          },
-          {
-            text: `Until then ${other} is alone: its loss would stop the service. If it is lost or stopped, the drain ends by itself.`,
-          },
-          ...against,
-        ]
-      : [
-          {
-            text: `${own} accepts no more users. There is no other node, so it keeps its ${sessions} until it is stopped.`,
-          },
-        ],
+    says: [
+      {
+        text: `${other} takes over ${sessions}, one by one. Calls continue, and users stay signed in. Each session pauses for a few milliseconds.`,
+      },
+      {
+        text: `${own} then accepts no users until you let it accept users again. The result shows whether you may stop ${own}. Do not stop ${other}.`,
+      },
+      {
+        text: `Until then ${other} is alone: its loss would stop the service. If it is lost or stopped, the drain ends by itself.`,
+      },
+      ...against,
+    ],
   };
-  if (!next) return [drain];
-  // No node could take the users. The reasons are shown below the nodes.
-  if (!next.says) return [];
   const switchover = {
     id: "switchover",
     empties: own,

@@ -14,11 +14,13 @@ const report = (outcome) => by("guide-caller-outcome").replaceChildren(outcome);
 /** @param {string} form */
 const label = (form) => `“${choice_label("caller_numbers", form)}”`;
 
-/** @param {string} form */
-async function store(form) {
+/**
+ * @param {string} form
+ * @param {Api.SettingsView} settings those at the time of the test
+ */
+async function store(form, { version, sections, in_file }) {
   report(note("busy", "Saving …"));
   try {
-    const { version, sections, in_file } = await read_settings();
     if (in_file.includes("dial_plan")) {
       const key = `\`caller_numbers = "${form}"\``;
       return report(note("warn", `Not saved: the dial plan is in \`lyncpin.toml\`. Set ${key} there, on both nodes.`));
@@ -37,8 +39,9 @@ async function store(form) {
 /**
  * The test passes only if the next caller is right too. Without a stated form, this one may be right by chance.
  * @param {Api.CallerTestView} test
+ * @param {Api.SettingsView} tested
  */
-function verdict({ number, reported, shown, is_right, stated, fitting }) {
+function verdict({ number, reported, shown, is_right, stated, fitting }, tested) {
   const seen = is_uncertain(shown) ? "an uncertain number" : plain_number(shown);
   const facts = `The phone system reports ${number} as ${reported}, and people see ${seen}.`;
   const passed = el("b", {}, "The test has passed.");
@@ -57,7 +60,9 @@ function verdict({ number, reported, shown, is_right, stated, fitting }) {
     return note("bad", failed, facts, "The form fits, so check the rules of the dial plan.");
   }
 
-  const choices = fitting.map((form) => button(`guide-caller-${form}`, () => store(form), `Save ${label(form)}`));
+  const choices = fitting.map((form) =>
+    button(`guide-caller-${form}`, () => store(form, tested), `Save ${label(form)}`),
+  );
   const offer = [...doubt, el("p.actions", {}, ...choices)];
   if (stated === "unknown") return note("warn", el("b", {}, "Save how callers are reported."), facts, ...offer);
   return note("bad", failed, facts, `The dial plan states ${label(stated)}, which does not fit.`, ...offer);
@@ -70,7 +75,9 @@ export async function test_caller() {
   report(note("busy", `Call phone ${phone} from your mobile now, and hang up when it rings …`));
   try {
     const path = `/api/v1/links/${encodeURIComponent(by("guide-call-link").value)}/caller-test`;
-    report(verdict(await send("POST", path, JSON.stringify({ phone, number }))));
+    /** @type {Api.CallerTestView} */
+    const test = await send("POST", path, JSON.stringify({ phone, number }));
+    report(verdict(test, await read_settings()));
   } catch (error) {
     report(note("bad", error_text(error, "No result")));
   }

@@ -1,15 +1,23 @@
 // The outside contacts that administrators add, edit, import and export.
 
-import { fetch_blob, send } from "./api.js";
-import { by, el, save, set_text } from "./dom.js";
-import { error_text } from "./labels.js";
+import * as actions from "./actions.js";
+import { fetch_blob, fetch_json, send } from "./api.js";
+import { comparison, note } from "./controls.js";
+import { by, el, fill, on_submit, save, set_text } from "./dom.js";
+import { Refused } from "./http.js";
+import { error_text, list } from "./labels.js";
+import { is_same } from "./setting_values.js";
 import * as importing from "./user_import.js";
 
-const TEXTS = /** @type {const} */ (["name", "company", "title", "mail"]);
+const PATH = "/api/v1/contacts";
+const FIELDS = /** @type {const} */ (["name", "company", "numbers", "title", "mail"]);
+const LABELS = { name: "Name", company: "Company", numbers: "Numbers", title: "Job title", mail: "Mail address" };
+
+/** @typedef {typeof FIELDS[number]} Field */
 
 let changed = () => {};
-/** The id of the contact in the dialog. Empty: a new one. */
-let edited = "";
+/** The contact as the dialog has shown it. Null: a new one. */
+let edited = /** @type {Api.ContactView | null} */ (null);
 /** @type {Api.ContactView[]} */
 let listed = [];
 
@@ -28,31 +36,87 @@ export function rows(contacts) {
   );
 }
 
+/**
+ * The texts in the dialog's fields.
+ * @param {Api.ContactFields} contact
+ * @returns {Record<Field, string>}
+ */
+const texts_of = ({ name = "", company = "", title = "", mail = "", numbers = [] }) => ({
+  name,
+  company,
+  numbers: numbers.join("\n"),
+  title,
+  mail,
+});
+
 /** @param {Api.ContactView} [stored] */
 function open(stored) {
-  edited = stored?.id ?? "";
-  for (const field of TEXTS) by(`contact-${field}`).value = stored?.contact[field] ?? "";
-  by("contact-numbers").value = stored?.contact.numbers?.join("\n") ?? "";
+  edited = stored ?? null;
+  for (const field of FIELDS) by(`contact-${field}`).value = texts_of(stored?.contact ?? {})[field];
   set_text(by("contact-heading"), stored ? "Edit a contact" : "Add a contact");
   set_text(by("contact-outcome"), "");
-  set_text(by("contact-remove"), "Remove …");
+  fill(by("contact-conflict"), []);
   by("contact-remove").hidden = !stored;
-  by("contact-remove").value = "";
   by("contact-dialog").showModal();
 }
 
+/** @param {Api.ContactView} stored */
+const path_of = ({ id, version }) => `${PATH}/${id}?${new URLSearchParams({ version })}`;
+
 /**
- * @param {string} method
- * @param {Api.ContactFields} [contact]
+ * Shows another administrator's changes. Fields that were not edited here get the new values.
+ * @param {Api.ContactView} before
+ * @param {Api.ContactView} current
  */
-async function store(method, contact) {
-  try {
-    await send(method, edited ? `/api/v1/contacts/${edited}` : "/api/v1/contacts", JSON.stringify(contact));
-    by("contact-dialog").close();
-    changed();
-  } catch (error) {
-    set_text(by("contact-outcome"), error_text(error, "Not saved"));
+function show_conflict(before, current) {
+  const [old, now] = [texts_of(before.contact), texts_of(current.contact)];
+  const theirs = FIELDS.filter((field) => old[field] !== now[field]);
+  const replaced = [];
+  for (const field of theirs) {
+    const input = by(`contact-${field}`);
+    if (input.value === old[field]) input.value = now[field];
+    else if (input.value !== now[field]) replaced.push(`"${LABELS[field]}"`);
   }
+  edited = current;
+  const cell = (/** @type {string} */ text) => text.replaceAll("\n", ", ") || "none";
+  const rows = theirs.map((field) => [LABELS[field], cell(old[field]), cell(now[field])]);
+  const next = replaced.length
+    ? `Saving again replaces their change of ${list(replaced)} with yours.`
+    : "The fields now have their changes and yours. Save again to keep both.";
+  const heading = el("b", {}, "Not saved: this contact was changed meanwhile.");
+  fill(by("contact-conflict"), [note("warn", heading, comparison(["Field", "Before", "Now"], rows), next)]);
+}
+
+/** @param {string} id */
+async function read(id) {
+  const found = await fetch_json(PATH, `?search=${id}`).catch(() => null);
+  return found?.contacts.find((one) => one.id === id);
+}
+
+async function store() {
+  const [stored, [name, company, lines, title, mail]] = [edited, FIELDS.map((field) => by(`contact-${field}`).value)];
+  const contact = { name, company, title, mail, numbers: lines.split("\n").filter((line) => line.trim()) };
+  set_text(by("contact-outcome"), "");
+  try {
+    if (!stored) await send("POST", PATH, JSON.stringify(contact));
+    else if (!is_same(texts_of(contact), texts_of(stored.contact)))
+      await send("PUT", path_of(stored), JSON.stringify(contact));
+    by("contact-dialog").close();
+  } catch (error) {
+    const current = stored && error instanceof Refused && error.status === 409 ? await read(stored.id) : undefined;
+    if (stored && current && current.version !== stored.version) show_conflict(stored, current);
+    else set_text(by("contact-outcome"), error_text(error, "Not saved"));
+  }
+  changed();
+}
+
+function remove() {
+  if (!edited) return;
+  const { name, numbers = [] } = edited.contact;
+  const says = [{ text: `The phone book and calls no longer show this name for ${list(numbers)}.` }];
+  const request = { method: "DELETE", path: path_of(edited) };
+  by("contact-dialog").close();
+  actions.open({ id: "add-contact", button: "Remove", title: `Remove ${name}?`, says, ...request }, changed);
 }
 
 async function export_contacts() {
@@ -73,17 +137,6 @@ export function begin(after) {
     if (target instanceof HTMLButtonElement) open(listed.find(({ id }) => id === target.value));
   });
   by("contact-no").addEventListener("click", () => by("contact-dialog").close());
-  by("contact-remove").addEventListener("click", () => {
-    if (by("contact-remove").value) return void store("DELETE");
-    by("contact-remove").value = "asked";
-    set_text(by("contact-remove"), "Yes, remove it");
-  });
-  by("contact-form").addEventListener("submit", (event) => {
-    event.preventDefault();
-    const [name, company, title, mail] = TEXTS.map((field) => by(`contact-${field}`).value);
-    const numbers = by("contact-numbers")
-      .value.split("\n")
-      .filter((line) => line.trim());
-    void store(edited ? "PUT" : "POST", { name, company, title, mail, numbers });
-  });
+  by("contact-remove").addEventListener("click", remove);
+  on_submit(by("contact-form"), store);
 }

@@ -1,8 +1,9 @@
 // The site's tokens for monitoring and for a CRM's server. An administrator adds and revokes them.
 
+import * as actions from "./actions.js";
 import { fetch_json, send } from "./api.js";
-import { by, el, set_text } from "./dom.js";
-import { error_text, minute, sentence } from "./labels.js";
+import { by, el, on_submit, set_text } from "./dom.js";
+import { error_text, minute } from "./labels.js";
 import * as views from "./views.js";
 
 const PATH = "/api/v1/tokens";
@@ -12,12 +13,10 @@ const ABOUT = "With a token, monitoring reads the status, or a CRM dials for peo
 /** @param {Api.TokenView} token */
 function row({ id, name, scope, created_ms }) {
   const button = el("button", { type: "button", "aria-label": `Revoke ${name}` }, "Revoke …");
-  button.addEventListener("click", () => {
-    // The second click revokes the token.
-    if (button.textContent !== `Revoke ${name}`) return set_text(button, `Revoke ${name}`);
-    by("crm-token-name").focus();
-    return update(async () => sentence((await send("DELETE", `${PATH}/${id}`)).done));
-  });
+  const says = [{ text: `It ${SCOPES[scope]}. Programs with this token stop working.` }];
+  const request = { method: "DELETE", path: `${PATH}/${id}` };
+  const choice = { id: "crm-token-name", button: "Revoke", title: `Revoke the token ${name}?`, says, ...request };
+  button.addEventListener("click", () => actions.open(choice, () => void update(async () => ABOUT)));
   const about = el("span", {}, SCOPES[scope], el("span.quiet", {}, `, since ${minute(created_ms)}`));
   return el("li", {}, el("b", {}, name), about, button);
 }
@@ -49,8 +48,5 @@ export function begin() {
   views.on_open("settings", (topic) => {
     if (topic === "accounts" && document.body.dataset.role === "administrator") update(async () => ABOUT);
   });
-  by("crm-token-form").addEventListener("submit", (event) => {
-    event.preventDefault();
-    update(add);
-  });
+  on_submit(by("crm-token-form"), () => update(add));
 }

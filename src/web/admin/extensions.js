@@ -2,7 +2,7 @@
 
 import { fetch_json, send } from "./api.js";
 import { by, el, set_text, show_dialog } from "./dom.js";
-import { address, count, error_text } from "./labels.js";
+import { address, count, error_text, is_generated } from "./labels.js";
 import * as importing from "./user_import.js";
 
 /** The search finds the others. */
@@ -58,7 +58,8 @@ function row(extension) {
   const box = el("input", { type: "checkbox", checked: chosen.has(extension), disabled: !is_free(extension) });
   box.addEventListener("change", () => choose([extension], !chosen.has(extension)));
   const about_mail = mail_omitted_because ? `no e-mail: ${mail_omitted_because}` : mail;
-  const more = el("span.quiet", {}, used_by === null ? about_mail : `used by ${address(used_by)}`);
+  const in_use = used_by && !is_generated(used_by) ? `used by ${address(used_by)}` : "has a user";
+  const more = el("span.quiet", {}, used_by === null ? about_mail : in_use);
   return el("li", {}, el("label", {}, box, el("b", {}, number), el("span", {}, name || "No name"), more));
 }
 

@@ -1,12 +1,12 @@
 // The set-up guide: from a new node to an office that can call back, and then to a pair. `#setup/people` names a step.
 
-import { fetch_json, send } from "./api.js";
+import { fetch_json } from "./api.js";
 import { test_caller } from "./caller_test.js";
 import { note } from "./controls.js";
 import { by, el, fill, set_text } from "./dom.js";
 import { takeExtensions } from "./extensions.js";
 import { guide_form } from "./front_desk.js";
-import { address, count, error_text, list, sentence } from "./labels.js";
+import { count, list, person_name, sentence } from "./labels.js";
 import * as machines from "./machines.js";
 import { addPerson } from "./person.js";
 import * as recovery_key from "./recovery_key.js";
@@ -14,6 +14,8 @@ import { SectionForm } from "./section_form.js";
 import { new_link } from "./setting_tables.js";
 import { is_administrator } from "./sign_in.js";
 import { phone_page_address, read_settings } from "./site_settings.js";
+import * as test_call from "./test_call.js";
+import * as importing from "./user_import.js";
 import * as views from "./views.js";
 
 /** @import { Cluster } from "./verdict.js" */
@@ -80,7 +82,7 @@ async function read_people() {
   const found = await fetch_json("/api/v1/users", `?sort=user&max=${SUGGESTIONS_MAX}`).catch(() => null);
   if (!found) return;
   const { total, users } = found;
-  const names = users.map(({ name, user }) => name || address(user));
+  const names = users.map(person_name);
   const some = [...names.slice(0, NAMES_MAX), ...(total > NAMES_MAX ? [count(total - NAMES_MAX, "other")] : [])];
   mark("people", total > 0);
   fill(by("guide-people-state"), [total ? note("ok", el("p", {}, `${count(total, "user")}: ${list(some)}.`)) : null]);
@@ -112,20 +114,7 @@ async function find_phone_page() {
   if (href) Object.assign(by("guide-phone-page-link"), { href, textContent: href });
 }
 
-async function call() {
-  const outcome = by("guide-call-outcome");
-  if (outcome.querySelector("[data-level=busy]")) return;
-  const [phone, number] = [by("guide-call-phone").value.trim(), by("guide-call-number").value.trim()];
-  fill(outcome, [note("busy", `Calling. If phone ${phone} rings, lift its handset …`)]);
-  try {
-    const path = `/api/v1/links/${encodeURIComponent(by("guide-call-link").value)}/call?source=person`;
-    const { done } = await send("POST", path, JSON.stringify({ phone, number }));
-    fill(outcome, [note("ok", sentence(done))]);
-    mark("call", true);
-  } catch (error) {
-    fill(outcome, [note("bad", error_text(error, "No call"))]);
-  }
-}
+const mark_call = () => mark("call", test_call.has_called());
 
 /** @param {string} wanted */
 function open(wanted) {
@@ -174,14 +163,7 @@ export function show({ service }, cluster, links) {
     by("guide-links"),
     down.map(({ name, last_error }) => note("warn", sentence(`Link ${name} is down: ${last_error}`))),
   );
-  fill(
-    by("guide-call-link"),
-    links.map(({ name }) => el("option", { value: name }, name)),
-  );
-  by("guide-call-link")
-    .closest("label")
-    ?.toggleAttribute("hidden", links.length < 2);
-  by("guide-call-form").hidden = links.length === 0;
+  mark_call();
   by("guide-caller-form").hidden = links.length === 0;
   by("guide-no-link").hidden = links.length > 0;
   if (views.current() === "setup") read_people();
@@ -200,11 +182,9 @@ export function begin() {
     if (is_open) directory.open().then(() => by("guide-directory").scrollIntoView({ block: "nearest" }));
   });
   by("guide-from-extensions").addEventListener("click", () => takeExtensions().then(read_people));
+  by("guide-from-file").addEventListener("click", () => importing.open().then(read_people));
   by("guide-by-hand").addEventListener("click", () => addPerson().then(read_people));
-  by("guide-call-form").addEventListener("submit", (event) => {
-    event.preventDefault();
-    call();
-  });
+  test_call.begin(mark_call);
   by("guide-caller-form").addEventListener("submit", (event) => {
     event.preventDefault();
     test_caller();

@@ -2,7 +2,7 @@
 
 import { fetch_blob, fetch_json, send } from "./api.js";
 import { button, copyable, note } from "./controls.js";
-import { by, el, fill, save, with_code } from "./dom.js";
+import { by, el, fill, one_at_a_time, save, with_code } from "./dom.js";
 import { error_text, list, machine_name, machine_place, minute } from "./labels.js";
 import { SectionForm } from "./section_form.js";
 
@@ -109,5 +109,9 @@ export function begin() {
   by("pair-address").append(address.element);
   by("authority-download").addEventListener("click", download_authority);
   by("balancer-result").before(names.element);
-  for (const role of ROLES) by(`join-${role}`).addEventListener("click", () => invite(role));
+  for (const role of ROLES)
+    by(`join-${role}`).addEventListener(
+      "click",
+      one_at_a_time(() => invite(role)),
+    );
 }

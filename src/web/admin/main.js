@@ -5,7 +5,7 @@ import * as crm_tokens from "./crm_tokens.js";
 import * as actions from "./actions.js";
 import { Unauthorized, fetch_json, follow } from "./api.js";
 import * as phone_book from "./phone_book.js";
-import { by, set_text } from "./dom.js";
+import { by, ignore_double_clicks, set_text } from "./dom.js";
 import * as guide from "./guide.js";
 import * as help from "./help.js";
 import * as icons from "./icons.js";
@@ -98,8 +98,9 @@ function show_verdict(seen) {
   document.body.dataset.level = level;
   const title = is_lost ? `No connection to ${node.name}` : verdict.headline(health);
   const since = moment(lost_at_ms ?? 0);
-  const lost = `Since ${since}. The data below is from ${moment(seen.at_ms)} and may be outdated. This page reconnects by itself. Meanwhile, open the other node's page.`;
-  verdict.show(level, title, is_lost ? lost : health.says, is_lost ? [] : health.problems);
+  const lost = `Since ${since}. The data below is from ${moment(seen.at_ms)} and may be outdated. This page reconnects by itself.`;
+  if (is_lost) verdict.show(level, title, lost, [], verdict.other_pages(cluster, node.name));
+  else verdict.show(level, title, health.says, health.problems);
   const sign = { ok: "✓", warn: "!", bad: "✗", lost: "?" }[level];
   by("overview-sign").dataset.level = level;
   set_text(by("overview-sign"), level === "ok" ? "" : sign);
@@ -184,6 +185,7 @@ function prompt_sign_in(reason) {
   sign_in.show_form(reason);
 }
 
+ignore_double_clicks(document);
 icons.begin();
 help.begin();
 guide.begin();

@@ -1,7 +1,7 @@
 // The dialog in which people change the password of their own account.
 
 import { operator, send } from "./api.js";
-import { by, set_text } from "./dom.js";
+import { by, on_submit, set_text } from "./dom.js";
 import { error_text } from "./labels.js";
 
 /**
@@ -32,8 +32,5 @@ export function begin() {
     by("own-password-old").focus();
   });
   by("own-password-no").addEventListener("click", () => by("own-password-dialog").close());
-  by("own-password-form").addEventListener("submit", (event) => {
-    event.preventDefault();
-    save();
-  });
+  on_submit(by("own-password-form"), save);
 }

@@ -2,7 +2,7 @@
 
 import { fetch_json, send } from "./api.js";
 import { note } from "./controls.js";
-import { by, fill, save } from "./dom.js";
+import { by, fill, one_at_a_time, save } from "./dom.js";
 import { error_text, list } from "./labels.js";
 
 let is_read = false;
@@ -36,5 +36,5 @@ async function download() {
 }
 
 export function begin() {
-  by("key-download").addEventListener("click", download);
+  by("key-download").addEventListener("click", one_at_a_time(download));
 }

@@ -2,7 +2,17 @@
 
 import { fetch_json } from "./api.js";
 import { by, el, fill, set_text, with_code } from "./dom.js";
-import { address, count, error_text, moment, refusal_words, sentence, source_word } from "./labels.js";
+import {
+  address,
+  count,
+  error_text,
+  is_generated,
+  moment,
+  person_name,
+  refusal_words,
+  sentence,
+  source_word,
+} from "./labels.js";
 import { addPerson } from "./person.js";
 import * as edit from "./user_edit.js";
 
@@ -33,8 +43,15 @@ const key = ({ user }) => address(user).toLowerCase();
  */
 const entry_of = (refusal) => (refusal.nearest && key(refusal.nearest) === key(refusal) ? refusal.nearest : null);
 
+/**
+ * A generated address ends with its entry, and no new entry gets it.
+ * @param {Api.RefusalView} refusal
+ */
+const is_removed = (refusal) => is_generated(refusal.user) && !entry_of(refusal);
+
 /** @param {Api.RefusalView} refusal */
-const refused_name = (refusal) => entry_of(refusal)?.name || address(refusal.user) || "Unknown name";
+const refused_name = (refusal) =>
+  is_removed(refusal) ? "A removed person" : person_name(entry_of(refusal) ?? refusal) || "Unknown name";
 
 /**
  * Each user's newest refusal, unless it is fixed.
@@ -52,7 +69,7 @@ function by_user(refusals) {
  * @param {Api.NearestView} nearest
  */
 export function nearest_words({ user, name, line, device, source }) {
-  return `Closest match: ${name || address(user)} has the line ${line} on phone ${device} (${source_word(source)}).`;
+  return `Closest match: ${person_name({ user, name })} has the line ${line} on phone ${device} (${source_word(source)}).`;
 }
 
 /** @param {Api.RefusalView} refusal */
@@ -63,7 +80,8 @@ function row(refusal) {
   const lines = line
     ? ` Lync sent ${line}${entry && entry.line !== line ? `, and the line here is ${entry.line}` : ""}.`
     : "";
-  const nearest = refusal.nearest && !entry ? el("span.quiet", {}, nearest_words(refusal.nearest)) : null;
+  const nearest =
+    refusal.nearest && !entry && !is_removed(refusal) ? el("span.quiet", {}, nearest_words(refusal.nearest)) : null;
   const verb = entry ? "Correct" : "Add";
   const button = el("button", { type: "button", "data-user": key(refusal), "aria-label": `${verb} ${name}` }, verb);
   const origin = client.startsWith("Lyncpin-phone-page")
@@ -77,7 +95,7 @@ function row(refusal) {
     el("th", { scope: "row" }, name),
     el("td", {}, refusal_words(refusal), lines, nearest, el("span.remedy", {}, ...with_code(sentence(remedy)))),
     el("td", {}, moment(at_ms), el("span.quiet", {}, `${origin}, ${node}`)),
-    el("td", { "data-least": "operator" }, user && OF_LIST.includes(reason) ? button : null),
+    el("td", { "data-least": "operator" }, user && !is_removed(refusal) && OF_LIST.includes(reason) ? button : null),
   );
 }
 

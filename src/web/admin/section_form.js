@@ -262,7 +262,10 @@ export class SectionForm {
   /** @param {boolean} force */
   async #store(force) {
     const saved = await post("", { ...this.change(), comment: this.#comment.trim(), force });
-    const { level, text } = await rollout(saved.version, (text) => this.#report(note("busy", text)));
+    const is_untouched = saved.changes.length === 0 && !this.is_changed();
+    const { level, text } = is_untouched
+      ? /** @type {const} */ ({ level: "info", text: "There are no changes to save." })
+      : await rollout(saved.version, (text) => this.#report(note("busy", text)));
     const newest = await read_settings().catch(() => null);
     if (!newest) return this.#report(note(level, text));
     if (level === "bad") {

@@ -1,5 +1,6 @@
 // The versions of the site's settings: who changed what, and a way back.
 
+import { fetch_json } from "./api.js";
 import { button, comparison, note } from "./controls.js";
 import { by, el, fill, set_text } from "./dom.js";
 import { count, error_text, list, moment } from "./labels.js";
@@ -13,6 +14,7 @@ import {
   read_settings,
   read_versions,
   rollout,
+  with_retries,
 } from "./site_settings.js";
 
 /** @import { Version } from "./site_settings.js" */
@@ -33,18 +35,24 @@ function report(outcome) {
   by("versions-outcome").focus();
 }
 
-/** @type {(version: number, force: boolean) => Promise<void>} */
-async function restore(version, force) {
+/**
+ * @param {number} version
+ * @param {number} base the newest version when the changes were shown
+ * @param {boolean} force
+ */
+async function restore(version, base, force) {
   report(note("busy", `Restoring version ${version} …`));
   try {
-    const saved = await post(`/versions/${version}/restore`, { force });
+    const saved = await post(`/versions/${version}/restore`, { base, force });
     const { level, text } = await rollout(saved.version, (text) => fill(by("versions-outcome"), [note("busy", text)]));
     await open();
     report(note(level, text));
   } catch (error) {
     const faults = problems_of(error).filter(({ severity }) => severity === "fault");
+    if (faults.some(({ rule }) => rule === "conflict"))
+      return confirm_restore(version, "Not restored: the settings were changed meanwhile.");
     const anyway = can_be_forced(faults)
-      ? button("version-force", () => restore(version, true), "Restore anyway")
+      ? button("version-force", () => restore(version, base, true), "Restore anyway")
       : null;
     report(
       note(
@@ -58,31 +66,42 @@ async function restore(version, force) {
 }
 
 /**
+ * Shows what a restore would change now. The list of versions may be older, so it is read again.
  * @param {number} version
- * @param {Version[]} later
+ * @param {string | null} warning
  */
-function confirm_restore(version, later) {
+async function confirm_restore(version, warning = null) {
+  let preview;
+  try {
+    const read = () => fetch_json("/api/v1/settings/versions/{id}", "", { id: `${version}` });
+    [preview] = await Promise.all([with_retries(read), open()]);
+  } catch (error) {
+    return report(note("bad", error_text(error, "Not restored")));
+  }
+  const { base, changes } = preview;
+  if (changes.length === 0) return report(note("info", `The current settings are those of version ${version}.`));
   const cancel = () => {
     by("versions-outcome").replaceChildren();
     document.getElementById(`version-${version}-restore`)?.focus();
   };
   const ways = [
-    button("version-yes", () => restore(version, false), `Restore version ${version}`),
+    button("version-yes", () => restore(version, base, false), `Restore version ${version}`),
     button("version-no", cancel, "Cancel"),
   ];
   report(
     note(
       "warn",
+      warning,
       el("b", {}, `Restore version ${version}?`),
-      "A new version undoes these changes:",
-      changes_table(later.flatMap(({ changes }) => changes)),
+      "A new version makes these changes:",
+      changes_table(changes),
       el("p.actions", {}, ...ways),
     ),
   );
 }
 
-/** @type {(one: Version, at: number, all: Version[]) => HTMLElement} */
-function entry({ version, author, at_ms, comment, is_rollback, changes }, at, all) {
+/** @type {(one: Version, at: number) => HTMLElement} */
+function entry({ version, author, at_ms, comment, is_rollback, changes }, at) {
   const sections = [...new Set(changes.map(({ key }) => label_of(key.split(/[.[]/)[0])))];
   const summary = el("summary", {}, `${count(changes.length, "change")} in ${list(sections)}`);
   return el(
@@ -94,7 +113,7 @@ function entry({ version, author, at_ms, comment, is_rollback, changes }, at, al
       el("p", {}, el("b", {}, `Version ${version}`), el("span.quiet", {}, ` by ${author}, ${moment(at_ms)}`)),
       at === 0
         ? el("span.tag", {}, "current")
-        : button(`version-${version}-restore`, () => confirm_restore(version, all.slice(0, at)), "Restore …"),
+        : button(`version-${version}-restore`, () => confirm_restore(version), "Restore …"),
     ),
     comment ? el(is_rollback ? "p.problem" : "p", {}, comment) : null,
     changes.length ? el("details", { open: at === 0 }, summary, changes_table(changes)) : null,

@@ -3,7 +3,7 @@
 import * as actions from "./actions.js";
 import { fetch_json } from "./api.js";
 import { by, el, set_text } from "./dom.js";
-import { address, count, error_text } from "./labels.js";
+import { address, count, error_text, person_name } from "./labels.js";
 import * as views from "./views.js";
 
 /** @type {Record<string, string>} */
@@ -34,7 +34,7 @@ const of_admin_page = ({ name, role, proof, sign_ins }) =>
 /** @param {Api.PhoneAccessView} access */
 const of_phone_page = ({ user, name, sign_ins, tokens }) =>
   row(
-    name || address(user),
+    person_name({ user, name }),
     `Phone page: ${count(sign_ins, "sign-in")}, ${count(tokens, "token")}`,
     `/api/v1/people/${encodeURIComponent(address(user))}/access`,
     "The person is signed out of both pages, and programs with these tokens stop working.",

@@ -7,6 +7,7 @@ import { finding, trouble } from "./link_findings.js";
 import * as links from "./links.js";
 import { error_text, gap, list, sentence } from "./labels.js";
 import * as recording from "./recording.js";
+import * as test_call from "./test_call.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
@@ -74,6 +75,7 @@ async function test() {
  */
 export function show(own_links, cluster, own) {
   links.show(own_links, cluster, own);
+  test_call.show(own_links);
   for (const choice of [by("test-link"), by("record-link")])
     fill(
       choice,

@@ -4,11 +4,12 @@ import * as actions from "./actions.js";
 import { fetch_json, send } from "./api.js";
 import { copyable, note } from "./controls.js";
 import { by, el, save } from "./dom.js";
-import { address, count, error_text, moment } from "./labels.js";
+import { address, count, error_text, moment, person_name } from "./labels.js";
 import { is_administrator } from "./sign_in.js";
 
 /** The outcome of the last invitation, which stays while its person's card is read again. */
 let invited = { user: "", outcome: () => el("div") };
+let is_inviting = false;
 
 /**
  * The part of the card. It is empty for a lesser role, or if the node cannot tell.
@@ -47,6 +48,9 @@ const invite = (wanted) => send("POST", "/api/v1/invitations", JSON.stringify(wa
 
 /** @param {string} user */
 async function invite_one(user) {
+  // A second invitation would end the first one.
+  if (is_inviting) return;
+  is_inviting = true;
   try {
     const [{ link }] = (await invite({ user })).invitations;
     const says = "Send this link to the person. It works once, within seven days.";
@@ -54,6 +58,7 @@ async function invite_one(user) {
   } catch (error) {
     invited = { user, outcome: () => note("bad", error_text(error, "No invitation")) };
   }
+  is_inviting = false;
 }
 
 /**
@@ -62,7 +67,8 @@ async function invite_one(user) {
  * @param {Api.ListedUserView} person
  * @param {() => void} changed
  */
-export function act(button, { user, name }, changed) {
+export function act(button, person, changed) {
+  const { user } = person;
   if (button === "invite") return void invite_one(user).then(changed);
   const choice = {
     "end-access": {
@@ -80,7 +86,7 @@ export function act(button, { user, name }, changed) {
   }[button];
   if (!choice) return;
   const path = `/api/v1/people/${encodeURIComponent(address(user))}/${choice.route}`;
-  const title = `${choice.title} of ${name || address(user)}?`;
+  const title = `${choice.title} of ${person_name(person)}?`;
   actions.open({ id: button, method: "DELETE", path, button: choice.button, title, says: [choice] }, changed);
 }
 

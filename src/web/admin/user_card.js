@@ -11,7 +11,17 @@ import { session_row } from "./sessions.js";
 import * as trace from "./trace.js";
 import * as access from "./user_access.js";
 import * as edit from "./user_edit.js";
-import { address, ago, is_generated, line_words, moment, refusal_words, sentence, source_word } from "./labels.js";
+import {
+  address,
+  ago,
+  is_generated,
+  line_words,
+  moment,
+  person_name,
+  refusal_words,
+  sentence,
+  source_word,
+} from "./labels.js";
 
 const GATHER_MS = 300;
 const SESSIONS_MAX = 20;
@@ -186,7 +196,7 @@ export async function read() {
     if (id !== opened) return;
     shown = user;
     trace.of(user.user);
-    set_text(by("card-title"), user.name || address(user.user));
+    set_text(by("card-title"), person_name(user));
     const own = sessions.filter((session) => is_same(session.user, user.user));
     /** @param {{ user: string }} one */
     const is_own = (one) => is_same(one.user, user.user);
@@ -220,7 +230,8 @@ export function begin(changed) {
   by("card-body").addEventListener("click", (event) => {
     const button = event.target instanceof HTMLButtonElement ? event.target.id : "";
     if (!shown) return;
-    const { id, version, user, line, device } = shown;
+    const { id, version, line, device } = shown;
+    const name = person_name(shown);
     access.act(button, shown, read);
     if (button === "change-entry") edit.open(shown, shown);
     if (button === "except-entry") edit.open(null, shown);
@@ -228,7 +239,7 @@ export function begin(changed) {
     if (button === "remove-entry") {
       const says = [
         {
-          text: `${address(user)} can no longer control ${device} (${line_words(line)}), unless another source has the user too.`,
+          text: `${name} can no longer control ${device} (${line_words(line)}), unless another source has the user too.`,
         },
         {
           text: "If this is the person's last line, their accounts of any role, tokens, favourites and recent calls end too.",
@@ -242,7 +253,8 @@ export function begin(changed) {
           method: "DELETE",
           path,
           button: "Remove",
-          title: `Remove ${shown.name || address(user)}?`,
+          title: `Remove ${name}?`,
+          done: `The entry of ${name} was removed.`,
           says,
         },
         changed,

@@ -2,9 +2,9 @@
 // administrator has changed meanwhile.
 
 import { operator, send, set_operator } from "./api.js";
-import { by, el, fill, set_text, show_dialog } from "./dom.js";
+import { by, el, fill, on_submit, set_text, show_dialog } from "./dom.js";
 import { Refused } from "./http.js";
-import { address, error_text, is_generated } from "./labels.js";
+import { error_text, is_generated, person_name } from "./labels.js";
 import * as fields from "./user_fields.js";
 
 /**
@@ -20,6 +20,8 @@ let task;
 /** The entry that is changed. Null: the user is new. */
 let id = /** @type {string | null} */ (null);
 let version = 0;
+/** The entry of that version. */
+let stored = /** @type {Api.ListedUserView | null} */ (null);
 let changed = () => {};
 
 /**
@@ -36,14 +38,13 @@ function outcome(level, text) {
  * @param {Api.ListedUserView | null} current
  */
 function show_conflict(current) {
-  version = current?.version ?? 0;
+  [stored, version] = [current, current?.version ?? 0];
   set_text(by("edit-yes"), "Save mine");
   if (!current)
     return fill(by("edit-conflict"), [
       el("p", {}, "Another administrator has removed this user. Saving adds the user again."),
     ]);
-  const differing = fields.OF_ENTRY.filter(([field]) => text_of(current, field) !== value(field));
-  const rows = differing.map(([field, label]) =>
+  const rows = differing_fields(current).map(([field, label]) =>
     el(
       "tr",
       {},
@@ -88,7 +89,12 @@ function settle() {
   outcome("", "");
 }
 
+/** @param {Api.ListedUserView} entry */
+const differing_fields = (entry) => fields.OF_ENTRY.filter(([field]) => text_of(entry, field) !== value(field));
+
 async function save_entry() {
+  if (stored && !differing_fields(stored).length && stored.is_licensed === may_sign_in.checked)
+    return by("edit").close();
   const [entry, { user = "", line, device }] = [fields.entry(), task.like];
   if (!entry.user && is_generated(user)) {
     entry.user = user;
@@ -140,7 +146,7 @@ function refuse(error) {
  * @param {Api.ListedUserView | null} entry is changed; null: a new one is added
  */
 export function show(next, entry = null) {
-  [task, id, version] = [next, entry?.id ?? null, entry?.version ?? 0];
+  [task, stored, id, version] = [next, entry, entry?.id ?? null, entry?.version ?? 0];
   set_text(by("edit-heading"), task.heading);
   set_text(by("edit-says"), task.says);
   set_text(by("edit-no"), "Cancel");
@@ -157,7 +163,7 @@ export function show(next, entry = null) {
  * @param {Api.ListedUserView} like fills in the fields
  */
 export function open(entry, like) {
-  const name = like.name || address(like.user);
+  const name = person_name(like);
   const heading = entry ? `Change ${name}` : `Exception for ${name}`;
   const says = entry ? "" : "It overrides the entry from the users file or Active Directory until you remove it.";
   return show({ heading, says, button: "Save", like, is_new_person: false, save: save_entry }, entry);
@@ -168,8 +174,5 @@ export function begin(after) {
   changed = after;
   fields.begin();
   by("edit-no").addEventListener("click", () => by("edit").close());
-  by("edit-form").addEventListener("submit", (event) => {
-    event.preventDefault();
-    save();
-  });
+  on_submit(by("edit-form"), save);
 }

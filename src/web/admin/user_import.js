@@ -1,7 +1,8 @@
 // The import of a file of users or contacts: first a preview with every faulty row, then the change.
 
 import { operator, send, set_operator } from "./api.js";
-import { by, el, fill, set_text, show_dialog } from "./dom.js";
+import { by, el, fill, on_submit, set_text, show_dialog } from "./dom.js";
+import { Refused } from "./http.js";
 import * as columns from "./import_columns.js";
 import { address, count, error_text, is_generated, sentence } from "./labels.js";
 import { QuestionList } from "./question_list.js";
@@ -19,6 +20,8 @@ let noun = "user";
 let changed = () => {};
 /** Answers about an earlier choice are dropped. */
 let requests = 0;
+/** The version of the list in the preview. The node refuses the import if the list has another one. */
+let version = "";
 /** A table that the page has made. Null: the administrator chooses a file. */
 let given = /** @type {File | null} */ (null);
 
@@ -37,7 +40,7 @@ function path(is_dry_run) {
   const name = chosen_file()?.name ?? "";
   const [replace, accept_loss] = [`${by("import-replace").checked}`, `${by("import-loss").checked}`];
   const query = { name, dry_run: `${is_dry_run}`, replace, accept_loss, ...columns.query(), ...questions.answers() };
-  return `/api/v1/${noun}s/import?${new URLSearchParams(query)}`;
+  return `/api/v1/${noun}s/import?${new URLSearchParams(is_dry_run || !version ? query : { ...query, version })}`;
 }
 
 /**
@@ -52,13 +55,15 @@ function outcome(level, text) {
 /** @param {Api.RowProblemView} problem */
 function row_problem({ is_warning, line, field, value, says, remedy }) {
   const is_encoding = field === "encoding";
-  const place = line === null || is_encoding ? "The file" : `Row ${line}, ${field}`;
+  const place = line === null || is_encoding ? "The file" : field === "entry" ? `Row ${line}` : `Row ${line}, ${field}`;
+  // The value of a whole row's problem is not in that row: it counts the rows, or lists what they have.
+  const is_summary = field === "entry" && value;
   return el(
     "li",
     { "data-level": is_warning ? "warn" : "bad" },
     el("b", {}, `${place}: `),
-    value ? el("code", {}, value) : null,
-    ` ${sentence(says)}`,
+    value && !is_summary ? el("code", {}, value) : null,
+    ` ${sentence(is_summary ? `${says} (${value})` : says)}`,
     el("span.remedy", {}, for_page(is_encoding ? remedy.replace(/state its .*/, "choose its encoding above") : remedy)),
   );
 }
@@ -133,6 +138,7 @@ async function show_preview() {
     /** @type {Api.ImportResult} */
     const view = await send("POST", path(true), file);
     if (request !== requests) return;
+    version = view.version;
     columns.show(view, noun);
     if (noun === "user") questions.show(view);
     fill(by("import-preview"), preview(view));
@@ -169,9 +175,23 @@ async function import_users() {
     by("import-no").focus();
     changed();
   } catch (error) {
+    if (error instanceof Refused && error.status === 409) return show_refusal(error);
     outcome("bad", error_text(error, "Nothing was changed"));
     by("import-yes").disabled = false;
   }
+}
+
+/**
+ * Replaces the preview, which may be outdated. A confirmed loss was about the earlier one.
+ * @param {Refused} refusal
+ */
+async function show_refusal(refusal) {
+  const shown = version;
+  by("import-loss").checked = false;
+  await show_preview();
+  if (version === shown) outcome("bad", error_text(refusal, "Nothing was changed"));
+  else outcome("warn", `Not imported: the ${noun}s were changed meanwhile. This is a new preview.`);
+  by("import-no").focus();
 }
 
 /**
@@ -214,8 +234,5 @@ export function begin(after) {
     by("import").close();
     by("invite-all").click();
   });
-  by("import-form").addEventListener("submit", (event) => {
-    event.preventDefault();
-    import_users();
-  });
+  on_submit(by("import-form"), import_users);
 }

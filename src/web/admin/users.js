@@ -13,7 +13,17 @@ import * as card from "./user_card.js";
 import * as edit from "./user_edit.js";
 import * as importing from "./user_import.js";
 import * as views from "./views.js";
-import { address, ago, count, error_text, is_generated, line_words, sentence, source_word } from "./labels.js";
+import {
+  address,
+  ago,
+  count,
+  error_text,
+  is_generated,
+  line_words,
+  person_name,
+  sentence,
+  source_word,
+} from "./labels.js";
 
 const ROWS = 50;
 const MORE = 100;
@@ -49,7 +59,7 @@ export function problem({ source, problem, remedy }) {
 
 /** @param {Api.ListedUserView} user */
 function row(user) {
-  const name = user.name || address(user.user);
+  const name = person_name(user);
   return el(
     "tr",
     { "data-user": user.id, "aria-selected": user.id === opened ? "true" : null },

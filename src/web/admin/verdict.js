@@ -37,15 +37,32 @@ const problem_sentence = (id, text) => sentence(id && ABOUT_DIRECTORY.test(id) ?
 export const headline = (verdict) => problem_sentence(verdict.problems[0]?.id, verdict.headline).replace(/\.$/, "");
 
 /**
+ * Links to the pages of the other nodes. Without TLS, a node serves only browsers on its own machine.
+ * @param {Cluster} cluster
+ * @param {string} own
+ */
+export function other_pages(cluster, own) {
+  return cluster.nodes.flatMap(({ name, address, says }) => {
+    const host = address.replace(/:\d+$/, "");
+    const ports = says?.service?.admin_ports ?? {};
+    const is_local = /^(127\.|\[::1\]$|localhost$)/.test(host);
+    const scheme = is_local && ports.http && (location.protocol === "http:" || !ports.https) ? "http" : "https";
+    const page = name !== own && ports[scheme] && URL.parse(`${scheme}://${host}:${ports[scheme]}/`);
+    return page ? [" ", el("a", { href: page.href }, `Open the page of ${name}`), "."] : [];
+  });
+}
+
+/**
  * @param {Level | "lost"} level
  * @param {string} title
  * @param {string} says
  * @param {Api.HealthProblem[]} problems
+ * @param {Array<Node | string>} links follow the text
  */
-export function show(level, title, says, problems) {
+export function show(level, title, says, problems, links = []) {
   by("verdict").dataset.level = level;
   set_text(by("verdict-title"), title);
-  fill(by("verdict-says"), [el("span", {}, ...with_code(says))]);
+  fill(by("verdict-says"), [el("span", {}, ...with_code(says), ...links)]);
   fill(
     by("verdict-problems"),
     problems.map(({ id, level, node, says, remedy, runbook }) => {

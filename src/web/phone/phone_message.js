@@ -1,6 +1,6 @@
 // The dialog in which a person takes a caller's message for a colleague. It stays open if the caller hangs up.
 
-import { by, set_text } from "./dom.js";
+import { by, on_submit, set_text } from "./dom.js";
 import { report } from "./phone_actions.js";
 import { fetch_json, send } from "./phone_api.js";
 import { explain, t } from "./phone_language.js";
@@ -46,8 +46,7 @@ export async function take_message(call, number, on_stored) {
   by(proposed ? "message-text" : "message-number").focus();
 }
 
-by("message-form").addEventListener("submit", async (event) => {
-  event.preventDefault();
+on_submit(by("message-form"), async () => {
   try {
     await store();
     by("message-dialog").close();

@@ -1,6 +1,6 @@
 // The dialog in which people create and revoke the tokens of their own programs.
 
-import { by, el, set_text } from "./dom.js";
+import { by, el, ignore_double_clicks, on_submit, set_text } from "./dom.js";
 import { fetch_json, send } from "./phone_api.js";
 import { day_text, explain, t } from "./phone_language.js";
 import { on_button, update } from "./phone_lists.js";
@@ -56,10 +56,8 @@ export function open_tokens() {
 }
 
 by("own-tokens-dialog").addEventListener("close", () => show_secret(""));
-by("own-token-form").addEventListener("submit", (event) => {
-  event.preventDefault();
-  void list_after(create);
-});
+ignore_double_clicks(by("own-tokens-dialog"));
+on_submit(by("own-token-form"), () => list_after(create));
 on_button(by("own-tokens"), ({ id }) => {
   show_secret("");
   void list_after(() => send("DELETE", `${TOKENS}/${id}`));

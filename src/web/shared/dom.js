@@ -36,6 +36,47 @@ export function show_dialog(dialog) {
 }
 
 /**
+ * Lets a double click on a button count once. Its second half might hit a button that has only just appeared.
+ * @param {Document | HTMLElement} inside
+ */
+export function ignore_double_clicks(inside) {
+  /** @param {Event} event */
+  function ignore(event) {
+    const is_repeated = event instanceof MouseEvent && event.detail > 1;
+    if (!is_repeated || !(event.target instanceof Element && event.target.closest("button"))) return;
+    event.preventDefault();
+    event.stopPropagation();
+  }
+  inside.addEventListener("click", ignore, { capture: true });
+}
+
+/**
+ * A function that runs the action, unless it is still running.
+ * @param {() => Promise<unknown>} action
+ */
+export function one_at_a_time(action) {
+  let is_running = false;
+  return async () => {
+    if (is_running) return;
+    is_running = true;
+    await action().finally(() => (is_running = false));
+  };
+}
+
+/**
+ * Runs the action instead of the browser's own submission, one at a time.
+ * @param {HTMLElement} form
+ * @param {() => Promise<unknown>} action
+ */
+export function on_submit(form, action) {
+  const run = one_at_a_time(action);
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    void run();
+  });
+}
+
+/**
  * Lets the browser save a file.
  * @param {Blob} blob
  * @param {string} name

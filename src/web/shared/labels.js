@@ -65,6 +65,15 @@ export const machine_place = (node) => [node.says?.host, node.address].filter(Bo
  */
 export const is_generated = (user) => user.endsWith("@lyncpin.invalid");
 
+/**
+ * The name, or else the address. A generated address means nothing to people.
+ * @param {{ user: string, name?: string, device?: string }} person
+ */
+export function person_name({ user, name, device }) {
+  if (name || !is_generated(user)) return name || address(user);
+  return device ? `Phone ${device}` : "No name";
+}
+
 /** @param {Api.PhoneSystemView} of */
 export const system_words = ({ system, links }) => system ?? links.join(", ");
 
