@@ -56,8 +56,8 @@ impl UserList {
             return made.book.clone();
         }
         let (names, phones) = self.phone_names.users_and_others(&in_use.directory);
-        let users = self.entries().map(|ListedEntry { source, mut user, .. }| {
-            names.give(source, &mut user);
+        let users = self.entries().map(|ListedEntry { mut user, .. }| {
+            names.give(&mut user);
             Contact::from(user)
         });
         // Of two names for a person, the first one counts.

@@ -1,5 +1,5 @@
-//! Phones that their phone system names. The only user of a phone gets its name. Other phones are listed by themselves:
-//! those of people without Lync, and those that several users share.
+//! Phones that their phone system names. A nameless user who alone has a phone gets its name. Other phones are listed by
+//! themselves: those of people without Lync, and those that several users share.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Contact;
 use crate::machine::directory::{Directory, user_hash};
-use crate::machine::user_list::{ListedUser, Person, Source};
+use crate::machine::user_list::{ListedUser, Person};
 
 /// A phone as its phone system describes it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,14 +21,7 @@ pub struct NamedPhone {
 
 /// The names that phone systems have for users.
 #[derive(Debug, Default)]
-pub struct NamesOfUsers(BTreeMap<u64, OfPhone>);
-
-#[derive(Debug)]
-struct OfPhone {
-    name: String,
-    /// `Phone 5101` only shows which phone it is.
-    is_number: bool,
-}
+pub struct NamesOfUsers(BTreeMap<u64, String>);
 
 /// Finds the user of each phone. Returns the phones that have none, or several, as entries of the phone book.
 /// `phones`: each with its phone system.
@@ -46,9 +39,7 @@ pub fn find_users<'p>(
         let users: BTreeSet<u64> = users.collect();
         match users.first().filter(|_| users.len() == 1) {
             Some(user) => {
-                names
-                    .entry(*user)
-                    .or_insert_with(|| OfPhone { name: phone.name.clone(), is_number: phone.is_number() });
+                names.entry(*user).or_insert_with(|| phone.name.clone());
             }
             None => others.push(Contact {
                 person: Person { name: phone.name.clone(), ..Person::default() },
@@ -61,21 +52,12 @@ pub fn find_users<'p>(
     (NamesOfUsers(names), others)
 }
 
-impl NamedPhone {
-    /// Whether the name contains that of the phone.
-    fn is_number(&self) -> bool {
-        let mut words = self.name.split(|c: char| !c.is_alphanumeric());
-        words.any(|word| word.eq_ignore_ascii_case(&self.device))
-    }
-}
-
 impl NamesOfUsers {
-    /// The name that an administrator has entered counts first, then that of the phone system, then that of Active
-    /// Directory. A name such as `Phone 5101` counts last.
-    pub fn give(&self, source: Source, user: &mut ListedUser) {
-        let existing = user_hash(&user.appearance.sip).and_then(|user| self.0.get(&user));
-        let Some(OfPhone { name, is_number }) = existing else { return };
-        if user.person.name.is_empty() || source == Source::ActiveDirectory && !is_number {
+    /// Only fills an empty name, because the phone system may still have the name of the phone's former user.
+    pub fn give(&self, user: &mut ListedUser) {
+        if user.person.name.is_empty()
+            && let Some(name) = user_hash(&user.appearance.sip).and_then(|user| self.0.get(&user))
+        {
             user.person.name.clone_from(name);
         }
     }
@@ -95,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn the_only_user_of_a_phone_gets_its_name_unless_an_administrator_has_entered_another() {
+    fn the_only_user_of_a_phone_gets_its_name_unless_the_user_has_one() {
         let users = [user("anna", "5101"), user("anna", "5111"), user("tom", "5102"), user("eve", "5102")];
         let user_list = Directory::new(users).unwrap();
         let phones = [phone("5101", "Anna Beck"), phone("5102", "Reception"), phone("5103", "Hans Beck")];
@@ -106,31 +88,12 @@ mod tests {
             find_users(of_links.chain(elsewhere.iter().map(|phone| (Some("plant"), phone))), &user_list);
         let listed: Vec<&str> = others.iter().map(|contact| contact.person.name.as_str()).collect();
         assert_eq!(listed, ["Reception", "Hans Beck", "Plant 1"]);
-        let named = |source: Source, name: &str| {
+        let named = |name: &str| {
             let person = Person { name: name.into(), ..Person::default() };
             let mut anna = ListedUser { id: String::new(), appearance: user("Anna", "5101"), person };
-            names.give(source, &mut anna);
+            names.give(&mut anna);
             anna.person.name
         };
-        assert_eq!(named(Source::ActiveDirectory, "Beck, Anna"), "Anna Beck");
-        assert_eq!(named(Source::File, ""), "Anna Beck");
-        assert_eq!(named(Source::Entered, "Anna B."), "Anna B.");
-    }
-
-    #[test]
-    fn a_name_with_the_phones_number_does_not_replace_that_of_active_directory() {
-        let user_list = Directory::new([user("anna", "5101")]).unwrap();
-        for (name, reported) in [("Phone 5101", "Beck, Anna"), ("5101", "Beck, Anna"), ("Office 51010", "Office 51010")]
-        {
-            let (names, _) = find_users([(None, &phone("5101", name))], &user_list);
-            let person = |name: &str| Person { name: name.into(), ..Person::default() };
-            let mut anna =
-                ListedUser { id: String::new(), appearance: user("anna", "5101"), person: person("Beck, Anna") };
-            names.give(Source::ActiveDirectory, &mut anna);
-            assert_eq!(anna.person.name, reported);
-            anna.person = person("");
-            names.give(Source::ActiveDirectory, &mut anna);
-            assert_eq!(anna.person.name, name, "better than none");
-        }
+        assert_eq!([named(""), named("Vera Stein")], ["Anna Beck", "Vera Stein"]);
     }
 }
