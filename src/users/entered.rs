@@ -8,13 +8,14 @@ use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{CommitError, CommitRefused, Loaded, Records};
 use lyncpin_proto::config::Problem;
-use lyncpin_proto::machine::directory::{FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
+use lyncpin_proto::machine::directory::{Appearance, FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
-use super::files::unlinked_system;
+use super::files::{is_generated, unlinked_system, unused_address};
+use super::identity::Description;
 use super::records::{ENTERED, EnteredUser, OutlineOfUser, entered_key, stable_hash};
-use super::{Difference, FaultyUser, UserList, UserRefused};
+use super::{Difference, FaultyUser, UserList, UserRefused, source_rows};
 
 pub const ID_BYTES_MAX: usize = 200;
 /// Users in one change of an import: about 22 kB, which take 90 ms on the narrowest line to a witness.
@@ -98,13 +99,16 @@ impl ImportPlan {
 
 impl UserList {
     /// Enters a user (`expected` 0) or changes an entry. `expected` is the revision that the administrator saw.
-    /// A new user needs no id.
+    /// A new user needs no id. If the change names another person, that person gets an entry with a new id.
     pub async fn save(&self, user: ListedUser, expected: u64) -> Result<(), UserRefused> {
         if let Some(fault) = fault_of(&user) {
             return Err(UserRefused::Faulty(vec![FaultyUser { row: 1, sip: user.appearance.sip, fault }]));
         }
         if expected == 0 && self.records().store().scan(ENTERED).len() >= USERS_MAX {
             return Err(UserRefused::TooMany);
+        }
+        if expected != 0 && self.is_typed_over(&user, expected).await? {
+            return self.replace_by_successor(user, expected).await;
         }
         if !user.id.is_empty() || expected != 0 {
             return self.save_as(&user, expected).await;
@@ -124,7 +128,11 @@ impl UserList {
         let overrides = self.has_other_source(user);
         let decide = |stored: Option<&EnteredUser>| match stored {
             Some(stored) if stored.user == *user => Ok(Edit::Keep),
-            Some(stored) if stored.revision == expected => Ok(Edit::Put(self.entry(user.clone(), Some(stored)))),
+            Some(stored) if stored.revision == expected => {
+                let mut entry = self.entry(user.clone(), Some(stored));
+                entry.is_imported &= stored.user.appearance.phone_hash() == user.appearance.phone_hash();
+                Ok(Edit::Put(entry))
+            }
             Some(stored) if expected == 0 => Err(exists(stored)),
             Some(stored) => Err(changed(stored, user)),
             None if expected == 0 => {
@@ -137,6 +145,43 @@ impl UserList {
             self.note_replaced([(&key, Some(user))]).await?;
         }
         Ok(self.records().edit(&key, decide).await?)
+    }
+
+    /// Whether this change of an entry names another person. The stored employee id proves nothing, because no edit shows it.
+    async fn is_typed_over(&self, user: &ListedUser, expected: u64) -> Result<bool, UserRefused> {
+        check_id(&user.id)?;
+        self.records().store().catch_up().await.map_err(CommitRefused::from)?;
+        let Some(stored) = self.records().load::<EnteredUser>(&entered_key(&user.id))? else { return Ok(false) };
+        Ok(stored.value.revision == expected
+            && Description::from(&stored.value.user).is_another_person_by_name(&user.into()))
+    }
+
+    /// Removes an entry and adds the successor's in one commit. An entry's id identifies its person, so it is not passed on.
+    async fn replace_by_successor(&self, mut user: ListedUser, expected: u64) -> Result<(), UserRefused> {
+        let former_key: Arc<str> = entered_key(&user.id).into();
+        let former = self.records().load::<EnteredUser>(&former_key)?.ok_or(UserRefused::Removed)?.value;
+        // The former person's further phones have this address too.
+        if is_generated(&user.appearance.sip) && user.appearance.sip == former.user.appearance.sip {
+            user.appearance.sip = unused_address(&user.person.name, &user.appearance, &mut BTreeSet::new());
+        }
+        let mut count = 0;
+        while self.records().store().read(&entered_key(&user.id)).is_some() {
+            count += 1;
+            user.id = nth_id(&user.appearance.sip, count);
+        }
+
+        self.note_replaced([(&former_key, Some(&user))]).await?;
+        let decide = |key: &str, stored: Option<&EnteredUser>| match (*key == *former_key, stored) {
+            (true, Some(stored)) if stored.revision == expected => Ok(Edit::Remove),
+            (true, Some(stored)) => Err(changed(stored, &user)),
+            (true, None) => Err(UserRefused::Removed),
+            (false, Some(stored)) => Err(exists(stored)),
+            (false, None) => {
+                Ok(Edit::Put(EnteredUser { is_exception: former.is_exception, ..self.entry(user.clone(), None) }))
+            }
+        };
+        let keys: [Arc<str>; 2] = [former_key.clone(), entered_key(&user.id).into()];
+        Ok(self.records().edit_all(&keys, decide).await?)
     }
 
     /// Whether the users file or Active Directory applies to this user now.
@@ -193,7 +238,7 @@ impl UserList {
             let some: BTreeMap<Arc<str>, ListedUser> =
                 some.into_iter().map(|user| (entered_key(&user.id).into(), user)).collect();
             let decide = |key: &str, stored: Option<&EnteredUser>| {
-                let mut entry = self.entry(some[key].clone(), stored);
+                let mut entry = EnteredUser { is_imported: true, ..self.entry(some[key].clone(), stored) };
                 entry.employee_id = employee_id_after(&ids, &entry.user, &entry.employee_id);
                 if self.has_other_source(&entry.user) {
                     entry.is_exception = None;
@@ -215,6 +260,25 @@ impl UserList {
         Some(Address::of(&stored.value.user.appearance.sip))
     }
 
+    /// The generated addresses of the people who have a name, one phone of their own, and no mail address. A row with
+    /// that name and phone changes nothing else. It reads every entry: call it on a thread that serves no session.
+    pub fn entered_without_address(&self) -> BTreeSet<String> {
+        let in_use = self.in_use();
+        let has_own_phone = |entry: &Appearance| {
+            let system = self.config.system_named(entry.system.as_deref());
+            in_use.directory.appearances_of(&entry.sip).count() == 1
+                && in_use.directory.entries_of_device(&entry.device, system.as_deref()).count() == 1
+        };
+        let users = source_rows::entered(self).map(|entry| entry.user);
+        let users = users.filter(|ListedUser { appearance, person, .. }| {
+            is_generated(&appearance.sip)
+                && !person.name.is_empty()
+                && person.mail.is_empty()
+                && has_own_phone(appearance)
+        });
+        users.map(|user| user.appearance.sip).collect()
+    }
+
     /// A warning if no link leads to this phone system.
     pub fn unlinked_system(&self, system: &str) -> Option<Problem> {
         unlinked_system(&self.config, Some(system))
@@ -228,6 +292,7 @@ impl UserList {
             node: self.node().to_owned(),
             employee_id: previous.and_then(|previous| previous.employee_id.clone()),
             is_exception: previous.map_or(Some(false), |previous| previous.is_exception),
+            is_imported: previous.is_some_and(|previous| previous.is_imported),
         }
     }
 

@@ -13,6 +13,7 @@
 //! | `active-directory/000` … | the same for Active Directory |
 //! | `contacts/000` … | people of Active Directory without remote call control, for the phone book |
 //! | `contacts-file/000` … | people of the contacts file |
+//! | `leavers/000` … | hashes of the people whom an import has marked as having left |
 //! | `waiting/…`, `held/…`, `answered/…` | open questions with their rows, an import that is held back, and answers that can be undone |
 //! | `head/file`, `head/active-directory`, `head/contacts-file` | when a source was read, by which node, and why it cannot be read now |
 //!
@@ -37,6 +38,7 @@ mod file_source;
 pub mod files;
 pub mod identity;
 mod index;
+mod leavers;
 mod list;
 pub mod machine;
 pub mod metrics;
@@ -60,6 +62,7 @@ pub use builder::ListedEntry;
 pub use contacts_file::OwnContacts;
 pub use entered::Imported;
 pub use file_source::FileRead;
+pub use leavers::Leavers;
 pub use list::{InUse, UserList, write_records};
 pub use phone_book_view::entry_view;
 pub use records::{Head, SourceTrouble};

@@ -17,6 +17,8 @@ pub(super) const ENTERED: &str = RecordType::EnteredUser.prefix();
 pub(super) const CONTACTS: &str = "site/users/contacts/";
 /// People of the contacts file.
 pub(super) const CONTACTS_FILE: &str = "site/users/contacts-file/";
+/// The hashes by which an import recognises the people who have left.
+pub(super) const LEAVERS: &str = "site/users/leavers/";
 /// Records of one source. With 200,000 users each has about 50, so a changed user costs about 10 kB.
 const BUCKETS: u64 = 4096;
 
@@ -33,6 +35,9 @@ pub struct EnteredUser {
     /// See [`crate::source_rows::SourceRow`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub is_exception: Option<bool>,
+    /// See [`crate::source_rows::SourceRow`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_imported: bool,
 }
 
 impl RecordBody for EnteredUser {

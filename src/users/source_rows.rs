@@ -25,11 +25,14 @@ pub struct SourceRow {
     pub employee_id: Option<String>,
     /// Whether an entered user is meant to override the other sources. `None`: only while it differs from them.
     pub is_exception: Option<bool>,
+    /// An import has given an entered user this phone, and no administrator has stated that it is shared.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_imported: bool,
 }
 
 impl SourceRow {
     pub(crate) fn new(source: Source, user: ListedUser, employee_id: Option<String>) -> Self {
-        Self { source, user, revision: 0, employee_id, is_exception: None }
+        Self { source, user, revision: 0, employee_id, is_exception: None, is_imported: false }
     }
 
     pub fn address(&self) -> Address {
@@ -57,8 +60,8 @@ pub(crate) fn masked(list: &UserList) -> impl Iterator<Item = SourceRow> {
 
 pub fn entered(list: &UserList) -> impl Iterator<Item = SourceRow> {
     readable(list.records().load_all::<EnteredUser>(ENTERED)).map(|entry| {
-        let EnteredUser { user, revision, employee_id, is_exception, .. } = entry;
-        SourceRow { source: Source::Entered, user, revision, employee_id, is_exception }
+        let EnteredUser { user, revision, employee_id, is_exception, is_imported, .. } = entry;
+        SourceRow { source: Source::Entered, user, revision, employee_id, is_exception, is_imported }
     })
 }
 
@@ -89,8 +92,8 @@ pub async fn revise(list: &Arc<UserList>, changes: Vec<(String, Option<SourceRow
     }
     list.note_replaced(replaced).await?;
     let decide = |key: &str, stored: Option<&EnteredUser>| match changes[key].clone() {
-        Some(SourceRow { user, employee_id, is_exception, .. }) => {
-            Edit::Put(EnteredUser { employee_id, is_exception, ..list.entry(user, stored) })
+        Some(SourceRow { user, employee_id, is_exception, is_imported, .. }) => {
+            Edit::Put(EnteredUser { employee_id, is_exception, is_imported, ..list.entry(user, stored) })
         }
         None => Edit::Remove,
     };

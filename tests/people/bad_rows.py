@@ -21,7 +21,6 @@ BAD_ANNAS = [
     '"' + ANNA,
     "anna@contoso.com,tel:5101\n",
     ANNA + ANNA,
-    ANNA + "Total,,3\n",
     ANNA + "Ask HR about changes\n",
 ]
 
@@ -42,7 +41,7 @@ def status_of_file(site: Site) -> str:
 def bad_row_in_an_import(site: Site) -> None:
     site.import_users(HEADER + ANNA + CORA)
     anna = with_account(site, "anna", "5101")
-    for row in BAD_ANNAS:
+    for row in [*BAD_ANNAS, ANNA + "Total,,3\n"]:
         # Bert has no row, or a faulty one that marks him as a leaver.
         for bert, options in [("", ["--replace"]), ("bert@contoso.com,tel:5102,5102,Ulm, Bert,Left\n", [])]:
             site.import_users(HEADER + BERT)

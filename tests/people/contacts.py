@@ -89,6 +89,14 @@ def contacts_as_people_save_them(site: Site) -> None:
     assert len(listed(site)) == 2
 
 
+def apostrophes_survive_an_export(site: Site) -> None:
+    for number, name in enumerate(["'99 Design", "'=Lager"]):
+        site.admin("POST", "contacts", {"name": name, "numbers": [f"+1503555010{number}"]})
+    command(site, "export", "--workbook", str(site.folder / "export.xlsx"))
+    for file in (command(site, "export").encode(), (site.folder / "export.xlsx").read_bytes()):
+        assert "0 new, 0 changed, 2 as before" in imports(site, file, "--replace")
+
+
 def contacts_follow_the_dial_plan_and_a_restore(site: Site) -> None:
     site.add("Anna", "5101")
     anna = Person("5101")
@@ -225,6 +233,7 @@ def contacts_and_week_cost(site: Site) -> None:
 
 CASES: list[Callable[[Site], None]] = [
     contacts_as_people_save_them,
+    apostrophes_survive_an_export,
     contacts_follow_the_dial_plan_and_a_restore,
     own_names_leave_with_their_person,
     contacts_on_the_admin_page,

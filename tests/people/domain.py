@@ -21,7 +21,7 @@ class Domain(Lab):
         super().__init__("active_directory/lab", "plain")
         self.site = site
         address, folder = self.read().split()
-        self.folder = Path(folder)
+        self.folder, self.host = Path(folder), address.partition(":")[0]
         (site.folder / "reader").write_text(PASSWORD)
         site.restart_with(
             f'[active_directory]\nservers = ["ldaps://{address}"]\nuser = "reader@contoso.test"\npassword_file = "{site.folder}/reader"\n'
@@ -32,6 +32,23 @@ class Domain(Lab):
     def list_in_use(self) -> Any:
         """`/users` shows a change as soon as it is stored. Sign-ins follow this list, which is merged a moment later."""
         return self.site.admin("GET", "node")["service"]["users"]
+
+    def write_own_number(self, name: str, number: str) -> None:
+        """Changes an entry with the rights of its own account."""
+        script = f"""
+from samba import credentials, param, samdb
+settings = param.LoadParm()
+settings.load("/{self.folder.name}/smb.conf")
+own = credentials.Credentials()
+own.guess(settings)
+own.set_username({name!r})
+own.set_password({PASSWORD!r})
+own.set_kerberos_state(credentials.DONT_USE_KERBEROS)
+samdb.SamDB("ldap://{self.host}", credentials=own, lp=settings).modify_ldif(
+    "dn: CN={name},OU=People,DC=contoso,DC=test\\nchangetype: modify\\nreplace: telephoneNumber\\ntelephoneNumber: {number}\\n"
+)
+"""
+        subprocess.run(["chroot", str(self.folder.parent), "python3", "-c", script], check=True)
 
     def change_account(self, *arguments: str) -> None:
         command = [
@@ -136,6 +153,44 @@ def call_backs_follow_an_account_outside_the_user_list(site: Site) -> None:
         owes(newcomer, SECOND)
 
 
+def own_entry_gives_no_phone_of_a_colleague(site: Site) -> None:
+    def users_of(device: str) -> list[str]:
+        return sorted(one["user"] for one in site.admin("GET", "users")["users"] if one["device"] == device)
+
+    def source() -> Any:
+        return next(one for one in site.admin("GET", "users/sources") if one["source"] == "active_directory")
+
+    def is_left_out(name: str) -> bool:
+        named = [one["named"] for one in source()["left_out"] if "same phone" in one["why"]]
+        return named == [[f"sip:{name}@contoso.test"]]
+
+    with closing(Domain(site)) as domain:
+        bert = Person("bert", PASSWORD)
+        domain.write_own_number("anna", "5102")
+        until("she is left out", lambda: is_left_out("anna"))
+        bert.misses_call(site, "5102", CALLER)
+        assert users_of("5102") == ["sip:bert@contoso.test"] and not signs_in("anna")
+
+        read_at_ms = source()["read_at_ms"]
+        site.restart_with("")
+        until("the whole domain is read again", lambda: source()["read_at_ms"] > read_at_ms)
+        assert users_of("5102") == ["sip:bert@contoso.test"] and is_left_out("anna")
+
+        site.add("Ida Voss", "5107", password="")
+        domain.write_own_number("anna", "5108")
+        until("she has a free phone", lambda: users_of("5108"))
+        domain.write_own_number("anna", "5107")
+        until("an entered person keeps her phone too", lambda: is_left_out("anna"))
+        site.remove("5107")
+        until("that phone is free", lambda: users_of("5107") == ["sip:anna@contoso.test"])
+
+        domain.write_own_number("anna", "5102")
+        until("she is left out again", lambda: is_left_out("anna"))
+        site.add("Anna Berg", "5102", "anna@contoso.test", password="")
+        until("an administrator lets them share", lambda: not is_left_out("anna") and signs_in("anna"))
+        assert set(users_of("5102")) == {"sip:anna@contoso.test", "sip:bert@contoso.test"}
+
+
 def former_password_lasts_an_hour(site: Site) -> None:
     """A domain controller accepts it for that long."""
     new_password = "An0ther long password"
@@ -170,4 +225,5 @@ CASES: list[Callable[[Site], None]] = [
     outage_hides_which_names_are_local,
     changes_in_the_domain,
     call_backs_follow_an_account_outside_the_user_list,
+    own_entry_gives_no_phone_of_a_colleague,
 ]

@@ -26,6 +26,7 @@ import restores
 import shared_phones
 import sign_ins
 import single_sign_on
+import successors
 import upgrades
 from installation import Site
 from suite import chosen, run_cases
@@ -36,6 +37,7 @@ CASES: list[Callable[[Site], None]] = [
     *restores.CASES,
     *edits.CASES,
     *bad_rows.CASES,
+    *successors.CASES,
 ]
 CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
 CASES += [*endings.CASES, *ended_pages.CASES]

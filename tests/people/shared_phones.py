@@ -42,7 +42,7 @@ def anna_before_carl(site: Site) -> Person:
     site.import_users(HEADER + ANNAS_ROW)
     anna = with_account(site, "anna", "5101")
     anna.is_at("5101")
-    site.import_users(HEADER + CARLS_ROW)
+    site.import_users(HEADER + ANNAS_ROW + CARLS_ROW)
     return anna
 
 

@@ -92,11 +92,14 @@ impl People {
             };
         }
 
-        let mut removals = Vec::new();
-        let mut moves = Vec::new();
+        let mut removals = Vec::from_iter(identities.lost_entries.iter().map(|id| (id.clone(), None)));
+        let mut moves =
+            Vec::from_iter(identities.shared_entries.into_iter().map(|one| (one.user.id.clone(), Some(one))));
         let moving: BTreeSet<Address> = identities.moves.keys().cloned().collect();
         for mut entry in self.entries_at(moving).await.into_values().flatten() {
-            if let Some(sip) = &identities.moves[&entry.address()] {
+            if let Some(sip) = &identities.moves[&entry.address()]
+                && !identities.lost_entries.contains(&entry.user.id)
+            {
                 entry.user.appearance.sip.clone_from(sip);
                 moves.push((entry.user.id.clone(), Some(entry)));
             } else {

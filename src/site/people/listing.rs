@@ -184,7 +184,7 @@ impl ListedRows {
                 own.add(row);
             }
         }
-        // An employee id or an answer has given the person a new name.
+        // An answer has given the person a new name.
         if own.phones.is_empty() {
             return (self.description.clone(), self.marks.entries.clone());
         }

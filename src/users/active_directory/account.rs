@@ -56,6 +56,8 @@ pub enum WhyLeftOut {
     NoNumber {
         attribute: String,
     },
+    /// It names a phone that another person has, or that several accounts have begun to name together.
+    PhoneTaken,
 }
 
 impl WhyLeftOut {
@@ -72,6 +74,9 @@ impl WhyLeftOut {
                 format!("copy the SID of the person's account to {ORIGINATOR}, and let the gateway read it")
             }
             Self::NoNumber { attribute } => format!("enter the user's telephone number in {attribute}"),
+            Self::PhoneTaken => {
+                "correct the phone of one of them; if they share it, use Add a person under Users".to_owned()
+            }
             Self::Fault(fault) => match fault.field() {
                 Some("line") => "correct the Line URI in the Lync control panel: tel:+14255550101;ext=5101".to_owned(),
                 Some("sip") => "correct the SIP address in the Lync control panel".to_owned(),
@@ -89,6 +94,7 @@ impl fmt::Display for WhyLeftOut {
             Self::NoLine => f.write_str("there is no Line URI"),
             Self::NoDevice { attribute } => write!(f, "the attribute {attribute} is empty"),
             Self::StateHidden => write!(f, "{CONTROL} cannot be read, so the account may be disabled"),
+            Self::PhoneTaken => f.write_str("another person has the same phone"),
             Self::NotLinked => f.write_str("the contact is not linked to an account"),
             Self::NoNumber { attribute } => write!(f, "the attribute {attribute} has no telephone number"),
             Self::Fault(fault) => match fault.field() {
@@ -172,6 +178,10 @@ impl Mapping {
         self.line.as_deref().or(self.device.as_deref())
     }
 
+    pub fn reads_phones_from_attribute(&self) -> bool {
+        !self.has_lync || self.device.is_some()
+    }
+
     /// The attributes that [`Self::account`] reads.
     pub fn attributes(&self) -> Vec<&str> {
         let mut names = vec!["objectGUID", "uSNChanged", CONTROL];
@@ -195,7 +205,7 @@ impl Mapping {
             WhyLeftOut::LyncDisabled => Some(ENABLED),
             WhyLeftOut::NoLine => Some(LINE),
             WhyLeftOut::NoDevice { attribute } | WhyLeftOut::NoNumber { attribute } => Some(attribute.as_str()),
-            WhyLeftOut::Fault(_) => None,
+            WhyLeftOut::Fault(_) | WhyLeftOut::PhoneTaken => None,
         });
         Account {
             lacks: needed.filter(|attribute| entry.text(attribute).is_none()).map(Box::from),

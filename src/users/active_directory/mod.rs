@@ -1,7 +1,7 @@
 //! Users from Active Directory: accounts that have remote call control in Lync.
 //!
 //! `connection` asks a domain controller, `reader` decides what to ask for, `account` turns the answers into users.
-//! `sign_in` checks the accounts of people who sign in to the gateway's pages.
+//! `phone_holders` leaves out those that name a colleague's phone. `sign_in` checks the accounts of people who sign in to the gateway's pages.
 
 mod account;
 mod attributes;
@@ -13,6 +13,7 @@ mod forest;
 mod gap;
 mod groups;
 mod left_out;
+mod phone_holders;
 pub mod poll;
 mod reader;
 mod sign_in;
@@ -114,6 +115,11 @@ impl ActiveDirectory {
     /// `false`: the configuration or the forest's schema excludes Lync.
     pub fn has_lync(&self) -> bool {
         self.0.mapping.has_lync
+    }
+
+    /// Whether the phones come from an attribute that people may be able to change, and not from Lync.
+    pub(crate) fn reads_phones_from_attribute(&self) -> bool {
+        self.0.mapping.reads_phones_from_attribute()
     }
 
     /// `false`: there is no Lync, and no attribute names phones.

@@ -13,10 +13,11 @@ use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info, warn};
 
-use super::{ActiveDirectory, LoadTls, NotRead, attribute_faults, by_reason};
+use super::phone_holders::admit;
+use super::{ActiveDirectory, LeftOut, LoadTls, NotRead, attribute_faults, by_reason};
 use crate::entered_contacts::translated;
 use crate::feature::Users;
-use crate::{Head, SourceTrouble, UserList};
+use crate::{Head, SourceTrouble, UserList, UserRefused};
 
 const SOURCE: Source = Source::ActiveDirectory;
 /// A list that stays the same is stored again after this time, which shows that it is still read.
@@ -55,6 +56,8 @@ struct Reading {
     gaps: Vec<SourceTrouble>,
     /// The users of the whole domain while `base` is missing, until the list is narrowed to them.
     anywhere: Option<Vec<ListedUser>>,
+    /// The digest of the list in use when an account was left out for its phone. Another list may free that phone.
+    contested_in: Option<u64>,
 }
 
 impl Poll {
@@ -106,14 +109,23 @@ impl Poll {
             if let Some(copies) = file.copies() {
                 directory.keep_copies(copies.clone());
             }
-            Reading { directory, has_users: false, stored: None, trouble: None, gaps: Vec::new(), anywhere: None }
+            Reading {
+                directory,
+                has_users: false,
+                stored: None,
+                trouble: None,
+                gaps: Vec::new(),
+                anywhere: None,
+                contested_in: None,
+            }
         });
         match reading.directory.poll().await {
             Ok(is_new) => {
                 reading.has_users |= is_new;
                 reading.anywhere = None;
                 let has_other_gaps = reading.note_gaps();
-                if is_new || has_other_gaps || reading.trouble.is_some() {
+                let has_other_holders = reading.contested_in.is_some_and(|digest| digest != list.in_use().digest);
+                if is_new || has_other_gaps || has_other_holders || reading.trouble.is_some() {
                     reading.stored = None;
                 }
                 reading.store(list).await;
@@ -181,32 +193,57 @@ impl Reading {
     async fn narrow(&mut self, list: &Arc<UserList>, error: &NotRead, problem: SourceTrouble) {
         let Some(users) = self.directory.users_anywhere(error).await.or(self.anywhere.take()) else { return };
         self.stored = None;
-        if let Err(error) = list.narrow(SOURCE, users.clone(), problem).await {
+        let narrowed = match self.admitted(list, users.clone()).await {
+            Ok((admitted, _)) => list.narrow(SOURCE, admitted, problem).await,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = narrowed {
             warn!(reason = %error, "the users of Active Directory cannot be stored; this is tried again");
             self.anywhere = Some(users);
         }
     }
 
-    async fn store(&mut self, list: &UserList) {
+    /// The users who get their phones, and the accounts that name a colleague's.
+    async fn admitted(
+        &mut self,
+        list: &Arc<UserList>,
+        users: Vec<ListedUser>,
+    ) -> Result<(Vec<ListedUser>, Vec<LeftOut>), UserRefused> {
+        // Only administrators write the lines of Lync.
+        if !self.directory.reads_phones_from_attribute() {
+            return Ok((users, Vec::new()));
+        }
+        let digest = list.in_use().digest;
+        let (users, left_out) = admit(list, users).await?;
+        self.contested_in = (!left_out.is_empty()).then_some(digest);
+        Ok((users, left_out))
+    }
+
+    async fn store(&mut self, list: &Arc<UserList>) {
         // Without a first list, a smaller one waits for its confirmation.
         if !self.has_users || self.stored.is_some_and(|at| at.elapsed() < STORE_EVERY) {
             return;
         }
-        let users: Vec<_> = self.directory.users().cloned().collect();
-        let count = users.len();
-        let reasons = by_reason(self.directory.left_out());
-        let notes = Head { left_out: reasons, gaps: self.gaps.clone(), ..Head::default() };
-        match list.replace_with(SOURCE, users, notes).await {
-            Ok(changed) => {
+        match self.replace_users(list).await {
+            Ok(()) => {
                 self.stored = Some(Instant::now());
                 self.trouble = None;
-                if changed > 0 {
-                    let left_out = self.directory.left_out().count();
-                    info!(users = count, left_out, "users read from Active Directory");
-                }
             }
             Err(error) => warn!(reason = %error, "the users of Active Directory cannot be stored; this is tried again"),
         }
+    }
+
+    async fn replace_users(&mut self, list: &Arc<UserList>) -> Result<(), UserRefused> {
+        let users = self.directory.users().cloned().collect();
+        let (users, contested) = self.admitted(list, users).await?;
+        let count = users.len();
+        let reasons = by_reason(self.directory.left_out().chain(&contested));
+        let notes = Head { left_out: reasons, gaps: self.gaps.clone(), ..Head::default() };
+        if list.replace_with(SOURCE, users, notes).await? > 0 {
+            let left_out = self.directory.left_out().count() + contested.len();
+            info!(users = count, left_out, "users read from Active Directory");
+        }
+        Ok(())
     }
 
     async fn report(&mut self, list: &UserList, failure: SourceTrouble) {

@@ -7,8 +7,8 @@ use lyncpin_proto::machine::phone_book::uri_of_number;
 use lyncpin_proto::text::csv_cell::csv_cell;
 
 use super::{ContactFields, ContactsView};
-use crate::files::NATIONAL_DIGITS_MIN;
 use crate::files::workbook::write::xlsx;
+use crate::files::{NATIONAL_DIGITS_MIN, guarded, guarded_in_workbook};
 
 const HEADER: [&str; 7] = ["name", "company", "title", "mail", "phone", "phone 2", "other phone"];
 
@@ -19,9 +19,7 @@ impl ContactsView {
         for mut listed in self.contacts {
             let ContactFields { name, company, title, .. } = &mut listed.contact;
             for text in [name, company, title] {
-                if needs_apostrophe(text) {
-                    text.insert(0, '\'');
-                }
+                *text = if needs_apostrophe(text) { format!("'{text}") } else { guarded(text) };
             }
             table += &row(listed.contact, plan).map(|cell| csv_cell(&cell)).join(",");
             table += "\r\n";
@@ -31,7 +29,8 @@ impl ContactsView {
 
     /// A workbook for people. Unlike a CSV file, it does not depend on a country's separator.
     pub(super) fn workbook(self, plan: &DialPlan) -> io::Result<Vec<u8>> {
-        let rows = self.contacts.into_iter().map(|listed| row(listed.contact, plan));
+        let rows =
+            self.contacts.into_iter().map(|listed| row(listed.contact, plan).map(|cell| guarded_in_workbook(&cell)));
         xlsx(std::iter::once(HEADER.map(str::to_owned)).chain(rows))
     }
 }

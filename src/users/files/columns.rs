@@ -21,7 +21,7 @@ const fn column(aliases: &'static [&'static str]) -> Column {
 
 /// In the order of the constants below.
 #[rustfmt::skip]
-pub(super) const COLUMNS: [Column; STATUS + 1] = [
+pub(super) const COLUMNS: [Column; HIRED_ON + 1] = [
     own("sip", &["sipaddress", "msrtcsipprimaryuseraddress"]),
     own("line", &["lineuri", "msrtcsipline"]),
     own("device", &["Device Name"]),
@@ -121,6 +121,16 @@ pub(super) const COLUMNS: [Column; STATUS + 1] = [
         "Account Status", "User Status", "Employee Status", "Employment Status", "Status [READ ONLY]", "Status",
         "Worker Status", "Position Status", "Emp. Status",
     ]),
+    column(&[
+        "Termination Date", "Date of Termination", "Date Terminated", "Terminated On", "Term Date", "Leaving Date",
+        "Date of Leaving", "Date Left", "Left On", "Exit Date", "Separation Date", "Departure Date",
+        "Employment End Date", "Last Day", "Last Working Day", "Last Day of Work", "Last Day Worked", "End Date",
+        "Austrittsdatum", "Austritt", "Ausgeschieden am", "Date de sortie", "Fecha de baja", "退職日", "退職年月日",
+    ]),
+    column(&[
+        "Rehire Date", "Most Recent Hire Date", "Hire Date", "Date of Hire", "Start Date", "Wiedereintritt",
+        "Eintrittsdatum", "Eintritt", "Date d'entrée", "Fecha de alta", "入社日",
+    ]),
 ];
 pub(super) const SIP: usize = 0;
 pub(super) const LINE: usize = 1;
@@ -166,6 +176,9 @@ pub(super) const GUID: usize = 45;
 pub(super) const ACCOUNT_ENABLED: usize = 46;
 pub(super) const ACCOUNT_DISABLED: usize = 47;
 pub(super) const STATUS: usize = 48;
+pub(super) const LEFT_ON: usize = 49;
+/// A person who was hired again may still have the former date of leaving.
+pub(super) const HIRED_ON: usize = 50;
 
 pub const SIP_COLUMN: Column = Column { is_required: true, ..COLUMNS[SIP] };
 pub const LINE_COLUMN: Column = Column { is_required: true, ..COLUMNS[LINE] };

@@ -3,26 +3,28 @@
 //! A row that does not control a phone is left out. A faulty row is returned with its fault, because it still identifies
 //! its person. So does a disabled person's row, which has no faults.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
-use lyncpin_proto::text::plural::{counted, listed};
+use lyncpin_proto::text::plural::counted;
 
 use super::boolean::parse_boolean;
 use super::columns::{
-    ACCOUNT_DISABLED, ACCOUNT_ENABLED, COLUMNS, CONTROLLED, DEVICE, DISPLAY_NAME, ENABLED, EXTENSION, FULL_NAME,
-    LAST_NAME, LICENSED, LINE, MAIL, NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, resolve_ambiguous,
+    COLUMNS, CONTROLLED, DEPARTMENT, DEVICE, DISPLAY_NAME, EXTENSION, FULL_NAME, JOB_TITLE, LAST_NAME, LICENSED, LINE,
+    MAIL, NAME, OF_USERS_FILE, PARTITION, SIP, SYSTEM, TITLE, resolve_ambiguous,
 };
 use super::load::FAULTS_MAX;
-use super::phone::PhoneColumn;
+use super::phone::{BusinessNumbers, PhoneColumn};
 use super::records::{BadLine, Malformed, Record};
 use super::row::{Absent, Place, Row};
-use super::table::{Table, folded, problem_of};
+use super::skipped::{is_total, total_rows};
+use super::status::{self, Status, Statuses};
+use super::table::{Table, problem_of};
 use super::{employee_id, person};
+use crate::leavers::{Leavers, still_out};
 
 /// Columns whose text is used unchanged.
 const TEXTS: [usize; 5] = [SIP, LINE, DEVICE, PARTITION, SYSTEM];
@@ -30,24 +32,34 @@ const TEXTS: [usize; 5] = [SIP, LINE, DEVICE, PARTITION, SYSTEM];
 /// Parameters of a Line URI. A field that begins with one shows that the separator `;` has cut the URI.
 const LINE_PARAMETERS: [&str; 5] = ["ext=", "phone-context=", "isub=", "device=", "partition="];
 
-/// The folded values of a status column that mark a person as disabled.
-const DISABLED_STATES: &str = "disabled deactivated inactive suspended archived terminated left leaver former \
-    formeremployee retired resigned deaktiviert inaktiv ausgeschieden ausgetreten";
-/// Those that leave a person enabled without a warning.
-const ENABLED_STATES: &str = "active enabled current employed onleave fulltime parttime aktiv aktiviert actif activo";
-/// Unknown states that the warning names.
-const STATES_NAMED_MAX: usize = 10;
-
 /// Returns the enabled rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
-pub(super) fn read(text: &str, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
+/// `leavers`: those of the previous file, and afterwards those of this one.
+pub(super) fn read(
+    text: &str,
+    file: &Arc<str>,
+    rows_max: usize,
+    problems_max: usize,
+    leavers: &mut Leavers,
+) -> (Vec<Row>, Vec<Problem>) {
     match Table::open(text, &OF_USERS_FILE) {
         Ok(table) => {
             let (mut rows, mut problems) =
                 read_rows(as_users_file(table), PhoneColumn::Device, text, file, rows_max, problems_max);
-            let disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
+            // A file with too many rows is not read to its end, so it must remain too long.
+            let is_whole = rows.iter().filter(|row| !row.is_disabled).count() < rows_max;
+            let mut disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
             if let Some(first) = disabled.first() {
                 problems.push(first.locate(disabled_rows(disabled.len()), None));
             }
+            let former = std::mem::take(leavers);
+            if is_whole && !former.is_empty() {
+                let out = Vec::from_iter(rows.extract_if(.., |row| row.absent.status && former.has(&row.describe())));
+                if let Some(first) = out.first() {
+                    problems.push(first.locate(still_out(out.len(), &first.describe()), Some("status")));
+                }
+                disabled.extend(out);
+            }
+            leavers.update(disabled.iter().map(Row::describe), rows.iter().map(Row::describe));
             (rows, problems)
         }
         Err(faults) => {
@@ -85,28 +97,37 @@ pub(super) fn read_rows(
     }
 
     let columns = column_numbers(&table);
-    let absent = Absent {
-        address: false,
-        line: !table.has(LINE),
-        licensed: !table.has(LICENSED),
-        partition: !table.has(PARTITION),
-        system: !table.has(SYSTEM),
-    };
+    let absent = absent_columns(&table);
     let mut rows = Vec::new();
     let mut disabled = Vec::new();
     let mut left_out = 0;
-    let mut phoneless_lines = Vec::new();
-    let mut unknown_states = BTreeSet::new();
-    let (mut without_mail, mut unread, mut faulty_count) = (None, None, 0);
+    let (mut phoneless_lines, mut total_lines) = (Vec::new(), Vec::new());
+    let mut statuses = Statuses::new(&status::today());
+    let mut numbers = BusinessNumbers::default();
+    let (mut without_mail, mut faulty_count) = (None, 0);
     let unended_line = (!text.ends_with('\n')).then(|| text.lines().count());
     while rows.len() < rows_max && problems.len() < problems_max && faulty_count < FAULTS_MAX {
         let Some((record, shift)) = next_record(&mut table) else { break };
         problems.extend(swallowed_rows(&record, &table).map(in_file));
 
+        let person = person::read(&record, &table);
+        if is_total(&record, &person.name) {
+            total_lines.push(record.line);
+            continue;
+        }
+
         let is_shifted = shift.is_some();
         let cells = record.fields.len();
         let open_cell = (unended_line == Some(record.line) && cells <= table.width()).then_some(cells);
-        let is_disabled = is_disabled(&record, &table, is_shifted) && !(is_shifted && open_cell.is_some());
+        let status = match (is_shifted, open_cell) {
+            (true, Some(_)) => Status::Unstated,
+            (true, None) => status::of_shifted_row(&record, &table),
+            (false, _) => match statuses.read(&record, &table) {
+                Ok(status) => status,
+                Err(fault) => return (Vec::new(), vec![in_file(*fault)]),
+            },
+        };
+        let is_disabled = status.is_disabled();
         let (appearance, fault) = match shift.map(Box::new).map_or_else(|| user(&record, &table, phones), Err) {
             _ if is_disabled => (unchecked_entry(&record, &table, phones), None),
             Ok(Some(appearance)) if !appearance.device.is_empty() => (appearance, None),
@@ -121,11 +142,15 @@ pub(super) fn read_rows(
             Err(fault) => (unchecked_entry(&record, &table, phones), Some(in_file(fault.at(Some(record.line))))),
         };
 
-        faulty_count += usize::from(fault.is_some());
+        faulty_count += usize::from(fault.as_ref().is_some_and(Problem::is_fault));
         let mut row = Row {
-            absent: Absent { partition: absent.partition && appearance.partition.is_none(), ..absent },
+            absent: Absent {
+                partition: absent.partition && appearance.partition.is_none(),
+                status: status == Status::Unstated,
+                ..absent
+            },
             appearance,
-            person: person::read(&record, &table),
+            person,
             employee_id: employee_id::read(&record, &table),
             is_disabled,
             fault: fault.map(Box::new),
@@ -141,11 +166,8 @@ pub(super) fn read_rows(
             without_mail.get_or_insert_with(|| in_cell(no_mail_address(&cell), &record, &table, MAIL));
         }
         if !is_disabled {
-            if unread.is_none() {
-                unread = unread_state(&record, &table);
-            }
-            if unknown_states.len() < STATES_NAMED_MAX {
-                unknown_states.extend(unknown_state(&record, &table));
+            if !is_shifted {
+                numbers.note(phones, &row, &record, &table);
             }
             rows.push(row);
         } else if disabled.len() < rows_max {
@@ -153,10 +175,13 @@ pub(super) fn read_rows(
         }
     }
 
-    problems.extend(without_mail.into_iter().chain(unread).map(in_file));
-    if !unknown_states.is_empty() {
-        problems.push(in_file(with_unknown_states(&Vec::from_iter(unknown_states))));
+    match statuses.finish() {
+        Ok(warnings) => problems.extend(warnings.into_iter().map(in_file)),
+        Err(fault) => return (Vec::new(), vec![in_file(*fault)]),
     }
+    // A file with too many rows is not read to its end, so it must remain too long.
+    let shared = if rows.len() < rows_max { numbers.take_shared(&mut rows) } else { None };
+    problems.extend(without_mail.into_iter().chain(shared).chain(total_rows(&total_lines)).map(in_file));
     if let Some(first) = phoneless_lines.first() {
         problems.push(in_file(without_phone(phoneless_lines.len()).at(Some(*first))));
     } else if rows.is_empty() && rows_max > 0 && problems.iter().all(|problem| !problem.is_fault()) {
@@ -165,6 +190,18 @@ pub(super) fn read_rows(
     rows.append(&mut disabled);
     employee_id::remove_shared(&mut rows);
     (rows, problems)
+}
+
+fn absent_columns(table: &Table<'_>) -> Absent {
+    Absent {
+        line: !table.has(LINE),
+        licensed: !table.has(LICENSED),
+        partition: !table.has(PARTITION),
+        system: !table.has(SYSTEM),
+        department: !table.has(DEPARTMENT),
+        title: !table.has(JOB_TITLE) && !table.has(TITLE),
+        ..Absent::default()
+    }
 }
 
 /// The next row, and the fault by which its cells may be in the wrong columns.
@@ -199,19 +236,13 @@ fn column_numbers(table: &Table<'_>) -> Arc<[(&'static str, usize)]> {
     numbers.into()
 }
 
-/// Whether the row states that its person is disabled. An unknown word does not.
-fn is_disabled(record: &Record, table: &Table<'_>, is_shifted: bool) -> bool {
-    let flag = |column: usize| parse_boolean(table.first_value(record, [column])?);
-    let is_state = |cell: &str| is_among(cell, DISABLED_STATES);
-    flag(ENABLED) == Some(false)
-        || flag(ACCOUNT_ENABLED) == Some(false)
-        || flag(ACCOUNT_DISABLED) == Some(true)
-        || table.first_value(record, [STATUS, ACCOUNT_ENABLED]).is_some_and(is_state)
-        || (is_shifted && nearest(record, table, STATUS, is_state).is_some())
-}
-
 /// The cell of this form that is nearest to its column.
-fn nearest(record: &Record, table: &Table<'_>, column: usize, has_form: impl Fn(&str) -> bool) -> Option<String> {
+pub(super) fn nearest(
+    record: &Record,
+    table: &Table<'_>,
+    column: usize,
+    has_form: impl Fn(&str) -> bool,
+) -> Option<String> {
     let field = table.field(column)?;
     // The row may have another separator than the table.
     let cells = record.fields.iter().flat_map(|cell| cell.split([',', ';', '\t'])).map(str::trim).enumerate();
@@ -238,43 +269,6 @@ fn no_mail_address(cell: &str) -> Problem {
         .value(format!("{cell:?}"))
         .allowed("a cell without a mail address counts as empty; this is the first one")
         .remedy("enter an address such as alice@contoso.com, or empty the cell")
-}
-
-fn is_among(status: &str, states: &str) -> bool {
-    let status = folded(status);
-    !status.is_empty() && states.split(' ').any(|state| state == status)
-}
-
-/// The status of an enabled row in quotes, if it may mean that the person has left.
-fn unknown_state(record: &Record, table: &Table<'_>) -> Option<String> {
-    let status = table.first_value(record, [STATUS, ACCOUNT_ENABLED])?;
-    if is_among(status, ENABLED_STATES) || parse_boolean(status) == Some(true) {
-        return None;
-    }
-    Some(format!("{:?}", person::short(status)))
-}
-
-/// Warns of a cell such as `Terminated` in a table without a known status column, whose heading may have changed.
-fn unread_state(record: &Record, table: &Table<'_>) -> Option<Problem> {
-    if [STATUS, ENABLED, ACCOUNT_ENABLED, ACCOUNT_DISABLED].into_iter().any(|column| table.has(column)) {
-        return None;
-    }
-    // In the export of a phone system, many features are "disabled".
-    let is_state = |cell: &str| is_among(cell, DISABLED_STATES) && !is_among(cell, "disabled");
-    let is_read = |field: usize| (0..COLUMNS.len()).any(|column| table.field(column) == Some(field));
-    let (_, cell) = record.fields.iter().enumerate().find(|(field, cell)| !is_read(*field) && is_state(cell))?;
-    let warning = Problem::warning("status_unread", "status")
-        .value(format!("{cell:?}"))
-        .allowed("this column is not read, so its people keep their access")
-        .remedy("if it states who has left, call that column `Status`");
-    Some(warning.at(Some(record.line)))
-}
-
-fn with_unknown_states(states: &[String]) -> Problem {
-    Problem::warning("status_unknown", "status")
-        .value(listed(states))
-        .allowed("people with an unknown status keep their access")
-        .remedy("if they have left, write `inactive`, or remove them")
 }
 
 fn disabled_rows(rows: usize) -> Problem {
@@ -372,7 +366,9 @@ fn user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Result<O
     if !flag(CONTROLLED, "remote call control")? || (line.is_empty() && table.is_alias(LINE)) {
         return Ok(None);
     }
-    flag(ENABLED, "enabled")?;
+    if let Some(warning) = phones.unfinished_number(record, table) {
+        return Err(in_cell(warning, record, table, DEVICE).into());
+    }
     let licensed = flag(LICENSED, "licensed")?;
 
     if !table.has(DEVICE) {
@@ -403,7 +399,7 @@ fn read_flag(record: &Record, table: &Table<'_>, column: usize, name: &str) -> R
 }
 
 /// Gives a problem the line and the column of its cell.
-fn in_cell(problem: Problem, record: &Record, table: &Table<'_>, column: usize) -> Problem {
+pub(super) fn in_cell(problem: Problem, record: &Record, table: &Table<'_>, column: usize) -> Problem {
     Problem { column: table.field(column).map(|field| field + 1), ..problem.at(Some(record.line)) }
 }
 

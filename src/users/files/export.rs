@@ -6,16 +6,19 @@ use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::user_list::Person;
 use lyncpin_proto::text::csv_cell::csv_cell;
 
+use super::guarded;
+
 /// A CSV file. It begins with a byte order mark, by which Excel recognizes UTF-8.
 pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>) -> String {
     let mut table = "\u{feff}sip,line,device,partition,licensed,system,name,department,title,mail\r\n".to_owned();
+    let cell = |text: &str| csv_cell(&guarded(text));
     for (user, person) in users {
-        let or_none = |text: &Option<String>| csv_cell(text.as_deref().unwrap_or_default());
+        let or_none = |text: &Option<String>| cell(text.as_deref().unwrap_or_default());
         // Err: never, because it writes to a string.
-        let _ = write!(table, "{},{},{},", csv_cell(&user.sip), csv_cell(&user.line), csv_cell(&user.device));
+        let _ = write!(table, "{},{},{},", cell(&user.sip), cell(&user.line), cell(&user.device));
         let _ = write!(table, "{},{},{},", or_none(&user.partition), user.licensed, or_none(&user.system));
-        let _ = write!(table, "{},{},", csv_cell(&person.name), csv_cell(&person.department));
-        let _ = write!(table, "{},{}\r\n", csv_cell(&person.title), csv_cell(&person.mail));
+        let _ = write!(table, "{},{},", cell(&person.name), cell(&person.department));
+        let _ = write!(table, "{},{}\r\n", cell(&person.title), cell(&person.mail));
     }
     table
 }
@@ -48,7 +51,7 @@ mod tests {
         let read = import("export.csv", table.as_bytes(), 10);
         assert_eq!(read.problems, []);
         assert_eq!(read.users, users);
-        for name in ["a;=b", "a; \"-b;+c", "'=a", "a;'=b", "a;''@b", "O'Neil; 's-Hertogenbosch"] {
+        for name in ["a;=b", "a; \"-b;+c", "'=a", "'99 Design", "a;'=b", "a;''@b", "O'Neil; 's-Hertogenbosch"] {
             let table = csv_of([(&users[0].0, &person(name))]);
             assert_eq!(import("export.csv", table.as_bytes(), 10).users[0].1.name, name);
         }

@@ -18,7 +18,7 @@ use super::decoding::Decoding;
 use super::import_columns::{ColumnChoice, ImportTable};
 use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, too_many_faults, whole};
 use super::row::{Absent, Place, Row};
-use super::skipped::Skipped;
+use super::skipped::{Skipped, mark_nameless};
 use super::spreadsheet::is_error_value;
 use crate::identity::Description;
 use crate::view::ImportColumnView;
@@ -51,6 +51,10 @@ pub struct ImportedRow {
 }
 
 impl ImportedRow {
+    pub(crate) fn describe(&self) -> Description {
+        Description { employee_id: self.employee_id.clone(), ..Description::from(&self.user) }
+    }
+
     /// Whether the row cannot be used. It then only shows that its person has not left.
     pub(crate) fn is_skipped(&self) -> bool {
         is_error_value(&self.user.appearance.device)
@@ -104,6 +108,7 @@ pub(crate) fn import_rows(
         let phones = found.phones(rules.plan);
         let (mut rows, mut problems) = csv::read_rows(found.table, phones, text, file, rows_max, problems_max);
         if !found.is_users_file {
+            mark_nameless(&mut rows);
             give_addresses(&mut rows);
         }
         for row in &mut rows {

@@ -9,8 +9,8 @@ use serde::Deserialize;
 
 use super::columns::{
     ACCOUNT_ENABLED, COLUMNS, CUCM_LABELS, CUCM_LINE, CUCM_PARTITION, DEPARTMENT, DEVICE, DISPLAY_NAME, EMPLOYEE_ID,
-    EXTENSION, EXTENSION_OF_HR, FIRST_NAME, FULL_NAME, JOB_TITLE, LABELLED_PHONES, LAST_NAME, LICENSED, LINE, MAIL,
-    NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, TITLE, WORK_PHONE, resolve_ambiguous,
+    EXTENSION, EXTENSION_OF_HR, FIRST_NAME, FULL_NAME, JOB_TITLE, LABELLED_PHONES, LAST_NAME, LEFT_ON, LICENSED, LINE,
+    MAIL, NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, TITLE, WORK_PHONE, resolve_ambiguous,
 };
 use super::csv::as_users_file;
 use super::phone::PhoneColumn;
@@ -21,7 +21,7 @@ use crate::view::ImportColumnView;
 const OFFERED_MAX: usize = 512;
 
 /// The fields whose column can be chosen.
-const FIELDS: [(&str, usize); 14] = [
+const FIELDS: [(&str, usize); 15] = [
     ("name", NAME),
     ("first_name", FIRST_NAME),
     ("last_name", LAST_NAME),
@@ -36,6 +36,7 @@ const FIELDS: [(&str, usize); 14] = [
     ("licensed", LICENSED),
     ("id", EMPLOYEE_ID),
     ("enabled", ACCOUNT_ENABLED),
+    ("left_on", LEFT_ON),
 ];
 
 /// The columns that can fill a field, the best one first.

@@ -15,6 +15,7 @@ use super::row::{Offset, Row};
 use super::skipped::{Skipped, mark_words};
 use super::table::empty_file;
 use super::{csv, user_tables};
+use crate::leavers::Leavers;
 
 /// The setting that names the users file.
 pub(super) const KEY: &str = "users.file";
@@ -29,6 +30,7 @@ pub(super) const FAULTS_MAX: usize = 10_000;
 #[derive(Clone, Debug)]
 pub struct Loaded {
     pub users: FileUsers,
+    pub leavers: Leavers,
     pub warnings: Vec<Problem>,
 }
 
@@ -36,12 +38,18 @@ pub struct Loaded {
 /// key. Blocks while it reads the file. After an `Err` the caller keeps its present user list, or does not
 /// start.
 pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
-    load_after(config, lines, &FileUsers::default)
+    load_after(config, lines, &FileUsers::default, Leavers::default())
 }
 
 /// Loads the users like [`load`]. If a row cannot be used, its person keeps the entries in `previous`.
-pub fn load_after(config: &Config, lines: &Lines, previous: &dyn Fn() -> FileUsers) -> Result<Loaded, Vec<Problem>> {
-    load_within(config, lines, Room::now(), previous)
+/// `leavers`: those of the previous file. A row without a status gives them no access.
+pub fn load_after(
+    config: &Config,
+    lines: &Lines,
+    previous: &dyn Fn() -> FileUsers,
+    leavers: Leavers,
+) -> Result<Loaded, Vec<Problem>> {
+    load_within(config, lines, Room::now(), previous, leavers)
 }
 
 /// Loads the users like [`load_after`]. A file whose users do not fit into `room` is a fault.
@@ -50,6 +58,7 @@ pub(super) fn load_within(
     lines: &Lines,
     room: Room,
     previous: &dyn Fn() -> FileUsers,
+    mut leavers: Leavers,
 ) -> Result<Loaded, Vec<Problem>> {
     let users_max = config.users.users_max;
     let mut rows = Row::from_tables(&config.user, None, lines, Offset::default());
@@ -58,7 +67,7 @@ pub(super) fn load_within(
     let mut skipped = Skipped::default();
     if let Some(path) = &config.users.file {
         let rows_max = (users_max + 1).saturating_sub(rows.len());
-        let (mut more, mut problems) = from_file(path, config, rows_max, room);
+        let (mut more, mut problems) = from_file(path, config, rows_max, room, &mut leavers);
         // A file with too many rows is not read to its end, so it must remain too long.
         if more.len() < rows_max {
             mark_words(&mut more, previous);
@@ -113,7 +122,7 @@ pub(super) fn load_within(
     warnings.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
     let people = People::with_employee_ids(rows.iter().map(|row| (&row.person, row.employee_id.as_deref())));
     let users = FileUsers { directory: Arc::new(user_list), people: Arc::new(people) };
-    Ok(Loaded { users, warnings: shortened(warnings) })
+    Ok(Loaded { users, leavers, warnings: shortened(warnings) })
 }
 
 pub(super) fn problem_of(entry: &EntryFault, rows: &[Row]) -> Problem {
@@ -199,11 +208,20 @@ pub(super) fn shortened(mut problems: Vec<Problem>) -> Vec<Problem> {
     problems
 }
 
-fn from_file(path: &Path, config: &Config, rows_max: usize, room: Room) -> (Vec<Row>, Vec<Problem>) {
+fn from_file(
+    path: &Path,
+    config: &Config,
+    rows_max: usize,
+    room: Room,
+    leavers: &mut Leavers,
+) -> (Vec<Row>, Vec<Problem>) {
     let bytes_max = config.users.file_bytes_max;
     let decoding = Decoding::of_setting("users.file_encoding", config.users.file_encoding);
+    let read_table = |text: &str, file: &Arc<str>, rows_max: usize, problems_max: usize| {
+        csv::read(text, file, rows_max, problems_max, leavers)
+    };
     match content(path, KEY, bytes_max, rows_max, room) {
-        Ok(bytes) => from_bytes(path, bytes, decoding, bytes_max, rows_max, PROBLEMS_MAX + 1, csv::read),
+        Ok(bytes) => from_bytes(path, bytes, decoding, bytes_max, rows_max, PROBLEMS_MAX + 1, read_table),
         Err(faults) => (Vec::new(), faults),
     }
 }
@@ -269,7 +287,7 @@ pub(super) fn text_of(
 }
 
 /// Reads the rows of a users file. The end of its name selects the format. Stops after `rows_max` rows or
-/// `problems_max` problems. `read_table` is called as [`csv::read`] is.
+/// `problems_max` problems. `read_table` gets the text, the file's name and these two limits.
 pub(super) fn from_bytes(
     path: &Path,
     bytes: Vec<u8>,
@@ -513,7 +531,7 @@ mod tests {
     fn an_unusable_row_keeps_its_person_and_no_leaver() {
         let read = |rows: &str, previous: &FileUsers| {
             let (_folder, config) = with_file("users.csv", format!("sip,line,device,name\n{rows}"));
-            load_after(&config, &Lines::default(), &|| previous.clone()).map(|loaded| loaded.users)
+            load_after(&config, &Lines::default(), &|| previous.clone(), Leavers::default()).map(|loaded| loaded.users)
         };
         let carl = "c@x.test,tel:3,3,Carl\n";
         let previous = read(&format!("a@x.test,tel:1,1,Anna\nb@x.test,tel:2,2,Bert\n{carl}"), &FileUsers::default());
@@ -647,7 +665,7 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn any_csv_is_answered(text in "(sip|line|device|licensed|[,;\"\n]|[a-z:@.0-9]{0,6}){0,30}") {
-            let _ = csv::read(&text, &"users.csv".into(), 100, 100);
+            let _ = csv::read(&text, &"users.csv".into(), 100, 100, &mut Leavers::default());
         }
     }
 

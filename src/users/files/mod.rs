@@ -3,7 +3,8 @@
 //! * `load` merges the `[[user]]` tables with a CSV or TOML users file, and `watch` reloads it after each change.
 //! * `import` reads a file that an administrator sends, and `export` writes one.
 //! * `contacts` reads people for the phone book, and `dial_plan` the rules for numbers.
-//! * `columns` names the columns of all these tables, and `person` and `phone` read their cells. `vcard` reads cards.
+//! * `columns` names the columns of all these tables, and `person`, `phone` and `status` read their cells.
+//!   `vcard` reads cards.
 //! * `decoding` has the remedies for a list in another encoding than UTF-8.
 //! * `records` and `table` parse separated text, and `workbook` converts Excel and LibreOffice files to it.
 //! * `skipped` takes out the rows that cannot be used, and `loss` decides when a much shorter list is held back.
@@ -32,6 +33,7 @@ mod row;
 mod seen_file;
 mod skipped;
 mod spreadsheet;
+mod status;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -69,4 +71,4 @@ pub(crate) use table::folded;
 pub use table::{Column, Table};
 pub use watch::{DirectoryWatch, NO_COPY, Reload, UsersList};
 
-pub(crate) use self::spreadsheet::visible;
+pub(crate) use self::spreadsheet::{guarded, guarded_in_workbook, visible};

@@ -1,13 +1,23 @@
 //! Reads a user's phone as other programs write it.
 
-use lyncpin_proto::machine::dial_plan::DialPlan;
+use std::collections::BTreeMap;
+
+use lyncpin_proto::config::Problem;
+use lyncpin_proto::machine::dial_plan::{DialPlan, has_possible_length};
 use lyncpin_proto::machine::phone_book::uri_of_number;
 use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::text::plural::counted;
 
 use super::columns::{DEVICE, LABELLED_PHONES, WORK_PHONE, is_labelled, values};
+use super::contacts::NATIONAL_DIGITS_MIN;
 use super::records::Record;
+use super::row::Row;
 use super::spreadsheet::Damage;
 use super::table::Table;
+
+/// An extension with more digits is written without separators, unless the dial plan has it.
+const GROUPED_DIGITS_MAX: usize = 5;
 
 /// What the column with the phones contains.
 #[derive(Clone, Copy)]
@@ -22,7 +32,7 @@ pub(super) enum PhoneColumn<'p> {
     ExtensionOrNumber(&'p DialPlan),
 }
 
-impl PhoneColumn<'_> {
+impl<'p> PhoneColumn<'p> {
     /// The phone and its partition. `None`: the row has no phone, as is usual in an export.
     pub fn read<'r>(self, record: &'r Record, table: &Table<'_>) -> Option<(String, Option<&'r str>)> {
         let cell = table.value(record, DEVICE);
@@ -40,6 +50,95 @@ impl PhoneColumn<'_> {
             Self::WorkNumber(plan) => Some((device_of_number(work_number(record, table)?, plan), None)),
         }
     }
+
+    /// `None`: no business number can name a phone in this table.
+    fn plan(self) -> Option<&'p DialPlan> {
+        match self {
+            Self::WorkNumber(plan) | Self::ExtensionOrNumber(plan) => Some(plan),
+            Self::Device | Self::CucmLine => None,
+        }
+    }
+
+    /// Whether the row has no extension that counts before its business number.
+    fn uses_number(self, record: &Record, table: &Table<'_>) -> bool {
+        let cell = table.value(record, DEVICE);
+        matches!(self, Self::WorkNumber(_))
+            || cell.is_empty()
+            || Damage::find_in_text(cell) == Some(Damage::Placeholder)
+    }
+
+    /// A warning if the phone would come from a business number that is neither whole nor an extension: `425-555-`.
+    pub fn unfinished_number(self, record: &Record, table: &Table<'_>) -> Option<Problem> {
+        let plan = self.plan().filter(|_| self.uses_number(record, table))?;
+        let written = bare_number(work_number(record, table)?);
+        let tel = tel_of_number(written, plan)?;
+        let digits = tel.number.as_str();
+        let is_usable = if tel.ext.is_some() {
+            true
+        } else if tel.is_global() {
+            let extension = extension_of(&tel, plan.settings().company_number.as_deref());
+            has_possible_length(digits) || extension.is_some_and(|extension| plan.is_extension(extension))
+        } else if digits.len() < NATIONAL_DIGITS_MIN {
+            plan.is_extension(digits) || digits.len() <= GROUPED_DIGITS_MAX || written == digits
+        } else {
+            // With a country, the dial plan makes each whole number global.
+            plan.is_extension(digits) || plan.settings().country_code.is_none()
+        };
+        if is_usable && !written.ends_with('-') {
+            return None;
+        }
+        let warning = Problem::warning("number_unfinished", "device")
+            .value(format!("{written:?}"))
+            .allowed("this is neither a whole number nor an extension")
+            .remedy("enter the extension, or the number with its area code");
+        Some(warning)
+    }
+}
+
+/// Finds the business numbers that several people have, such as the company's main number. Such a number is no phone.
+#[derive(Default)]
+pub(super) struct BusinessNumbers {
+    /// By the hash of each phone that a row names in either column: the hash of its person. `None`: there are several.
+    people: BTreeMap<u64, Option<u64>>,
+    /// The phone of each row that has only a whole number, by the row's line.
+    by_line: BTreeMap<usize, u64>,
+}
+
+impl BusinessNumbers {
+    pub fn note(&mut self, column: PhoneColumn<'_>, row: &Row, record: &Record, table: &Table<'_>) {
+        let Some(plan) = column.plan() else { return };
+        let hash = |phone: &str| fingerprint(bare_number(phone).as_bytes());
+        let is_whole = |number: &&str| {
+            number.bytes().filter(u8::is_ascii_digit).count() >= NATIONAL_DIGITS_MIN
+                && tel_of_number(bare_number(number), plan).is_some_and(|tel| tel.ext.is_none())
+        };
+        let of_number = work_number(record, table).filter(is_whole).map(|number| hash(&device_of_number(number, plan)));
+
+        let person = fingerprint(format!("{}\n{}", row.person.name, row.person.mail).as_bytes());
+        for phone in of_number.into_iter().chain([hash(&row.appearance.device)]) {
+            let known = self.people.entry(phone).or_insert(Some(person));
+            *known = known.filter(|known| *known == person);
+        }
+        if let Some(phone) = of_number
+            && row.fault.is_none()
+            && column.uses_number(record, table)
+        {
+            self.by_line.insert(record.line, phone);
+        }
+    }
+
+    /// Takes out the rows that have only such a number, and returns a warning about them.
+    pub fn take_shared(mut self, rows: &mut Vec<Row>) -> Option<Problem> {
+        self.by_line.retain(|_, phone| self.people.get(phone) == Some(&None));
+        let (first, _) = self.by_line.first_key_value()?;
+        rows.retain(|row| row.line().is_none_or(|line| !self.by_line.contains_key(&line)));
+        let warning = Problem::warning("number_shared", "entry")
+            .at(Some(*first))
+            .value(counted(self.by_line.len(), "row"))
+            .allowed("a business number that several people have is no phone, so its rows are left out, first this one")
+            .remedy("if these people share a phone, enter its extension in their rows");
+        Some(warning)
+    }
 }
 
 fn work_number<'r>(record: &'r Record, table: &Table<'_>) -> Option<&'r str> {
@@ -51,11 +150,15 @@ fn work_number<'r>(record: &'r Record, table: &Table<'_>) -> Option<&'r str> {
 /// A text that is no number stays: it is the name of a phone, or its damage is reported later.
 fn device_of_number(number: &str, plan: &DialPlan) -> String {
     let number = bare_number(number);
-    if number.starts_with(char::is_alphabetic) || Damage::find_in_device(number).is_some() {
-        return number.to_owned();
-    }
-    let Some(tel) = uri_of_number(plan, number).and_then(|uri| Tel::parse(&uri).ok()) else { return number.to_owned() };
+    let Some(tel) = tel_of_number(number, plan) else { return number.to_owned() };
     extension_of(&tel, plan.settings().company_number.as_deref()).unwrap_or(&tel.number).to_owned()
+}
+
+fn tel_of_number(number: &str, plan: &DialPlan) -> Option<Tel> {
+    if number.starts_with(char::is_alphabetic) || Damage::find_in_device(number).is_some() {
+        return None;
+    }
+    Tel::parse(&uri_of_number(plan, number)?).ok()
 }
 
 /// The extension of a line: `;ext=`, else the digits after the company's number.

@@ -9,15 +9,14 @@ use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
 use serde::{Deserialize, Serialize};
 
-use super::completion::{is_generated, unused_address};
+use super::completion::unused_address;
 use super::person::short;
 use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros, is_error_value};
 use super::visible;
+use crate::identity::Description;
 
 /// The fields of an entry that a problem can name.
 const FIELDS: [&str; 5] = ["sip", "line", "device", "partition", "system"];
-/// Names of the row with which a spreadsheet ends a table.
-const TOTALS: [&str; 6] = ["total", "grand total", "sum", "summe", "gesamt", "合計"];
 
 /// The place of an entry.
 #[derive(Clone, Debug)]
@@ -40,6 +39,17 @@ pub struct Absent {
     pub licensed: bool,
     pub partition: bool,
     pub system: bool,
+    /// An empty cell counts as absent too.
+    #[serde(default)]
+    pub status: bool,
+    #[serde(default = "is_absent_by_default")]
+    pub department: bool,
+    #[serde(default = "is_absent_by_default")]
+    pub title: bool,
+}
+
+fn is_absent_by_default() -> bool {
+    true
 }
 
 /// An entry as a file states it.
@@ -111,11 +121,18 @@ impl Row {
                     licensed: !lines.has(&format!("user[{n}].licensed")),
                     partition: user.partition.is_none(),
                     system: user.system.is_none(),
+                    status: true,
+                    department: user.department.is_none(),
+                    title: user.title.is_none(),
                 },
                 place: Place::Table { file: file.cloned(), index: (n + offset.tables) as u32, lines: own_lines },
             });
         }
         rows
+    }
+
+    pub fn describe(&self) -> Description {
+        Description { employee_id: self.employee_id.clone(), ..Description::new(&self.appearance, &self.person) }
     }
 
     /// The line on which the entry begins.
@@ -238,11 +255,7 @@ impl Row {
         if let Some(problem) = self.fault.as_deref().cloned().or_else(|| self.damaged_device()) {
             return Some(problem);
         }
-        let Appearance { sip, line, device, .. } = &self.appearance;
-        if is_generated(sip) && TOTALS.iter().any(|name| self.person.name.eq_ignore_ascii_case(name)) {
-            let fault = Problem::fault("total_row", "").value(&self.person.name).remedy("remove it");
-            return Some(self.locate(fault.allowed("this row is a sum, not a person"), Some("name")));
-        }
+        let Appearance { line, device, .. } = &self.appearance;
         // A line that is made from the phone has no cell of its own.
         if (self.absent.line && line.is_empty()) || !device.contains(char::is_alphanumeric) {
             let remedy = "enter the extension; if this is the phone's name, give its number in a column `line`";

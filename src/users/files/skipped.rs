@@ -9,6 +9,7 @@ use lyncpin_proto::text::plural::counted;
 
 use super::file_users::FileUsers;
 use super::load::problem_of;
+use super::records::Record;
 use super::row::{Place, REMARK_SIGNS, Row};
 use crate::identity::{Description, Key, Resemblances};
 
@@ -18,6 +19,12 @@ pub(super) const ROWS_SKIPPED: &str = "rows_skipped";
 pub(crate) const CUT_OFF: &str = "cut_off";
 /// Rows without a usable phone that are named with their cells. More would displace the other warnings.
 const NAMED_MAX: usize = 20;
+/// The words with which a spreadsheet or a report labels a sum.
+const TOTALS: &str = "total totals subtotal sum count headcount summe gesamt gesamtsumme gesamtergebnis zwischensumme \
+    insgesamt anzahl totale totaal razem итого 合計 総計";
+/// Further words in such a label.
+const BESIDE_TOTALS: &str = "grand sub number of all active employees people users staff rows records extensions phones \
+    général general mitarbeiter personen";
 
 /// The rows that were taken out of a list.
 #[derive(Default)]
@@ -34,7 +41,7 @@ impl Skipped {
         for mut row in rows.extract_if(.., |row| row.unusable().is_some()) {
             let reason = row.unusable().expect("it was extracted for this reason");
             let is_at_end = row.open_cell.is_some_and(|cell| reason.column.is_none_or(|column| column == cell));
-            // No part of a valid row reads as `TBD`, or as the name of a sum.
+            // No part of a valid row reads as `TBD`, or lacks only the name.
             if is_at_end && !["device", "name"].contains(&reason.key.as_str()) {
                 let fault = Problem::fault(CUT_OFF, "").allowed("the file ends within a row, so people may be missing");
                 let remedy = "export it again; if it is complete, correct this row or end it with a line break";
@@ -80,15 +87,22 @@ impl Skipped {
         faults.into_iter().chain(warnings.into_iter().take(NAMED_MAX)).chain([count]).collect()
     }
 
-    /// Gives the people of the skipped rows of a users file their `previous` entries, unless a row has that phone.
+    /// Gives the people of the skipped rows of a users file their `previous` entries, unless a row has that phone
+    /// for the same person, or gives it to a new one.
     pub fn keep_entries(&self, rows: &mut Vec<Row>, previous: &FileUsers) {
-        let similar = Resemblances::new(self.rows.iter().map(describe).enumerate());
+        let similar = Resemblances::new(self.rows.iter().map(Row::describe).enumerate());
         let stated = positions_by_user(rows);
+        let is_new_phone = |entry: &&Appearance| {
+            previous.directory.appearances_of(&entry.sip).all(|had| !had.device.eq_ignore_ascii_case(&entry.device))
+        };
+        let given_away = BTreeSet::from_iter(
+            rows.iter().map(|row| &row.appearance).filter(is_new_phone).map(Appearance::phone_hash),
+        );
         for (at, entry) in previous.directory.iter().enumerate() {
             let (person, employee_id) = (previous.people.get(at), previous.employee_id(at));
             let before = Description { employee_id: employee_id.clone(), ..Description::new(&entry.into(), &person) };
             let has_key = |row: &&Row| {
-                let now = describe(row);
+                let now = row.describe();
                 match before.shared_key(&now) {
                     // A leaver may have a namesake, so a name needs the phone beside it.
                     Some(Key::Name) => before.shares_phone(&now),
@@ -99,6 +113,9 @@ impl Skipped {
             };
             let Some(row) = similar.find(&before).into_iter().map(|at| &self.rows[at]).find(has_key) else { continue };
 
+            if given_away.contains(&Appearance::from(entry).phone_hash()) {
+                continue;
+            }
             // The address may now be a successor's, who inherits no phone.
             let mut at_address = stated.get(&user_hash(entry.sip)).into_iter().flatten().map(|at| &rows[*at]);
             if at_address.all(|other| has_key(&other) && !other.appearance.device.eq_ignore_ascii_case(entry.device)) {
@@ -106,6 +123,48 @@ impl Skipped {
                 rows.push(Row { appearance, person, employee_id, ..row.clone() });
             }
         }
+    }
+}
+
+/// Whether a row is a sum such as `Total,,2`, wherever its label stands. `name`: its cells in the columns of the name.
+pub(super) fn is_total(record: &Record, name: &str) -> bool {
+    let is_in = |list: &str, word: &str| list.split(' ').any(|known| known == word);
+    let words = |cell: &str| {
+        Vec::from_iter(cell.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty()).map(str::to_lowercase))
+    };
+    let is_label = |words: &[String]| words.iter().all(|word| is_in(TOTALS, word) || is_in(BESIDE_TOTALS, word));
+    let names_sum = |cell: &str| {
+        let words = words(cell);
+        // A spreadsheet labels the sum of a group as `Sales Total`.
+        words.last().is_some_and(|last| last == "total")
+            || (is_label(&words) && words.iter().any(|word| is_in(TOTALS, word)))
+    };
+    !record.fields.iter().any(|cell| cell.contains('@'))
+        && (names_sum(name) || (is_label(&words(name)) && record.fields.iter().any(|cell| names_sum(cell))))
+}
+
+/// Names the sums in these lines. They are no people, so they keep no entry and fail no import.
+pub(super) fn total_rows(lines: &[usize]) -> Option<Problem> {
+    let warning = Problem::warning("total_row", "entry")
+        .at(Some(*lines.first()?))
+        .value(counted(lines.len(), "row"))
+        .allowed("sums are skipped, first this one")
+        .remedy("if it is a person, add a mail address");
+    Some(warning)
+}
+
+/// Marks the rows without a name and an address, in a table whose other rows have one. They would be nameless users.
+pub(super) fn mark_nameless(rows: &mut [Row]) {
+    let is_nameless =
+        |row: &Row| row.appearance.sip.is_empty() && row.person.name.is_empty() && row.person.mail.is_empty();
+    if rows.iter().all(is_nameless) {
+        return;
+    }
+    for row in rows.iter_mut().filter(|row| row.fault.is_none() && is_nameless(row)) {
+        let warning = Problem::warning("no_name", "name")
+            .allowed("this row has neither a name nor an address")
+            .remedy("if it is a person or a room, enter a name");
+        row.fault = Some(Box::new(row.locate(warning, Some("name"))));
     }
 }
 
@@ -153,8 +212,4 @@ fn positions_by_user(rows: &[Row]) -> BTreeMap<Option<u64>, Vec<usize>> {
         positions.entry(user_hash(&row.appearance.sip)).or_default().push(at);
     }
     positions
-}
-
-fn describe(row: &Row) -> Description {
-    Description { employee_id: row.employee_id.clone(), ..Description::new(&row.appearance, &row.person) }
 }

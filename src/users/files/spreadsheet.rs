@@ -10,10 +10,8 @@ pub(super) fn plain_value(field: &str) -> String {
     if let Some(text) = value.strip_circumfix("=\"", '"') {
         value = text.trim_matches(is_blank);
     }
-    if let Some(text) = value.strip_prefix('\'')
-        && text.starts_with(|c: char| c.is_ascii_digit() || c == '#')
-    {
-        value = text;
+    if has_figure_guard(value) {
+        value = &value[1..];
     }
     if value.is_ascii() && !value.contains('\'') {
         return value.to_owned();
@@ -26,6 +24,28 @@ pub(super) fn plain_value(field: &str) -> String {
         }
     }
     text
+}
+
+/// Whether apostrophes stand before a figure or a remark. The first one is then no part of the text.
+fn has_figure_guard(text: &str) -> bool {
+    text.starts_with('\'') && text.trim_start_matches('\'').starts_with(|c: char| c.is_ascii_digit() || c == '#')
+}
+
+/// The text for the cell of an export, from which [`plain_value`] gets `'99 Design` back. A CSV cell guards the formulas.
+pub(crate) fn guarded(text: &str) -> String {
+    if has_figure_guard(text) { format!("'{text}") } else { text.to_owned() }
+}
+
+/// The same for a workbook. Its cells are texts, so a formula is guarded only where [`plain_value`] would change it.
+pub(crate) fn guarded_in_workbook(text: &str) -> String {
+    let mut cell = String::new();
+    for (c, is_formula) in formula_starts(text) {
+        if is_formula && (c == '\'' || (cell.is_empty() && text.starts_with("=\""))) {
+            cell.push('\'');
+        }
+        cell.push(c);
+    }
+    guarded(&cell)
 }
 
 fn is_blank(c: char) -> bool {
@@ -194,6 +214,16 @@ mod tests {
         assert_eq!(plain_value("'s-Hertogenbosch"), "'s-Hertogenbosch");
         assert_eq!(plain_value("=A1"), "=A1");
         assert_eq!(plain_value("Sales\u{a0}phones"), "Sales phones");
+    }
+
+    #[test]
+    fn a_guarded_text_is_read_as_it_was() {
+        for text in ["'99 Design", "''99", "'#1", "'=Lager", "=Lager", "=\"x\"", "a; '-b", "O'Neil", "'s-Hertogenbosch"]
+        {
+            let in_csv = lyncpin_proto::text::csv_cell::csv_cell(&guarded(text));
+            assert_eq!(plain_value(&in_csv[1..in_csv.len() - 1].replace("\"\"", "\"")), text);
+            assert_eq!(plain_value(&guarded_in_workbook(text)), text);
+        }
     }
 
     #[test]

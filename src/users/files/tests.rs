@@ -166,7 +166,9 @@ fn an_import_returns_a_disabled_row_apart_from_its_successor() {
         ("Enabled", "FALSCH", ""),
         ("Block credential", "True", "False"),
         ("Status [READ ONLY]", "Suspended", "Active"),
-        ("Active", "no", "since May"),
+        ("Active", "no", "yes"),
+        ("Status", "Left 31.12.", ""),
+        ("Termination Date", "2024-03-31", "2999-01-01"),
     ] {
         let rows = rows(&format!("Name,Phone,{header}\nAnna,5101,{off}\nBert,,{off}\nAnna,5101,{on}\n"), "");
         let read = Vec::from_iter(rows.iter().map(|row| (row.user.appearance.device.as_str(), row.is_disabled)));
@@ -204,8 +206,8 @@ fn the_users_file_counts_skipped_rows_and_names_unknown_states() {
     let loaded = with_file(text, |config| load(config, &Lines::default()).unwrap());
     let mut warnings = Vec::from_iter(loaded.warnings.iter().map(|one| (one.rule, one.value.as_deref().unwrap())));
     warnings.sort_unstable();
-    assert_eq!(warnings, [("no_phone", "1 row"), ("rows_disabled", "2 rows"), ("status_unknown", "\"Garden leave\"")]);
-    assert_eq!(loaded.users.directory.len(), 2);
+    assert_eq!(warnings, [("no_phone", "1 row"), ("rows_disabled", "3 rows"), ("status_unknown", "\"Garden leave\"")]);
+    assert_eq!(loaded.users.directory.len(), 1);
 }
 
 #[test]
@@ -230,4 +232,53 @@ fn a_person_of_an_hr_export_may_have_only_a_direct_number() {
     for (heading, choice) in [("Extension", ""), ("内線番号", ""), ("Work Ext.", "device=3")] {
         assert_eq!(imported(table(heading), choice), ["A||5101|", "3 no_phone"]);
     }
+}
+
+#[test]
+fn a_table_is_refused_if_it_has_its_own_word_for_active_people_or_an_unreadable_date() {
+    assert_eq!(imported("Name,Extension,Status\nAnna,5101,A\nBert,5102,A\nCarl,5103,T\n", ""), ["2 status_unknown"]);
+    let dates = "Name,Extension,Exit Date\nAnna,5101,\nBert,5102,soon\n";
+    assert_eq!(imported(dates, ""), ["3 leaving_date"]);
+    assert_eq!(imported(dates, "left_on="), ["Anna||5101|", "Bert||5102|"]);
+}
+
+#[test]
+fn a_business_number_that_several_people_have_is_no_phone() {
+    let main = "+49 89 1234-5101";
+    for receptionist in [format!("{main},5101"), ",5101".to_owned()] {
+        let table = format!("Name,Work Phone,Work Ext.\nRita,{receptionist}\nDave,089 12345101,\nEve,+498912345103,\n");
+        assert_eq!(imported(table, ""), ["Rita||5101|", "Eve||5103|", "3 number_shared"]);
+    }
+    let table = format!("Name,Work Phone,Work Ext.\nAnna,{main},5102\nDave,{main},-\n");
+    assert_eq!(imported(table, ""), ["Anna||5102|", "3 number_shared"]);
+    assert_eq!(
+        imported(format!("Name,Phone\nAnna,{main}\nBert,{main}\nCarl,5103\n"), ""),
+        ["Carl||5103|", "2 number_shared"]
+    );
+    assert_eq!(imported("Name,Phone\nAnna,5101\nBert,5101\n", ""), ["Anna||5101|", "Bert||5101|"]);
+}
+
+#[test]
+fn a_row_of_totals_is_skipped_without_a_fault() {
+    for total in
+        ["Total,,2", ",Total,2", ",Total: 2 employees,", "Summe,2,2", ",Sales Total,2", "Grand Total", "Count,,2,,"]
+    {
+        let table = format!("Employee ID,Name,Extension\n1,Sum Li,5101\n2,Total Rewards Desk,5102\n{total}");
+        assert_eq!(imported(&table, ""), ["Sum Li||5101|", "Total Rewards Desk||5102|", "4 total_row"], "{total}");
+        rows(&table, "");
+    }
+    let table = "Employee ID,Name,Extension\n1,Anna,5101\n,,1\n";
+    assert_eq!(imported(table, ""), ["Anna||5101|", "||#N/A|", "3 rows_skipped", "3 no_name"]);
+    rows(table, "");
+    assert_eq!(imported("Name,Extension\n,5101\n", ""), ["||5101|"]);
+}
+
+#[test]
+fn an_unfinished_business_number_is_a_bad_row() {
+    for number in ["425-555-", "425-555", "+1 425 555", "+1 425 555 010", "089 123-"] {
+        for table in [format!("Name,Phone\nAnna,{number}\n"), format!("Name,Work Phone,Work Ext.\nAnna,{number},\n")] {
+            assert_eq!(imported(&table, ""), ["Anna||#N/A|", "2 rows_skipped", "2 number_unfinished"], "{table}");
+        }
+    }
+    assert_eq!(imported("Name,Work Phone,Work Ext.\nAnna,425-555-,5101\n", ""), ["Anna||5101|"]);
 }

@@ -17,6 +17,8 @@ use super::load::{KEY, Loaded, load_after, load_within};
 use super::loss::Loss;
 use super::seen_file::{PollOutcome, SeenFile, pair_ms};
 use super::skipped::ROWS_SKIPPED;
+use super::status::today;
+use crate::leavers::Leavers;
 
 /// Result of one check of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,6 +41,8 @@ pub enum Reload {
 pub const NO_COPY: &str = "no_copy";
 /// File name of the copy of the last valid users.
 const COPY: &str = "users.csv";
+/// File name of the leavers in the last valid file.
+const LEAVERS: &str = "users-leavers.json";
 /// For this time after a change, the other node may not have read its file yet.
 const NEW: Duration = Duration::from_secs(30);
 
@@ -52,6 +56,8 @@ struct Seen {
     shared: Option<usize>,
     /// The next read may lose most users.
     is_loss_accepted: bool,
+    /// The date of the last check. On the next one, a date of leaving may have passed.
+    date: String,
 }
 
 /// Users' count and digest, for the comparison between two nodes.
@@ -69,6 +75,7 @@ pub struct UsersList {
 #[derive(Debug)]
 pub struct DirectoryWatch {
     current: ArcSwap<FileUsers>,
+    leavers: Mutex<Leavers>,
     digest: AtomicU64,
     /// Faults of the present file; empty if it is in use.
     problems: ArcSwap<Vec<Problem>>,
@@ -88,9 +95,10 @@ impl DirectoryWatch {
     /// Loads the user list for the first time. After an `Err` the gateway should not start.
     pub fn open(config: &Config, lines: &Lines) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
-        let Loaded { users, warnings } =
-            load_after(config, lines, &|| read_copy(&LastGood::of(config)).unwrap_or_default())?;
-        Ok((Self::new(config, seen, users, &warnings), warnings))
+        let copies = LastGood::of(config);
+        let Loaded { users, leavers, warnings } =
+            load_after(config, lines, &|| read_copy(&copies).unwrap_or_default(), read_leavers(&copies))?;
+        Ok((Self::new(config, seen, users, leavers, &warnings), warnings))
     }
 
     /// Like `open`, for a node that has a copy of its last valid users. If the file has faults, the node
@@ -98,11 +106,12 @@ impl DirectoryWatch {
     /// no copy either.
     pub fn begin(config: &Config, lines: &Lines, copies: LastGood) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
-        let (users, mut reported) = match load_after(config, lines, &|| read_copy(&copies).unwrap_or_default()) {
-            Ok(Loaded { users, warnings }) => (users, warnings),
-            Err(problems) => (read_copy(&copies).ok_or_else(|| problems.clone())?, problems),
+        let loaded = load_after(config, lines, &|| read_copy(&copies).unwrap_or_default(), read_leavers(&copies));
+        let (users, leavers, mut reported) = match loaded {
+            Ok(Loaded { users, leavers, warnings }) => (users, leavers, warnings),
+            Err(problems) => (read_copy(&copies).ok_or_else(|| problems.clone())?, read_leavers(&copies), problems),
         };
-        let watch = Self::new(config, seen, users, &reported);
+        let watch = Self::new(config, seen, users, leavers, &reported);
         let (watch, problem) = watch.keeping(copies);
         reported.extend(problem);
         Ok((watch, reported))
@@ -113,6 +122,9 @@ impl DirectoryWatch {
     /// If the file has lost most users of the copy, the copy is used instead, and the fault is returned.
     pub fn keeping(mut self, copies: LastGood) -> (Self, Option<Problem>) {
         let lost = self.loss_since(&copies);
+        if lost.is_some() {
+            self.leavers = Mutex::new(read_leavers(&copies));
+        }
         self.copies = Some(copies);
         if let Some((loss, copy)) = lost {
             self.digest = AtomicU64::new(copy::digest(copy.directory.iter()));
@@ -169,23 +181,30 @@ impl DirectoryWatch {
     }
 
     /// `reported`: the warnings of a file that is in use, or the faults of one that is not.
-    fn new(config: &Config, file: SeenFile, users: FileUsers, reported: &[Problem]) -> Self {
+    fn new(config: &Config, file: SeenFile, users: FileUsers, leavers: Leavers, reported: &[Problem]) -> Self {
         Self {
             digest: AtomicU64::new(copy::digest(users.directory.iter())),
             current: ArcSwap::from_pointee(users),
+            leavers: Mutex::new(leavers),
             problems: ArcSwap::from_pointee(reported.iter().filter(|problem| problem.is_fault()).cloned().collect()),
             skipped: Mutex::new(skipped_rows(reported)),
             copies: None,
             config: config.clone(),
             replaced: Mutex::default(),
             modified: Mutex::new(file.modified()),
-            seen: Mutex::new(Seen { file, ..Seen::default() }),
+            seen: Mutex::new(Seen { file, date: today(), ..Seen::default() }),
         }
     }
 
     fn keep_copy(&self) -> io::Result<()> {
         match &self.copies {
-            Some(copies) if self.problems.load().is_empty() => copies.keep(COPY, &copy::write(&self.users())),
+            Some(copies) if self.problems.load().is_empty() => {
+                let leavers = self.leavers.lock().clone();
+                if leavers != read_leavers(copies) {
+                    copies.keep(LEAVERS, &serde_json::to_vec(&leavers)?)?;
+                }
+                copies.keep(COPY, &copy::write(&self.users()))
+            }
             _ => Ok(()),
         }
     }
@@ -237,6 +256,11 @@ impl DirectoryWatch {
             // The loss was accepted at another node.
             seen.file.forget();
         }
+        let date = today();
+        if seen.date != date {
+            seen.date = date;
+            seen.file.forget();
+        }
         let polled = seen.file.poll(self.config.users.file.as_deref(), || self.load_next());
         self.take(&mut seen, polled)
     }
@@ -249,7 +273,8 @@ impl DirectoryWatch {
     }
 
     fn load_next(&self) -> Result<Loaded, Vec<Problem>> {
-        load_within(&self.config, &Lines::default(), Room::now().replacing(self.current().len()), &|| self.users())
+        let (room, leavers) = (Room::now().replacing(self.current().len()), self.leavers.lock().clone());
+        load_within(&self.config, &Lines::default(), room, &|| self.users(), leavers)
     }
 
     fn take(&self, seen: &mut Seen, polled: PollOutcome<Result<Loaded, Vec<Problem>>>) -> Reload {
@@ -263,7 +288,7 @@ impl DirectoryWatch {
         seen.held = None;
         seen.is_loss_accepted = false;
         match loaded {
-            Ok(Loaded { users: read, warnings }) => {
+            Ok(Loaded { users: read, leavers, warnings }) => {
                 let users = read.directory.len();
                 let digest = copy::digest(read.directory.iter());
                 if let Some(loss) = loss
@@ -272,6 +297,7 @@ impl DirectoryWatch {
                     return Reload::Kept { problems: vec![self.hold_back(seen, loss)] };
                 }
                 self.current.store(Arc::new(read));
+                *self.leavers.lock() = leavers;
                 self.problems.store(Arc::default());
                 *self.skipped.lock() = skipped_rows(&warnings);
                 if self.digest.swap(digest, Ordering::Relaxed) != digest {
@@ -292,6 +318,10 @@ impl DirectoryWatch {
 
 fn read_copy(copies: &LastGood) -> Option<FileUsers> {
     copy::read(&copies.read(COPY).ok()?)
+}
+
+fn read_leavers(copies: &LastGood) -> Leavers {
+    copies.read(LEAVERS).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
 }
 
 fn skipped_rows(warnings: &[Problem]) -> Option<Problem> {

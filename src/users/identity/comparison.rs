@@ -41,7 +41,9 @@ pub enum Stake {
 pub enum WithoutRow {
     #[default]
     Leaves,
-    /// The rows are only a part of the list.
+    /// The rows are only a part of the list, but they state all people of their phones.
+    KeepsOtherPhones,
+    /// The rows are those of another source, and may share the person's phone.
     Stays,
     /// No former row can be kept for the person, who is already missing, or belongs to another source.
     CannotWait,
@@ -259,7 +261,10 @@ impl<'m> Matching<'m> {
         }
         let kind = Kind::of_change(description, &candidates.first()?.1);
         let question = Question::new(address.clone(), description.clone(), candidates, kind);
-        Some(Question { is_listed: *without_row == WithoutRow::Stays, ..question })
+        Some(Question {
+            is_listed: matches!(without_row, WithoutRow::KeepsOtherPhones | WithoutRow::Stays),
+            ..question
+        })
     }
 
     /// Returns the questions that are held back, and those about people who have something to lose.
@@ -286,7 +291,9 @@ impl<'m> Matching<'m> {
 
     /// The people who have just lost their keys, if they are so many that a whole column has probably changed.
     fn mass_change(&self, questions: &BTreeMap<usize, Question>, extent: Extent) -> BTreeSet<usize> {
-        let new = questions.keys().filter(|at| self.people[**at].asked.is_none() && !questions[*at].is_about_sharer());
+        let is_sharer =
+            |at: usize| self.people[at].without_row == WithoutRow::Stays && questions[&at].kind == Kind::Phone;
+        let new = questions.keys().filter(|at| self.people[**at].asked.is_none() && !is_sharer(**at));
         let (mut leavers, mut changed): (BTreeSet<usize>, BTreeSet<usize>) =
             new.copied().partition(|at| suggests_successor(&questions[at]));
         // A few leavers within a large change are no part of it, and lose their access at once.
@@ -316,11 +323,7 @@ fn key_of(person: &Person, rows: &Rows) -> Option<Key> {
     let key = before.shared_key(now)?;
     // A leaver's id may have slipped into the row of a colleague who is not among the compared people.
     if key == Key::EmployeeId && rows.are_established {
-        return (before.likeness(now) > 0 && !before.has_entirely_other_name(now)).then_some(key);
-    }
-    // Or into that of a newcomer.
-    if person.without_row == WithoutRow::CannotWait && before.has_entirely_other_name(now) && !before.shares_mail(now) {
-        return None;
+        return (before.likeness(now) > 0).then_some(key);
     }
     // A leaver must not become a namesake, or a colleague with the same mailbox, who was in the list before.
     let may_be_colleague = rows.are_established && !(before.shares_name(now) && before.likeness(now) > 1);
@@ -348,11 +351,12 @@ fn is_candidate(person: &Person, rows: &Rows) -> bool {
         _ if person.address == rows.address => true,
         _ if rows.are_established => false,
         WithoutRow::Leaves => true,
+        WithoutRow::KeepsOtherPhones if before.differs_in_address(now) => before.shares_phone(now),
         // Colleagues with their own addresses may share a name, a mailbox or a phone.
         WithoutRow::Stays if before.differs_in_address(now) => {
             before.shares_phone(now) && !before.has_entirely_other_name(now)
         }
-        WithoutRow::Stays => before.shares_name(now) || before.shares_phone(now),
+        WithoutRow::KeepsOtherPhones | WithoutRow::Stays => before.shares_name(now) || before.shares_phone(now),
     }
 }
 
@@ -368,7 +372,7 @@ fn suggests_successor(Question { before, candidates, kind, .. }: &Question) -> b
 fn is_correction(person: &Person, rows: &Rows) -> bool {
     let (before, now) = (&person.description, &rows.description);
     person.stake == Stake::Nothing
-        && before.shares_name(now)
+        && (before.shares_name(now) || before.has_respelt_name(now))
         && before.shares_phone(now)
         && !before.differs_in_address(now)
 }

@@ -11,6 +11,7 @@ use lyncpin_proto::machine::user_list::{ListedUser, Person};
 use serde::{Deserialize, Serialize};
 
 use super::are_readings_of_one_name;
+use super::misreading::has_lost_letters_of;
 use crate::files::{folded, is_generated};
 
 /// Names, mail addresses or phones in one description.
@@ -82,11 +83,11 @@ impl Description {
 
     /// The key by which `row` is this person. The first one that both state decides. `None`: it is another person.
     pub fn shared_key(&self, row: &Self) -> Option<Key> {
+        if self.is_another_person_by_name(row) {
+            return None;
+        }
         if self.employee_id.is_some() && row.employee_id.is_some() {
             return (self.employee_id == row.employee_id).then_some(Key::EmployeeId);
-        }
-        if self.has_entirely_other_name(row) {
-            return None;
         }
         if self.address.is_some() && self.address == row.address {
             return Some(Key::Address);
@@ -101,10 +102,28 @@ impl Description {
         if self.shares_mail(row) {
             return Some(Key::Mail);
         }
-        if self.is_only_a_phone() || row.is_only_a_phone() {
-            return self.shares_phone(row).then_some(Key::Phone);
+        if self.shares_name(row) {
+            return Some(Key::Name);
         }
-        self.shares_name(row).then_some(Key::Name)
+        let is_only_a_phone =
+            (self.lacks_addresses() && self.is_nameless()) || (row.lacks_addresses() && row.names.is_empty());
+        (is_only_a_phone && self.shares_phone(row)).then_some(Key::Phone)
+    }
+
+    /// Whether the name of `row` outweighs every key. An entirely other name does. Without ids, so does a new name at a
+    /// new phone, because a leaver's address often passes to a person with the same first name or surname.
+    pub(crate) fn is_another_person_by_name(&self, row: &Self) -> bool {
+        if !self.differs_in_name(row) {
+            return false;
+        }
+        let has_ids = self.employee_id.is_some() && row.employee_id.is_some();
+        let has_moved = !self.phones.is_empty() && !row.phones.is_empty() && !self.shares_phone(row);
+        !self.has_similar_name(row) || (has_moved && !has_ids && !self.has_respelt_name(row))
+    }
+
+    /// Whether `row` has this person's name, perhaps in a corrected spelling, and no other id.
+    pub(crate) fn may_be_corrected_by(&self, row: &Self) -> bool {
+        (self.shares_name(row) || self.has_respelt_name(row)) && !self.differs_in_employee_id(row)
     }
 
     /// Whether `row` is this person, with no other name, at the same phone.
@@ -130,7 +149,7 @@ impl Description {
 
     /// Like the other differences, it needs a value on both sides.
     pub(crate) fn differs_in_name(&self, row: &Self) -> bool {
-        !self.names.is_empty() && !row.names.is_empty() && !self.shares_name(row)
+        !self.is_nameless() && !row.names.is_empty() && !self.shares_name(row)
     }
 
     pub(super) fn differs_in_address(&self, row: &Self) -> bool {
@@ -166,6 +185,10 @@ impl Description {
         row.names.iter().any(|name| self.names.iter().any(|own| is_similar_name(own, name)))
     }
 
+    pub(super) fn has_respelt_name(&self, row: &Self) -> bool {
+        row.names.iter().any(|name| self.names.iter().any(|own| is_respelt(own, name)))
+    }
+
     /// One source's SIP address may be another one's mail address.
     pub(crate) fn shares_mail(&self, other: &Self) -> bool {
         self.addresses().any(|one| other.addresses().any(|another| one == another))
@@ -191,8 +214,29 @@ impl Description {
         fingerprint(format!("{names:?}{:?}{phones:?}", self.mails).as_bytes())
     }
 
-    fn is_only_a_phone(&self) -> bool {
-        self.lacks_address() && self.names.is_empty() && self.mails.is_empty()
+    /// The hash of the name that is equal for `Anna Berg` and `BERG, Anna M.` `None`: there is no name.
+    pub(crate) fn name_hash(&self) -> Option<u64> {
+        self.names.first().map(|name| name_hash(name))
+    }
+
+    /// The hashes of the id and the addresses.
+    pub(crate) fn key_hashes(&self) -> impl Iterator<Item = u64> {
+        // An id may have the same digits as another person's extension.
+        let id = self.employee_id.iter().map(|id| !fingerprint(id.as_bytes()));
+        self.addresses().map(|address| fingerprint(address.as_bytes())).chain(id)
+    }
+
+    pub(crate) fn phone_hashes(&self) -> impl Iterator<Item = u64> {
+        self.phones.iter().map(|phone| fingerprint(phone.as_bytes()))
+    }
+
+    /// `Phone 5101` is no name: the admin page enters it for an extension that has none.
+    fn is_nameless(&self) -> bool {
+        self.names.iter().all(|name| name.strip_prefix("Phone ").is_some_and(|number| number.parse::<u64>().is_ok()))
+    }
+
+    fn lacks_addresses(&self) -> bool {
+        self.lacks_address() && self.mails.is_empty()
     }
 
     fn lacks_address(&self) -> bool {
@@ -204,11 +248,7 @@ impl Description {
     }
 
     fn hashes(&self) -> impl Iterator<Item = u64> {
-        let names = self.names.iter().map(|name| fingerprint(without_middle_initials(&comparable(name)).as_bytes()));
-        let others = self.addresses().chain(self.phones.iter().map(String::as_str));
-        // An id may have the same digits as another person's extension.
-        let id = self.employee_id.iter().map(|id| !fingerprint(id.as_bytes()));
-        names.chain(others.map(|fact| fingerprint(fact.as_bytes()))).chain(id)
+        self.names.iter().map(|name| name_hash(name)).chain(self.key_hashes()).chain(self.phone_hashes())
     }
 }
 
@@ -278,15 +318,36 @@ fn is_same_name(one: &str, other: &str) -> bool {
         || are_readings_of_one_name(one, other)
 }
 
-/// Whether two names have a word in common, or differ in one letter.
+fn name_hash(name: &str) -> u64 {
+    fingerprint(without_middle_initials(&comparable(name)).as_bytes())
+}
+
+/// Whether two names have a word in common, or differ only in their spelling.
 fn is_similar_name(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(name_words);
-    if one.iter().any(|word| other.contains(word)) {
+    let [first, second] = [one, other].map(name_words);
+    first.iter().any(|word| second.contains(word))
+        || differs_in_one_letter(&first.concat(), &second.concat())
+        || is_respelt(one, other)
+}
+
+/// Whether each word of one name is in the other, with at most one other letter. A first name alone is in many names.
+fn is_respelt(one: &str, other: &str) -> bool {
+    if has_lost_letters_of(one, other) || has_lost_letters_of(other, one) {
         return true;
     }
-    let [one, other] = [one.concat(), other.concat()];
-    let letters = one.chars().count().max(other.chars().count());
-    letters >= MISSPELT_LETTERS_MIN && strsim::osa_distance(&one, &other) <= 1
+    let mut names = [one, other].map(name_words);
+    names.sort_by_key(Vec::len);
+    let [short, long] = names;
+    let is_spelling = |word: &str, other: &str| {
+        word == other || (!word.contains(char::is_numeric) && differs_in_one_letter(word, other))
+    };
+    !short.is_empty()
+        && short.len() >= long.len().min(2)
+        && short.iter().all(|word| long.iter().any(|other| is_spelling(word, other)))
+}
+
+fn differs_in_one_letter(one: &str, other: &str) -> bool {
+    one.chars().count().max(other.chars().count()) >= MISSPELT_LETTERS_MIN && strsim::osa_distance(one, other) <= 1
 }
 
 /// The words of a name without accents. Titles, initials and a remark such as `(Sales)` are left out.
@@ -360,9 +421,14 @@ mod tests {
             ("Finn Berg|a@x||1", "Fynn Berg|a@x||1"),
             ("Finn|a@x||1", "Fynn|a@x||1"),
             ("Jose Garcia|a@x||1", "José García|a@x||1"),
-            ("Anna Berg|a@x|berg@x|1", "Anna Roth|a@x|roth@x|2"),
-            ("Anna Berg||m@x|1", "Anna Roth||m@x|2"),
-            ("Anna Berg||a@x|1", "Anna Roth|a@x||2"),
+            ("Anna Berg|a@x|berg@x|1", "Anna Roth|a@x|roth@x|1"),
+            ("Anna Berg||m@x|1", "Anna Roth||m@x|1"),
+            ("Anna Berg||a@x|1", "Anna Roth|a@x||1"),
+            ("Jon Smyth|a@x||1", "John Smith|a@x||2"),
+            ("Anna Berg|a@x||1", "Dr. Anna Berg-Roth|a@x||2"),
+            ("J?rg M?ller|a@x||1", "Jörg Müller|a@x||2"),
+            ("???? ??????|a@x||1", "Анна Орлова|a@x||1"),
+            ("Phone 1|||1", "Anna Berg||m@x|1"),
             ("Müller|||1", "Müller|||2"),
             ("|a@x||1", "|a@x||2"),
             ("Anna Berg|a@x||1", "BERG,  Anna|A@x||2"),
@@ -387,6 +453,10 @@ mod tests {
         for (before, after) in [
             ("Dr. Anna M. Berg (Sales)|a@x|m@x|1", "Dr. Bert M. Ulm (Sales)|a@x|m@x|1"),
             ("Tim||m@x|1", "Tom||m@x|1"),
+            ("Anna Berg|a@x|m@x|1", "Anna Weiss|a@x|m@x|2"),
+            ("Tim Berg||m@x|1", "Tom Berg||m@x|2"),
+            ("???? ??????|a@x||1", "Vera Steins|a@x||1"),
+            ("Anna Berg|||1", "Phone 1|||1"),
             ("Anna Berg|a@x|team@x|1", "Vera Berg|v@x|team@x|1"),
             ("Müller|||1", "Muller|||1"),
             ("Room A|||1", "Room|||1"),

@@ -37,6 +37,13 @@ pub(crate) fn are_readings_of_one_name(one: &str, other: &str) -> bool {
     !one.is_ascii() && !other.is_ascii() && (is_misreading(one, other) || is_misreading(other, one))
 }
 
+/// Whether `garbled` is `name` with a question mark or a replacement character for letters beyond ASCII: `J?rg`.
+pub(super) fn has_lost_letters_of(garbled: &str, name: &str) -> bool {
+    let fits =
+        |(left, letter): (char, char)| left == letter || (matches!(left, '?' | '\u{fffd}') && !letter.is_ascii());
+    garbled.chars().count() == name.chars().count() && garbled.chars().zip(name.chars()).all(fits)
+}
+
 /// Repeats the mistake, because it cannot be undone: the reader of a cell removes some of the wrong characters.
 fn is_misreading(garbled: &str, name: &str) -> bool {
     // An encoding with several bytes for a letter usually rejects the bytes of another one.

@@ -73,11 +73,6 @@ impl Question {
         !self.rows.imported.is_empty()
     }
 
-    /// Whether the person stays in the list, and the new rows only share the phone.
-    pub(crate) fn is_about_sharer(&self) -> bool {
-        self.is_listed && self.kind == Kind::Phone
-    }
-
     /// Two listed people cannot have one address.
     fn allows_colleague(&self) -> bool {
         !self.is_listed || self.rows.hidden.iter().all(|(_, other)| *other != self.address)

@@ -181,6 +181,9 @@ async fn enter(State(state): Shared, JsonBody(user): JsonBody<EnteredUser>) -> R
 }
 
 /// Change an entered user.
+///
+/// An entirely other name, or a new name together with a new phone, is a successor. That person gets an entry with a new
+/// id, and inherits no account or call.
 #[utoipa::path(
     put, path = "/api/v1/users/{id}", operation_id = "changeUser", tag = "Act",
     params(("id" = String, Path, example = "5f0c27d1a3b94e66"), Expected),
@@ -211,13 +214,15 @@ async fn save(state: &AdminState, mut id: String, expected: u64, user: EnteredUs
     if !faults.is_empty() {
         return unfit(faults);
     }
-    let appearance = user.appearance.clone();
+    let (appearance, person) = (user.appearance.clone(), user.person.clone());
     let concerned = Extension(AuditTarget(appearance.sip.clone()));
     match state.backend().execute(AdminCommand::SaveUser { user: Box::new(user), expected }).await {
         Ok(done) => {
             if id.is_empty() {
                 // It stays empty if an administrator has removed the user meanwhile.
                 id = entered(state, appearance).await.map(|user| user.id).unwrap_or_default();
+            } else if current(state, id.clone()).await.is_none() {
+                id = successor(state, appearance.device, person).await.unwrap_or_default();
             }
             (concerned, Json(SavedUser { id, done: done.done })).into_response()
         }
@@ -270,6 +275,15 @@ pub async fn entered(state: &AdminState, appearance: Appearance) -> Option<Liste
     let find = move |backend: &dyn Backend| {
         let (found, _) = backend.users(&appearance.sip, Some(Source::Entered), None, USERS_MAX);
         found.into_iter().find(|user| entry_of(user.clone()).appearance == appearance)
+    };
+    state.scans.run(state.backend(), find).await.ok().flatten()
+}
+
+/// The id of the entry that has replaced an edited one. It may have another generated address than the request.
+async fn successor(state: &AdminState, device: String, person: Person) -> Option<String> {
+    let find = move |backend: &dyn Backend| {
+        let (found, _) = backend.users(&device, Some(Source::Entered), None, USERS_MAX);
+        found.into_iter().find(|user| user.device == device && user.name == person.name).map(|user| user.id)
     };
     state.scans.run(state.backend(), find).await.ok().flatten()
 }

@@ -18,6 +18,7 @@ const USER_FIELDS = {
   licensed: "May sign in",
   id: "Employee ID",
   enabled: "Account is enabled",
+  left_on: "Date of leaving",
 };
 
 const CONTACT_FIELDS = {

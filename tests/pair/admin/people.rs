@@ -91,7 +91,7 @@ async fn columns_are_guessed_or_chosen() {
     let office =
         "Phone list\nName;Extension;E-Mail\nAnna;5101;\nBert;5102;bert@contoso.com\nCarl;#N/A;\nTotal;10203;\n";
     let (_, done) = import(&node, "", office).await;
-    assert_eq!(rows(&json!([done]), &["new", "unchanged", "faults"]), ["1 1 1"]);
+    assert_eq!(rows(&json!([done]), &["new", "unchanged", "faults"]), ["1 1 0"]);
 
     let unknown = "Who;Desk;Direct;Login\nDora;5104;+1 425 555 0104;dora@contoso.com\n";
     assert_reply(import(&node, "", unknown).await, 409, "extensions was not found");

@@ -104,6 +104,12 @@ pub fn needs_leading_zero(country_code: &str, rest: &str) -> bool {
     country.fit(&digits) < Fit::Assigned && country.fit(&format!("0{digits}")) == Fit::Usual
 }
 
+/// Whether the country of a global number, such as `+14255550101`, has numbers of this length.
+pub fn has_possible_length(number: &str) -> bool {
+    let parts = Country::split(number.trim_start_matches('+'));
+    parts.is_some_and(|(country, national)| country.fit(national) >= Fit::Possible)
+}
+
 impl Country {
     pub fn with_code(code: &str) -> Option<&'static Self> {
         let line = &TABLE[TABLE.binary_search_by_key(&code, |line| line.code).ok()?];

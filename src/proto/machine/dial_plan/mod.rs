@@ -22,7 +22,7 @@ use std::fmt;
 use fancy_regex::{Regex, RegexBuilder};
 
 use self::country::{Country, Fit, without_stray_prefix};
-pub use self::country::{countries, has_prefix_for_each_carrier};
+pub use self::country::{countries, has_possible_length, has_prefix_for_each_carrier};
 pub(super) use self::country::{needs_leading_zero, region_of};
 pub use self::forms::CallerFit;
 pub(super) use self::italy::{is_only_italian_mobile, mobile_reading as italian_mobile_reading};

@@ -91,6 +91,12 @@ impl Row {
         given_name.split(' ').chain([surname.as_str()]).filter(|word| *word != "M.").collect()
     }
 
+    /// Whether the names differ in more than a title and the spelling of `Anna`.
+    fn has_new_name(&self, earlier: &Self) -> bool {
+        let plain = |row: &Self| row.name_words().join(" ").replace("Dr. ", "").replace("Anna", "Ana");
+        earlier.name.is_some() && plain(self) != plain(earlier)
+    }
+
     /// The rule of the manual for rows without ids. A later export never has fewer columns.
     pub fn has_key_of(&self, earlier: &Self) -> bool {
         let (name, earlier_name) = (self.name_words(), earlier.name_words());
@@ -169,7 +175,11 @@ impl Company {
             return id == known;
         }
         let rows = self.describe(&self.staff[id]);
-        earlier.rows(known).iter().any(|before| rows.iter().any(|row| row.has_key_of(before)))
+        let before = earlier.rows(known);
+        let has_moved = !before.iter().any(|before| rows.iter().any(|row| row.phone == before.phone));
+        before
+            .iter()
+            .any(|before| rows.iter().any(|row| row.has_key_of(before) && !(has_moved && row.has_new_name(before))))
     }
 
     /// The phones in the rows of a person, sorted.

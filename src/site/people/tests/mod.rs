@@ -8,6 +8,7 @@ mod leavers;
 mod misread;
 mod model;
 mod stories;
+mod successors;
 mod unreadable;
 
 use lyncpin_admin::Role;
@@ -121,7 +122,7 @@ impl People {
                 people: lyncpin_proto::machine::user_list::People::with_employee_ids(people).into(),
             }
         };
-        let users = files::load_after(&config, &Default::default(), &previous).unwrap().users;
+        let users = files::load_after(&config, &Default::default(), &previous, Default::default()).unwrap().users;
         self.list.take_file(users, FileRead::WhileRunning).await;
     }
 

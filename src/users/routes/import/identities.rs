@@ -28,6 +28,10 @@ pub struct Identities {
     /// For each removed person, the addresses of other rows with the same key. The register would take them for a
     /// return, because it lacks the people who have nothing to lose.
     pub namesakes: BTreeMap<Address, Vec<Address>>,
+    /// The ids of the entries whose phones the rows give to other people. They are removed.
+    pub lost_entries: BTreeSet<String>,
+    /// The entries whose people share a phone with the rows, according to an answer. No later import questions that.
+    pub shared_entries: Vec<SourceRow>,
     /// The questions that are held back, with their rows.
     pub waiting: Vec<Question>,
     /// The hashes of the addresses whose rows may be a successor's, and so inherit no name, mail address or id.
@@ -82,6 +86,8 @@ pub(super) struct Sides {
     pub extent: Extent,
     /// The lines of the file whose ids are ignored, because they are misplaced.
     pub misplaced_lines: BTreeSet<Option<usize>>,
+    /// The rows have waited for an answer, so the other people of their phones are missing among them.
+    pub is_resumed: bool,
 }
 
 /// An export of the list has the generated addresses, and then they count like others.
@@ -203,7 +209,7 @@ impl Sides {
             });
         }
 
-        let without_row = if replaces { WithoutRow::Leaves } else { WithoutRow::Stays };
+        let without_row = if replaces { WithoutRow::Leaves } else { WithoutRow::KeepsOtherPhones };
         let mut people: BTreeMap<Address, Person> = BTreeMap::new();
         for entry in list.entries().filter(|entry| concerned.contains(&key(&entry.user))) {
             let address = entry.address();
@@ -238,6 +244,7 @@ impl Sides {
 
     /// Continues the comparison that has raised these questions.
     pub fn resume(&mut self, questions: &[Question], is_whole_file: bool) {
+        self.is_resumed = true;
         let asked: BTreeMap<&Address, &Question> = questions.iter().map(|one| (&one.address, one)).collect();
         let stated: BTreeSet<&Address> = self.groups.iter().map(|rows| &rows.address).collect();
         // Any other person has had their own rows in the same file.
@@ -245,7 +252,7 @@ impl Sides {
         for person in self.people.iter_mut().filter(|person| person.without_row != WithoutRow::CannotWait) {
             if let Some(question) = asked.get(&person.address) {
                 person.asked = question.is_held_back.then_some(question.kind);
-                person.without_row = if question.is_listed { WithoutRow::Stays } else { WithoutRow::Leaves };
+                person.without_row = if question.is_listed { WithoutRow::KeepsOtherPhones } else { WithoutRow::Leaves };
             }
         }
     }
@@ -274,7 +281,7 @@ impl Sides {
             let row = &rows[self.positions[groups[0]][0]];
             let is_move_by_name =
                 !row.is_skipped() && !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
-            if is_move_by_name && person.without_row == WithoutRow::Stays && person.stake != Stake::Nothing {
+            if is_move_by_name && person.without_row == WithoutRow::KeepsOtherPhones && person.stake != Stake::Nothing {
                 let warning = Problem::warning("moved_by_name", "name")
                     .at(row.line)
                     .allowed(format!("a listed person has this name, and moves to this phone: {before}"))

@@ -1,6 +1,7 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
 mod identities;
+mod leavers;
 mod plan;
 pub(crate) mod upload;
 
@@ -97,8 +98,9 @@ fn csv() -> String {
 
 /// Enter the users of a file, or show what that would change.
 ///
-/// The file has all lines of its users; other users stay. Faulty rows are left out and listed, and their people stay
-/// unchanged. Rows that Active Directory or the users file has too are skipped, and count as unchanged. If many
+/// The file has all lines of its users, and all users of its phones; other users stay. Faulty rows are left out and
+/// listed, and their people stay unchanged.
+/// Rows that Active Directory or the users file has too are skipped, and count as unchanged. If many
 /// people would lose their keys, their rows wait at `/api/v1/questions`, the other rows apply, and the status is 409.
 #[utoipa::path(
     post, path = "/api/v1/users/import", operation_id = "importUsers", tag = "Act",

@@ -13,19 +13,21 @@ use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_proto::text::plural::listed;
 
 use super::identities::{Identities, Sides};
+use super::leavers::keep_out;
 use crate::entered::EmployeeIds;
 use crate::files::{
     Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated, word_for_phone,
 };
-use crate::identity::{Answer, AnswerError, Answers, Extent, Question, Stake, first_names};
+use crate::identity::{Answer, AnswerError, Answers, Description, Extent, Question, Stake, first_names};
 use crate::machine::UserImport;
 use crate::source_rows::{self, SourceRow};
 use crate::view::{ImportChangeView, ImportView, RowProblemView, decoded_names};
-use crate::{Difference, UserList, UserRefused};
+use crate::{Difference, Leavers, UserList, UserRefused};
 
 /// Changes and problems in one answer.
 const REPORTED_MAX: usize = 200;
@@ -50,6 +52,17 @@ impl PresentList {
             Self::Copied(entries) => Box::new(entries.iter().cloned()),
         }
     }
+
+    /// Like [`Appearance::phone_hash`], but also equal if only one entry names the default phone system.
+    fn phone_hash(&self, entry: &Appearance) -> u64 {
+        let Self::Stored(list, _) = self else { return entry.phone_hash() };
+        Appearance { system: list.config.system_named(entry.system.as_deref()), ..entry.clone() }.phone_hash()
+    }
+
+    fn has_further_phone(&self, entry: &Appearance) -> bool {
+        let Self::Stored(list, _) = self else { return false };
+        list.in_use().directory.appearances_of(&entry.sip).any(|other| other.device != entry.device)
+    }
 }
 
 /// The changes that an import makes.
@@ -61,6 +74,8 @@ pub struct Plan {
     pub answered: Vec<(Question, Answer)>,
     pub replaces: bool,
     employee_ids: Arc<EmployeeIds>,
+    /// `None`: they do not change.
+    leavers: Option<Leavers>,
     /// The entries that its users have afterwards.
     pub users: Vec<ListedUser>,
     pub view: ImportView,
@@ -91,20 +106,18 @@ impl Plan {
         answers: &Answers,
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
-        let (mut rows, problems, columns) = import_rows(name, bytes, rules);
+        let (mut rows, mut problems, columns) = import_rows(name, bytes, rules);
+        let leavers = keep_out(list, &mut rows, terms.replace, &mut problems);
         let decoded = decoded_names(rows.iter().map(|row| &row.user.person), rules.encoding);
 
         let mut sides = Sides::read(list, &mut rows, terms.replace);
         let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
         questions.sort_by_cached_key(|question| question.before.to_string());
         let answered = answers.assign(&questions)?;
-        // A shared phone needs no answer, but a script may state that its earlier person has left.
-        questions
-            .retain(|one| !one.is_about_sharer() || answered.iter().any(|(other, _)| other.address == one.address));
         let mut plan = Self::with_answers(list, sides, (rows, problems), &answered, terms);
         plan.view.columns = columns;
         plan.view.decoded = decoded;
-        Ok(Self { questions, answered, ..plan })
+        Ok(Self { questions, answered, leavers, ..plan })
     }
 
     /// Imports the rows that wait in these questions, with later answers. `whole_file`: the rows to import instead, and
@@ -133,6 +146,9 @@ impl Plan {
 
     /// Stores the users, and merges the list. The moves of [`Identities`] must be stored first.
     pub async fn write(&mut self, list: &Arc<UserList>) -> Result<(), UserRefused> {
+        if let Some(leavers) = self.leavers.take() {
+            list.store_leavers(leavers).await?;
+        }
         list.import_with_ids(mem::take(&mut self.users), self.employee_ids.clone(), self.replaces).await?;
         list.rebuild().await;
         Ok(())
@@ -150,6 +166,7 @@ impl Plan {
         problems.extend(sides.moves_by_name(&results, &rows));
         problems.extend(sides.misplaced_ids_warning());
         let (extent, misplaced_lines) = (sides.extent, mem::take(&mut sides.misplaced_lines));
+        let takes_phones = !sides.is_resumed;
         let identities = sides.apply(results, &mut rows);
 
         let mut employee_ids: EmployeeIds = identities.replaced.iter().map(|user| (*user, None)).collect();
@@ -160,16 +177,29 @@ impl Plan {
             }
         }
 
-        let mut diff = Diff { terms, identities, rows, problems, ..Diff::default() };
+        let mut diff = Diff { terms, identities, rows, problems, takes_phones, ..Diff::default() };
         let mut users = diff.read_rows();
         diff.read_list(list, &mut users);
         diff.compare_all(list, users);
+        diff.pass_phones(list, &employee_ids);
+        diff.problems.extend(terms.backend.and_then(|backend| ending_accounts(backend, &diff.leavers)));
         Self { employee_ids: employee_ids.into(), ..diff.finish(valid, extent) }
     }
 }
 
 pub(super) fn key(user: &ListedUser) -> u64 {
     user_hash(&user.appearance.sip).unwrap_or_default()
+}
+
+fn device_hash(entry: &Appearance) -> u64 {
+    fingerprint(entry.device.to_lowercase().as_bytes())
+}
+
+/// An entry that no row repeats, at a phone that a row may have.
+struct Sharer {
+    entry: SourceRow,
+    /// A skipped row may be this entry's.
+    is_retained: bool,
 }
 
 /// A user of the file.
@@ -201,6 +231,15 @@ struct Diff<'d> {
     rows: Vec<ImportedRow>,
     /// The first row at each phone, by its hash.
     phones: BTreeMap<u64, usize>,
+    /// The rows state all people of their phones.
+    takes_phones: bool,
+    /// The hashes of the rows' devices. Their partitions and phone systems are only known after the comparison.
+    devices: BTreeSet<u64>,
+    /// For each row, whether its person does not have its phone yet.
+    is_new_phone: Vec<bool>,
+    sharers: Vec<Sharer>,
+    /// The hashes of the addresses that have no entry afterwards.
+    leavers: BTreeSet<u64>,
     /// The rows that the users file or Active Directory has too.
     existing: BTreeSet<usize>,
     /// Those of them that are not entered, so that their source stays in charge.
@@ -233,8 +272,12 @@ impl Diff<'_> {
             users.entry(key(&row.user)).or_default().has_skipped_row = true;
             self.skipped_phones.extend(row.skipped_phone.map(|phone| phone.to_lowercase()));
         }
+        self.is_new_phone = vec![false; self.rows.len()];
         for (at, row) in self.rows.iter().enumerate() {
             users.entry(key(&row.user)).or_default().rows.push(at);
+            if self.takes_phones {
+                self.devices.insert(device_hash(&row.user.appearance));
+            }
             let first = *self.phones.entry(row.user.appearance.phone_hash()).or_insert(at);
             warn_of_sharer(&mut self.sharing, row, &self.rows[first].user);
             if let (Some(backend), Some(system)) = (self.terms.backend, &row.user.appearance.system)
@@ -250,31 +293,87 @@ impl Diff<'_> {
     fn read_list(&mut self, list: &PresentList, users: &mut BTreeMap<u64, User>) {
         let held =
             BTreeSet::from_iter(self.identities.waiting.iter().filter_map(|one| user_hash(one.address.as_str())));
-        let mut leavers = BTreeSet::new();
-        for SourceRow { source, user: entry, .. } in list.entries() {
-            let mut next = Some(key(&entry));
+        for row in list.entries() {
+            let (source, entry) = (row.source, &row.user);
+            let mut next = Some(key(entry));
             if source == Source::Entered {
                 self.before_count += 1;
-                next = self.identities.next_address(&entry).and_then(user_hash);
+                next = self.identities.next_address(entry).and_then(user_hash);
             } else {
-                leavers.remove(&key(&entry));
+                self.leavers.remove(&key(entry));
             }
 
             if let Some(user) = next.and_then(|user| users.get_mut(&user)) {
-                self.notice(user, source, &entry);
+                self.notice(user, source, entry);
             } else if source != Source::Entered {
-                self.note_staying(&entry);
-            } else if held.contains(&key(&entry)) {
-                self.retained.push(entry);
+                self.note_staying(entry);
+            } else if held.contains(&key(entry)) {
+                self.retained.push(row.user);
             } else if next.is_none() || self.terms.replace {
-                leavers.insert(key(&entry));
-                self.report(Change::Removed, &entry, &entry);
+                self.leavers.insert(key(entry));
+                self.report(Change::Removed, entry, entry);
             } else {
-                self.note_staying(&entry);
-                self.others.add_user(&entry.appearance, &entry.person);
+                self.note_without_row(Sharer { entry: row, is_retained: false });
             }
         }
-        self.problems.extend(self.terms.backend.and_then(|backend| ending_accounts(backend, &leavers)));
+    }
+
+    fn note_without_row(&mut self, sharer: Sharer) {
+        let entry = &sharer.entry.user.appearance;
+        // An entry without a licence may be the exception that keeps its person out.
+        if entry.licensed && self.devices.contains(&device_hash(entry)) {
+            self.sharers.push(sharer);
+        } else {
+            self.keep(sharer);
+        }
+    }
+
+    fn keep(&mut self, Sharer { entry: SourceRow { user, .. }, is_retained }: Sharer) {
+        self.note_staying(&user);
+        if is_retained {
+            self.retained.push(user);
+        } else {
+            self.others.add_user(&user.appearance, &user.person);
+        }
+    }
+
+    /// Removes the entries at the phones of the rows, because those state all people of their phones. An entry stays if
+    ///
+    /// * no import has made it, and the phone gets no new person: an administrator has added it beside the list;
+    /// * a row has its name, or a skipped row has its phone: the row may be this person's;
+    /// * the answer is "colleague".
+    fn pass_phones(&mut self, list: &PresentList, ids: &EmployeeIds) {
+        let sharers = mem::take(&mut self.sharers);
+        let devices = BTreeSet::from_iter(sharers.iter().map(|one| device_hash(&one.entry.user.appearance)));
+        let mut by_phone: BTreeMap<u64, Vec<(bool, Description)>> = BTreeMap::new();
+        for (at, row) in self.rows.iter().enumerate() {
+            let entry = &row.user.appearance;
+            let is_entered = !self.skipped.contains(&at) && !self.words.contains(&at);
+            if is_entered && entry.licensed && devices.contains(&device_hash(entry)) {
+                let now = Description { employee_id: ids.get(&key(&row.user)).cloned().flatten(), ..row.describe() };
+                by_phone.entry(list.phone_hash(entry)).or_default().push((self.is_new_phone[at], now));
+            }
+        }
+
+        for sharer in sharers {
+            let (entry, before) = (&sharer.entry.user, sharer.entry.description());
+            let rows = by_phone.get(&list.phone_hash(&entry.appearance)).map_or(&[][..], Vec::as_slice);
+            let is_lost = rows.iter().any(|(is_new, _)| *is_new || sharer.entry.is_imported)
+                && !rows.iter().any(|(_, now)| before.may_be_corrected_by(now))
+                && !self.skipped_phones.contains(&entry.appearance.device.to_lowercase());
+            if !is_lost {
+                self.keep(sharer);
+            } else if self.identities.decisions.get(&sharer.entry.address()) == Some(&Answer::Colleague) {
+                self.identities.shared_entries.push(SourceRow { is_imported: false, ..sharer.entry.clone() });
+                self.keep(sharer);
+            } else {
+                if !list.has_further_phone(&entry.appearance) {
+                    self.leavers.insert(key(entry));
+                }
+                self.identities.lost_entries.insert(entry.id.clone());
+                self.report(Change::Removed, entry, entry);
+            }
+        }
     }
 
     /// Compares each user as soon as all entered lines have come, so few of them wait in memory.
@@ -366,13 +465,22 @@ impl Diff<'_> {
 
         // The rows move into the comparison, and come back with the ids of their entries.
         let mut imported = Vec::with_capacity(rows.len());
+        let mut emptied = Vec::with_capacity(rows.len());
         for &at in &rows {
-            let ListedUser { appearance, person, .. } = &mut self.rows[at].user;
+            let ImportedRow { user: ListedUser { appearance, person, .. }, absent, .. } = &mut self.rows[at];
+            emptied
+                .push([!absent.department && person.department.is_empty(), !absent.title && person.title.is_empty()]);
             imported.push((mem::replace(appearance, Appearance::new("", "", "")), mem::take(person)));
         }
         let import = UserImport::compare(&inheritable, imported);
         let by_id: BTreeMap<&String, &ListedUser> = user.entered.iter().map(|entry| (&entry.id, entry)).collect();
-        for (at, mut after) in rows.into_iter().zip(import.users) {
+        for ((at, mut after), [has_no_department, has_no_title]) in rows.into_iter().zip(import.users).zip(emptied) {
+            if has_no_department {
+                after.person.department.clear();
+            }
+            if has_no_title {
+                after.person.title.clear();
+            }
             if let Some(&before) = by_id.get(&after.id) {
                 complete(&mut after.appearance, self.rows[at].absent, &before.appearance);
                 if after != *before {
@@ -381,6 +489,8 @@ impl Diff<'_> {
             } else {
                 self.report(Change::New, &after, &after);
             }
+            let phone = after.appearance.phone_hash();
+            self.is_new_phone[at] = is_replaced || user.entered.iter().all(|had| had.appearance.phone_hash() != phone);
             self.rows[at].user = after;
         }
 
@@ -388,8 +498,8 @@ impl Diff<'_> {
             // A skipped row with a faulty address may be this user's second line.
             let is_in_skipped_row = self.skipped_phones.contains(&inheritable[at].appearance.device.to_lowercase());
             if (has_skipped_row || is_in_skipped_row) && !is_replaced {
-                self.note_staying(&inheritable[at]);
-                self.retained.push(inheritable[at].clone());
+                let entry = SourceRow::new(Source::Entered, inheritable[at].clone(), None);
+                self.note_without_row(Sharer { entry, is_retained: true });
             } else {
                 self.report(Change::Removed, &user.entered[at], &user.entered[at]);
             }

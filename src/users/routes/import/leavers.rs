@@ -1,0 +1,62 @@
+//! Applies the remembered [`Leavers`] to the rows of an import.
+
+use std::collections::BTreeMap;
+
+use lyncpin_proto::config::Problem;
+
+use super::plan::PresentList;
+use crate::files::ImportedRow;
+use crate::identity::{Description, Key, Resemblances};
+use crate::leavers::{Leavers, still_out};
+
+/// Disables the rows that state no status, and whose people were marked as having left. Returns the leavers after the
+/// import, if they change. `replaces`: the rows are the whole list.
+pub(super) fn keep_out(
+    list: &PresentList,
+    rows: &mut [ImportedRow],
+    replaces: bool,
+    problems: &mut Vec<Problem>,
+) -> Option<Leavers> {
+    let PresentList::Stored(stored, _) = list else { return None };
+    let former = stored.leavers();
+    let out = rows_of_leavers(list, rows, &former);
+    if let Some((first, person)) = out.first_key_value() {
+        problems.push(still_out(out.len(), person).at(rows[*first].line));
+    }
+    for at in out.into_keys() {
+        rows[at].is_disabled = true;
+    }
+
+    let mut next = if replaces { Leavers::default() } else { former.clone() };
+    next.update(
+        rows.iter().filter(|row| row.is_disabled).map(ImportedRow::describe),
+        rows.iter().filter(|row| !row.is_disabled && !row.is_skipped()).map(ImportedRow::describe),
+    );
+    (next != former).then_some(next)
+}
+
+/// By their positions. A person whom an administrator has added again is no leaver.
+fn rows_of_leavers(list: &PresentList, rows: &[ImportedRow], leavers: &Leavers) -> BTreeMap<usize, Description> {
+    if leavers.is_empty() {
+        return BTreeMap::new();
+    }
+    let unstated = rows.iter().enumerate().filter(|(_, row)| row.absent.status && !row.is_disabled);
+    let mut found =
+        BTreeMap::from_iter(unstated.map(|(at, row)| (at, row.describe())).filter(|(_, row)| leavers.has(row)));
+    if found.is_empty() {
+        return found;
+    }
+    let similar = Resemblances::new(found.clone().into_iter());
+    for listed in list.entries().map(|entry| entry.description()) {
+        for at in similar.find(&listed) {
+            // A leaver may have a listed namesake, so a name needs the phone beside it.
+            let is_listed = found.get(&at).is_some_and(|row| {
+                listed.shared_key(row).is_some_and(|key| key != Key::Name || listed.shares_phone(row))
+            });
+            if is_listed {
+                found.remove(&at);
+            }
+        }
+    }
+    found
+}
