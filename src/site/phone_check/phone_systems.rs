@@ -49,6 +49,8 @@ impl PhoneCheck {
         // The names of people who were just added are not in the phone book yet.
         let users = self.users.clone();
         let book = spawn_blocking(move || users.phone_book()).await;
+        let users = self.users.clone();
+        let without_address = spawn_blocking(move || users.entered_without_address()).await.unwrap_or_default();
         let in_use = self.users.in_use();
         let book = book.unwrap_or_else(|_| self.users.phone_book_at_hand());
         let view = |NamedPhone { device, name, number }| {
@@ -59,7 +61,8 @@ impl PhoneCheck {
                 Some(Err(reason)) => (String::new(), (*reason).to_owned()),
                 None => (String::new(), String::new()),
             };
-            ExtensionView { device, number, name, mail, mail_omitted_because, used_by }
+            let can_add_mail = !mail.is_empty() && user.is_some_and(|user| without_address.contains(user.sip));
+            ExtensionView { device, number, name, mail, mail_omitted_because, used_by, can_add_mail }
         };
         Ok(phones.into_iter().map(view).collect())
     }

@@ -36,6 +36,8 @@ pub struct ExtensionView {
     /// The name or address of a user who has this phone already.
     #[schema(required)]
     pub used_by: Option<String>,
+    /// That user was entered with a name, only this phone and no address, so an import of this row adds `mail`.
+    pub can_add_mail: bool,
 }
 
 /// One service at one link of a node, since that node last started or applied settings.

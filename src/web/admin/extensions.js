@@ -25,7 +25,7 @@ function outcome(level, text) {
 }
 
 /** @param {Api.ExtensionView} extension */
-const is_free = (extension) => extension.used_by === null;
+const is_free = (extension) => extension.used_by === null || extension.can_add_mail;
 
 function matching() {
   const text = by("extensions-search").value.trim().toLowerCase();
@@ -47,7 +47,7 @@ function choose(extensions, is_chosen) {
 function show_counts() {
   const free = matching().filter(is_free);
   by("extensions-all").checked = free.length > 0 && free.every((extension) => chosen.has(extension));
-  set_text(by("extensions-all-says"), `All without a user (${free.length.toLocaleString("en")})`);
+  set_text(by("extensions-all-says"), `All that add a user or an e-mail address (${free.length.toLocaleString("en")})`);
   by("extensions-yes").disabled = chosen.size === 0;
   outcome("", `${chosen.size.toLocaleString("en")} of ${count(listed.length, "extension")} chosen.`);
 }
@@ -59,7 +59,8 @@ function row(extension) {
   box.addEventListener("change", () => choose([extension], !chosen.has(extension)));
   const about_mail = mail_omitted_because ? `no e-mail: ${mail_omitted_because}` : mail;
   const in_use = used_by && !is_generated(used_by) ? `used by ${address(used_by)}` : "has a user";
-  const more = el("span.quiet", {}, used_by === null ? about_mail : in_use);
+  const addition = extension.can_add_mail ? `, who gets ${mail}` : "";
+  const more = el("span.quiet", {}, used_by === null ? about_mail : `${in_use}${addition}`);
   return el("li", {}, el("label", {}, box, el("b", {}, number), el("span", {}, name || "No name"), more));
 }
 
@@ -96,10 +97,11 @@ async function read() {
 
 function table() {
   const system = systems.find(({ links }) => links.includes(by("extensions-link").value))?.system ?? "";
-  const rows = [...chosen].map(({ name, device, number, mail }) => [
-    name || `Phone ${number}`,
+  const rows = [...chosen].map(({ name, device, number, mail, used_by }) => [
+    // A listed person keeps the name, which is the key, and the line.
+    used_by ?? (name || `Phone ${number}`),
     device,
-    number,
+    used_by !== null && device === number ? "" : number,
     system,
     mail,
   ]);
