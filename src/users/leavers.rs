@@ -99,7 +99,7 @@ impl Leavers {
 pub(crate) fn still_out(rows: usize, first: &Description) -> Problem {
     Problem::warning("status_missing", "status")
         .value(counted(rows, "row"))
-        .allowed(format!("people who were marked as having left stay without access, first this one: {first}"))
+        .allowed(format!("people who were marked as having left stay without access; the first one is {first}"))
         .remedy("if they have returned, write `Active` in a column `Status`, or add them under Users")
 }
 

@@ -183,6 +183,20 @@ def take_people_with_their_mail_addresses(site: NewSite, page: CheckedPage, aste
     mails = {user["device"]: user["mail"] for user in site.admin("GET", "users?like=510")["users"]}
     assert mails == {"5101": "ada@contoso.test", "5102": "", "5103": ""}, mails
 
+    # A listed person without an address gets it, and remains the same person.
+    [before] = site.admin("GET", "users?like=5101")["users"]
+    entry = {name: before[name] for name in ("user", "line", "device")} | {"name": "Ada Byron"}
+    site.admin("PUT", f"users/{before['id']}?version={before['version']}", entry)
+    page.activate("#guide-from-extensions")
+    page.shows("#extensions-rows", "used by Ada Byron, who gets ada@contoso.test")
+    page.activate("#extensions-yes")
+    page.shows("#import-preview", "mail: none → ada@contoso.test")
+    page.activate("#import-yes")
+    page.shows("#import-outcome", "were imported")
+    page.activate("#import-no")
+    [after] = site.admin("GET", "users?like=5101")["users"]
+    assert (after["user"], after["name"], after["mail"]) == (before["user"], "Ada Byron", "ada@contoso.test"), after
+
 
 def tick_the_front_desk(site: NewSite, page: CheckedPage) -> None:
     page.activate("#guide-next")

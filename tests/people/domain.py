@@ -8,7 +8,7 @@ from typing import Any
 
 from installation import ADMIN, PAGE, Person, Site
 from missed_calls import FIRST, SECOND, owes
-from rig import Lab, exchange, until
+from rig import PROGRAM, Lab, exchange, until
 
 PASSWORD = "Reader-Passw0rd"
 CALLER = "+15035550101"
@@ -191,6 +191,26 @@ def own_entry_gives_no_phone_of_a_colleague(site: Site) -> None:
         assert set(users_of("5102")) == {"sip:anna@contoso.test", "sip:bert@contoso.test"}
 
 
+def phone_stays_with_its_account_after_a_failover(site: Site) -> None:
+    def has_read() -> bool:
+        [source] = [one for one in site.admin("GET", "users/sources", node=2) if one["source"] == "active_directory"]
+        return "sip:anna@contoso.test" in str(source["left_out"]) and "sip:marker" in listed()
+
+    def listed() -> str:
+        return str([(one["user"], one["device"]) for one in site.admin("GET", "users", node=2)["users"]])
+
+    with closing(Domain(site)) as domain:
+        site.grow()
+        with site.files[2].open("a") as config:
+            config.write("[active_directory]" + site.files[1].read_text().partition("[active_directory]")[2])
+        site.restart_in_pair(2, PROGRAM)
+        site.stop(1)
+        domain.write_own_number("anna", "5102")
+        domain.change_account("add", "marker", PASSWORD, "--userou=OU=People", "--telephone-number=5109")
+        until("the other node has read the domain", has_read)
+        assert "('sip:bert@contoso.test', '5102')" in listed() and "anna@" not in listed()
+
+
 def former_password_lasts_an_hour(site: Site) -> None:
     """A domain controller accepts it for that long."""
     new_password = "An0ther long password"
@@ -226,4 +246,5 @@ CASES: list[Callable[[Site], None]] = [
     changes_in_the_domain,
     call_backs_follow_an_account_outside_the_user_list,
     own_entry_gives_no_phone_of_a_colleague,
+    phone_stays_with_its_account_after_a_failover,
 ]

@@ -135,7 +135,7 @@ impl BusinessNumbers {
         let warning = Problem::warning("number_shared", "entry")
             .at(Some(*first))
             .value(counted(self.by_line.len(), "row"))
-            .allowed("a business number that several people have is no phone, so its rows are left out, first this one")
+            .allowed("a business number that several people have is no phone, so its rows are left out; this is the first one")
             .remedy("if these people share a phone, enter its extension in their rows");
         Some(warning)
     }

@@ -148,7 +148,7 @@ pub(super) fn total_rows(lines: &[usize]) -> Option<Problem> {
     let warning = Problem::warning("total_row", "entry")
         .at(Some(*lines.first()?))
         .value(counted(lines.len(), "row"))
-        .allowed("sums are skipped, first this one")
+        .allowed("sums are skipped; this is the first one")
         .remedy("if it is a person, add a mail address");
     Some(warning)
 }
