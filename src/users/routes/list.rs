@@ -6,6 +6,7 @@ use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::response::{AuditTarget, Problem, problem};
@@ -22,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
+use super::own_person;
 use crate::feature::Users;
 use crate::files::visible;
 use crate::files::{Appearance, complete_line, faults_of, is_generated};
@@ -175,9 +177,13 @@ struct SavedUser {
         Failed,
     ),
 )]
-async fn enter(State(state): Shared, JsonBody(user): JsonBody<EnteredUser>) -> Response {
+async fn enter(
+    State(state): Shared,
+    Extension(sender): Extension<Identity>,
+    JsonBody(user): JsonBody<EnteredUser>,
+) -> Response {
     // The node chooses the id.
-    save(&state, String::new(), 0, user).await
+    save(&state, &sender, String::new(), 0, user).await
 }
 
 /// Change an entered user.
@@ -197,14 +203,15 @@ async fn enter(State(state): Shared, JsonBody(user): JsonBody<EnteredUser>) -> R
 )]
 async fn change(
     State(state): Shared,
+    Extension(sender): Extension<Identity>,
     Path(id): Path<String>,
     Query(Expected { version }): Query<Expected>,
     JsonBody(user): JsonBody<EnteredUser>,
 ) -> Response {
-    save(&state, id, version, user).await
+    save(&state, &sender, id, version, user).await
 }
 
-async fn save(state: &AdminState, mut id: String, expected: u64, user: EnteredUser) -> Response {
+async fn save(state: &AdminState, sender: &Identity, mut id: String, expected: u64, user: EnteredUser) -> Response {
     let mut user = listed(id.clone(), user);
     // The line of a Lync user is not guessed.
     if !user.appearance.line.is_empty() || is_generated(&user.appearance.sip) {
@@ -213,6 +220,10 @@ async fn save(state: &AdminState, mut id: String, expected: u64, user: EnteredUs
     let faults = field_problems(&user, &*state.backend());
     if !faults.is_empty() {
         return unfit(faults);
+    }
+    let before = if id.is_empty() { None } else { current(state, id.clone()).await.map(entry_of) };
+    if let Err(reason) = own_person::check_entry(&*state.backend(), sender, before.as_ref(), Some(&user)) {
+        return not_done(state, id, reason).await;
     }
     let (appearance, person) = (user.appearance.clone(), user.person.clone());
     let concerned = Extension(AuditTarget(appearance.sip.clone()));
@@ -242,10 +253,15 @@ async fn save(state: &AdminState, mut id: String, expected: u64, user: EnteredUs
 )]
 async fn remove(
     State(state): Shared,
+    Extension(sender): Extension<Identity>,
     Path(id): Path<String>,
     Query(Expected { version }): Query<Expected>,
 ) -> Response {
-    let user = current(&state, id.clone()).await.map(|user| user.user).unwrap_or_default();
+    let before = current(&state, id.clone()).await.map(entry_of);
+    if let Err(reason) = own_person::check_entry(&*state.backend(), &sender, before.as_ref(), None) {
+        return not_done(&state, id, reason).await;
+    }
+    let user = before.map(|user| user.appearance.sip).unwrap_or_default();
     match state.backend().execute(AdminCommand::RemoveUser { id: id.clone(), expected: version }).await {
         Ok(done) => (Extension(AuditTarget(user)), Json(SavedUser { id, done: done.done })).into_response(),
         Err(reason) => not_done(&state, id, reason).await,

@@ -111,7 +111,7 @@ async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays()
     let listed = json!([{ "name": "ada", "role": "administrator", "sign_ins": 1, "user": null }]);
     assert_eq!(accounts("GET", "", Value::Null), (200, listed));
     for (method, body) in [("DELETE", Value::Null), ("PUT", json!({ "role": "viewer" }))] {
-        let (status, reply) = accounts(method, "/ada", body);
+        let (status, reply) = ask(at, &token, method, "/api/v1/accounts/ada", body);
         assert!(
             status == 409 && reply["error"].as_str().is_some_and(|why| why.contains("last administrator")),
             "{reply}"

@@ -12,6 +12,7 @@ use axum::Json;
 use axum::extract::{Query, Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
 use lyncpin_admin::http::response::{AuditDetail, Problem, answer, problem};
 use lyncpin_admin::routes::audit::Audit;
@@ -30,6 +31,7 @@ pub use self::plan::{Plan, PresentList, Terms, is_same_line};
 use self::upload::Upload;
 use super::import_queue::{ImportQueue, NotReceived};
 use super::list::dial_plan;
+use super::own_person;
 use crate::feature::Users;
 use crate::files::{ColumnChoice, ImportRules};
 use crate::identity::{Answers, PeopleRegister, QuestionsView, summary};
@@ -127,6 +129,7 @@ fn csv() -> String {
 async fn import(
     State(state): Shared,
     Extension(imports): Extension<Arc<ImportQueue>>,
+    Extension(sender): Extension<Identity>,
     Query(how): Query<ImportOptions>,
     Query(answers): Query<Answers>,
     request: Request,
@@ -183,6 +186,10 @@ async fn import(
     }
     if let Some(reason) = objection(&plan, replace) {
         return Ok(problem(StatusCode::CONFLICT, reason));
+    }
+
+    if let Err(error) = own_person::check(&*state.backend(), &sender, |address| plan.shuts_out(address)) {
+        return Ok(answer(Err(error)));
     }
 
     let detail = (!plan.answered.is_empty()).then(|| Extension(AuditDetail(summary(&plan.answered))));

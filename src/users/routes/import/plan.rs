@@ -76,6 +76,8 @@ pub struct Plan {
     employee_ids: Arc<EmployeeIds>,
     /// `None`: they do not change.
     leavers: Option<Leavers>,
+    /// The hashes of the addresses whose people have no entry afterwards.
+    removed: BTreeSet<u64>,
     /// The entries that its users have afterwards.
     pub users: Vec<ListedUser>,
     pub view: ImportView,
@@ -144,6 +146,14 @@ impl Plan {
         Self::with_answers(list, sides, (rows, Vec::new()), answered, terms)
     }
 
+    /// Whether the import removes or blocks the person at this address.
+    pub(super) fn shuts_out(&self, address: &Address) -> bool {
+        let Some(person) = user_hash(address.as_str()) else { return false };
+        let is_licensed =
+            self.users.iter().filter(|user| key(user) == person).map(|user| user.appearance.licensed).max();
+        self.removed.contains(&person) || is_licensed == Some(false)
+    }
+
     /// Stores the users, and merges the list. The moves of [`Identities`] must be stored first.
     pub async fn write(&mut self, list: &Arc<UserList>) -> Result<(), UserRefused> {
         if let Some(leavers) = self.leavers.take() {
@@ -183,7 +193,8 @@ impl Plan {
         diff.compare_all(list, users);
         diff.pass_phones(list, &employee_ids);
         diff.problems.extend(terms.backend.and_then(|backend| ending_accounts(backend, &diff.leavers)));
-        Self { employee_ids: employee_ids.into(), ..diff.finish(valid, extent) }
+        let removed = mem::take(&mut diff.leavers);
+        Self { employee_ids: employee_ids.into(), removed, ..diff.finish(valid, extent) }
     }
 }
 
