@@ -17,7 +17,7 @@ import urllib.request
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-ADMIN = "127.0.0.1:28898"
+ADMIN, TOKEN = "127.0.0.1:28898", "a long enough token"
 PAGE = 1000
 DOMAIN = "DC=contoso,DC=test"
 SERVICE = f"CN=NTDS Settings,CN=DC1,{DOMAIN}"
@@ -167,9 +167,11 @@ def measure(settings: str, accounts: int, controller: Controller | None = None) 
     program = os.environ.get("LYNCPIN", ROOT / "target/release/lyncpin")
     with tempfile.TemporaryDirectory() as work:
         text = (
-            f'[admin]\nlisten = ["tcp://{ADMIN}"]\n[sip]\nlisten = ["tcp://127.0.0.1:0"]\n[log]\nlevel = "warn"\n'
+            f'[admin]\nlisten = ["tcp://{ADMIN}"]\nsecret_file = "admin-token"\n'
+            '[sip]\nlisten = ["tcp://127.0.0.1:0"]\n[log]\nlevel = "warn"\n'
             f'[[cti]]\nname = "cm1"\naddress = "csta://127.0.0.1:1"\n[active_directory]\n{settings}'
         )
+        Path(work, "admin-token").write_text(TOKEN)
         Path(work, "lyncpin.toml").write_text(text)
         began = time.monotonic()
         node = subprocess.Popen([program, "serve", "--config", "lyncpin.toml"], cwd=work, stderr=subprocess.DEVNULL)
@@ -201,8 +203,9 @@ def measure(settings: str, accounts: int, controller: Controller | None = None) 
 
 
 def listed_users() -> int:
+    request = urllib.request.Request(f"http://{ADMIN}/metrics", headers={"authorization": f"Bearer {TOKEN}"})
     try:
-        with urllib.request.urlopen(f"http://{ADMIN}/metrics", timeout=10) as answer:
+        with urllib.request.urlopen(request, timeout=10) as answer:
             text = answer.read().decode()
     except OSError:
         return 0

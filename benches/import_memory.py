@@ -62,7 +62,7 @@ class Site:
 
     def command(self, line: str) -> subprocess.Popen[bytes]:
         first, *rest = line.split()
-        words = [str(PROGRAM), first, "--admin", f"http://{HOST}:{ADMIN + 1}", *rest]
+        words = [str(PROGRAM), first, "--admin", f"http://{HOST}:{ADMIN + 1}", "--token-file", "admin-token", *rest]
         return subprocess.Popen(words, cwd=self.folder, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
 
     def ticks(self) -> int:

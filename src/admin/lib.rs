@@ -38,6 +38,7 @@ mod verdict;
 pub mod view;
 
 pub use self::auth::password::hash_of;
+pub use self::auth::token::create_token_file;
 pub use self::backend::account_book::{Account, AccountBook, SignIn};
 pub use self::backend::account_store::{AccountStore, AccountsChange};
 pub use self::backend::domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn, FoundAccount};

@@ -8,8 +8,12 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::config::write_private;
 use parking_lot::{Mutex, MutexGuard};
+use ring::rand::{SystemRandom, generate};
 
 use super::balancer;
 use super::ports::free_address;
@@ -19,6 +23,7 @@ use super::process::{Launch, Process};
 pub const WITNESS: u32 = 3;
 /// The setting of glibc's allocator in the units and in the container.
 pub const ALLOCATOR: (&str, &str) = ("MALLOC_ARENA_MAX", "2");
+const TOKEN_FILE: &str = "admin-token";
 /// Interval at which ended voters are restarted and their health is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -53,7 +58,9 @@ pub struct Settings<'a> {
     pub has_witness: bool,
     /// `tcp` or `mtls`.
     pub scheme: &'a str,
-    /// Keys of `[sip]`.
+    /// The addresses and networks from which front ends connect.
+    pub front_ends: Vec<String>,
+    /// Further keys of `[sip]`.
     pub sip: String,
     /// The sections after these, for each voter. A node's text may begin with further keys of `[users]`.
     pub sections: Box<dyn Fn(u32) -> String + 'a>,
@@ -62,7 +69,8 @@ pub struct Settings<'a> {
 impl Default for Settings<'_> {
     fn default() -> Self {
         let [node, cluster, sip] = [const { String::new() }; 3];
-        Self { node, store: "", cluster, has_witness: true, scheme: "tcp", sip, sections: Box::new(|_| String::new()) }
+        let (front_ends, sections) = (vec!["127.0.0.1".to_owned()], Box::new(|_| String::new()));
+        Self { node, store: "", cluster, has_witness: true, scheme: "tcp", front_ends, sip, sections }
     }
 }
 
@@ -86,9 +94,18 @@ pub fn log_of(folder: &Path, id: u32) -> PathBuf {
     folder.join(name_of(id) + ".log")
 }
 
-/// Writes the configuration of each voter. Both nodes read `users.csv` in the same folder, which the caller writes.
+/// The token of the admin API of all voters.
+pub fn token_file(folder: &Path) -> PathBuf {
+    folder.join(TOKEN_FILE)
+}
+
+/// Writes the configuration of each voter, and a random token unless the folder has one. Both nodes read `users.csv` in the same folder, which the caller writes.
 pub fn configure(folder: &Path, addresses: &Addresses, settings: &Settings<'_>) -> io::Result<()> {
-    let Settings { node, store, cluster, has_witness, scheme, sip, sections } = settings;
+    let Settings { node, store, cluster, has_witness, scheme, front_ends, sip, sections } = settings;
+    if !token_file(folder).exists() {
+        let bits = generate::<[u8; 32]>(&SystemRandom::new()).map_err(|_| io::Error::other("no random numbers"))?;
+        write_private(&token_file(folder), URL_SAFE_NO_PAD.encode(bits.expose()).as_bytes())?;
+    }
     let ids = 1..=WITNESS - u32::from(!has_witness);
     // The machines share one computer, which may start them more slowly than a node waits before it serves alone.
     let cluster =
@@ -100,11 +117,13 @@ pub fn configure(folder: &Path, addresses: &Addresses, settings: &Settings<'_>) 
             text += &format!("[[cluster.voter]]\nid = {id}\naddress = \"{address}\"\nrole = \"{role}\"\n");
         }
         let at = id as usize - 1;
+        text += &format!("[admin]\nsecret_file = \"{TOKEN_FILE}\"\n");
         if let Some(admin) = &addresses.admin {
-            text += &format!("[admin]\nlisten = [\"tcp://{}\"]\n", admin[at]);
+            text += &format!("listen = [\"tcp://{}\"]\n", admin[at]);
         }
         if let Some(address) = addresses.sip.get(at) {
-            text += &format!("[sip]\nlisten = [\"{scheme}://{address}\"]\n{sip}\n[users]\nfile = \"users.csv\"\n");
+            text += &format!("[sip]\nlisten = [\"{scheme}://{address}\"]\ntrusted_peers = {front_ends:?}\n{sip}\n");
+            text += "[users]\nfile = \"users.csv\"\n";
         }
         fs::write(config_of(folder, id), text + &sections(id))?;
     }
@@ -268,11 +287,16 @@ impl Pair {
         Ok(())
     }
 
+    pub fn token_file(&self) -> PathBuf {
+        token_file(&self.folder)
+    }
+
     /// `lyncpin ctl` for one voter, without its arguments.
     pub fn ctl_command(&self, id: u32) -> Command {
         let (program, arguments) = self.program_of(id);
         let mut command = Command::new(program);
         command.args(arguments).arg("ctl").stdin(Stdio::null());
+        command.arg("--token-file").arg(self.token_file());
         if let Some(admin) = self.addresses.admin {
             command.args(["--admin", &format!("http://{}", admin[id as usize - 1])]);
         }

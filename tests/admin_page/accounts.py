@@ -1,13 +1,14 @@
 """Tokens, accounts, and what the page offers to each role. node2 requires a sign-in."""
 
 from urllib.error import HTTPError
+from urllib.parse import quote
 from urllib.request import Request
 
 from browser import ENTER, TAB
 from company import Company, Page
 from gateway import ADMIN
-from lab_pair import TOKEN, received
-from rig import DIRECT, PATIENCE
+from lab_pair import received
+from rig import DIRECT, PATIENCE, TOKEN
 
 # Counts the requests that have no response yet.
 COUNT_REQUESTS = """{
@@ -47,6 +48,13 @@ def token_is_asked_for_and_kept_in_the_tab(site: Company, page: Page) -> None:
     page.has_verdict()
     page.has("[localStorage.length, document.cookie, location.href.includes('token')]", [0, "", False])
     page.has_clean_console(401)
+
+
+def printed_link_signs_in_and_leaves_no_token_in_the_address(site: Company, page: Page) -> None:
+    page.open(f"{ADMIN[2]}/#token={quote(TOKEN)}")
+    page.has_verdict()
+    page.shows("#me-name", "with the token")
+    page.has("location.href", f"{ADMIN[2]}/")
 
 
 def status_of_scrape(token: str) -> int:
@@ -194,6 +202,7 @@ def viewer_is_offered_nothing_that_is_refused(site: Company, page: Page) -> None
 
 CASES = [
     token_is_asked_for_and_kept_in_the_tab,
+    printed_link_signs_in_and_leaves_no_token_in_the_address,
     token_for_monitoring_is_added_and_revoked,
     accounts_are_added_changed_and_removed,
     people_without_an_address_are_named,

@@ -8,7 +8,7 @@ from gateway import ADMIN, pbx
 from interceptor import Interceptor
 from lab_pair import LabPair, end_calls, line_of, ring
 from lync import Client
-from rig import NODES, PASSWORD, until
+from rig import NODES, PASSWORD, TOKEN, until
 
 PHONES = {"alice": "5101", "bob": "5102", "carol": "5103", "dave": "5104"}
 USERS_FILE = "sip,line,device,name,department\n" + "".join(
@@ -32,6 +32,8 @@ class Page(CheckedPage):
     def reset(self) -> None:
         super().reset()
         self.preload("performance.setResourceTimingBufferSize(10000)")
+        # Only the page of node2 begins with the form for signing in.
+        self.preload(f"if (location.port && origin !== {ADMIN[2]!r}) sessionStorage['lyncpin-token'] ??= {TOKEN!r}")
 
     def has_verdict(self, words: str = "All is well") -> None:
         self.shows("#verdict-title", words)

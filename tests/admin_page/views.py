@@ -79,6 +79,7 @@ def view_has_its_own_settings(site: Company, page: Page) -> None:
 
 
 def lync_and_pureconnect_appear_when_used_or_wanted(site: Company, page: Page) -> None:
+    site.interceptor.edits["settings"] = lambda settings: settings["sections"].pop("sip", None)
     site.open("settings/calls")
     page.shows("#set-calls-watch")
     for part in ("#topic-sip", "#topic-trunk", "#set-calls-watch_contact_centre"):

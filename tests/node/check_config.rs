@@ -98,6 +98,7 @@ fn pair() -> tempfile::TempDir {
     let voter = |id: u32| format!("[[cluster.voter]]\nid = {id}\naddress = \"127.0.0.1:740{id}\"\n");
     let configuration = [
         "[sip]\nfqdn = \"rccgw.contoso.com\"\nlisten = [\"mtls://127.0.0.1:5065\"]\npeer_names = [\"fe01.contoso.com\"]\n".to_owned(),
+        "trusted_peers = [\"192.0.2.10\"]\n".to_owned(),
         tls("sip.tls", "sip", "sip-ca"),
         "[cluster]\nwithout_quorum = \"serve_alone\"\n".to_owned(),
         tls("cluster.tls", "node-1", "voters-ca"),

@@ -73,7 +73,8 @@ fn admin_sections() -> [String; 2] {
 fn the_example_configurations_are_good() {
     let etc = etc();
     // The pair's balancer checks the nodes' health itself. The warning explains that it may do only that.
-    for (file, links, warnings) in [("lyncpin.toml", 2, 0), ("pair.toml", 2, 1), ("witness.toml", 0, 0)] {
+    // The single node's warning names the token that its first start creates.
+    for (file, links, warnings) in [("lyncpin.toml", 2, 1), ("pair.toml", 2, 1), ("witness.toml", 0, 0)] {
         let text = fs::read_to_string(deploy(file)).unwrap();
         let admin = match file {
             "lyncpin.toml" => "",
@@ -101,6 +102,7 @@ fn the_trunk_of_its_guide_is_good() {
     let text = fs::read_to_string(deploy("lyncpin.toml")).unwrap() + &sections("features/trunk.md").concat();
     assert!(text.contains("\n[trunk]\n") && text.contains("\n[dial_plan]\n"));
     let file = etc.path().join("lyncpin.toml");
+    let text = text + "[admin]\nsecret_file = \"admin-token\"\n";
     fs::write(&file, text.replace("/etc/lyncpin", &etc.path().display().to_string())).unwrap();
     let report = check(&file);
     assert_eq!((&report["faults"], &report["warnings"]), (&0.into(), &0.into()), "{report:#}");

@@ -82,7 +82,7 @@ fn checked_scrape() -> String {
             listen: ["tcp://127.0.0.1:0", "tls://127.0.0.1:0"].map(|address| address.parse().unwrap()).into(),
             cert: Some(folder.path().join("sip.pem")),
             key: Some(folder.path().join("sip.key")),
-            ..Admin::default()
+            ..http::admin_settings(folder.path())
         };
         let api = AdminServer::start(&API, &admin, lab.gateway.backend(), None).await.unwrap();
         let address = api.addresses()[0];

@@ -12,9 +12,9 @@ use lyncpin::gateway::api::API;
 use lyncpin_admin::AdminServer;
 use lyncpin_node::client::Phase;
 use lyncpin_node::trace::{Capture, Line, Way, What};
-use lyncpin_proto::config::Admin;
 
 use crate::support::gateway::{Lab, Plan};
+use crate::support::http::{TOKEN, admin_settings};
 use crate::support::programs::{Program, require};
 use crate::support::wait::until;
 
@@ -37,7 +37,7 @@ impl Drop for Follower {
 impl Follower {
     fn start(api: SocketAddr, arguments: &[&str]) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-        command.args(["ctl", "--admin", &format!("http://{api}"), "trace"]).args(arguments);
+        command.args(["ctl", "--admin", &format!("http://{api}"), "trace"]).args(arguments).env("LYNCPIN_TOKEN", TOKEN);
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let out = Some(BufReader::new(child.stdout.take().unwrap()));
         Self { child, out }
@@ -123,7 +123,8 @@ fn tshark_and_sngrep_read_the_capture_of_a_call() {
 fn checked_trace() -> Traced {
     lyncpin::gateway::block_on(async {
         let lab = Lab::start(Plan { users: 3, links: 1, arbiters: 1, sip: "keepalive_s = 0", cti: "" }).await;
-        let admin = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
+        let folder = tempfile::tempdir().unwrap();
+        let admin = admin_settings(folder.path());
         let api = AdminServer::start(&API, &admin, lab.gateway.backend(), None).await.unwrap();
         let address = api.addresses()[0];
         let folder = tempfile::tempdir().unwrap();
@@ -241,7 +242,8 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
     lyncpin::gateway::block_on(async {
         let sip = "[trace]\ntraces_max = 1\n";
         let lab = Lab::start(Plan { users: 1, links: 1, arbiters: 1, sip, cti: "" }).await;
-        let admin = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
+        let folder = tempfile::tempdir().unwrap();
+        let admin = admin_settings(folder.path());
         let api = AdminServer::start(&API, &admin, lab.gateway.backend(), None).await.unwrap();
         let address = api.addresses()[0];
         let refused = async |arguments: &'static [&'static str]| {
@@ -250,6 +252,7 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
                 command
                     .args(["ctl", "--admin", &format!("http://{address}"), "trace"])
                     .args(arguments)
+                    .env("LYNCPIN_TOKEN", TOKEN)
                     .output()
                     .unwrap()
             });

@@ -53,7 +53,7 @@ class Office:
         for phone, name in enumerate(NAMES, 5101):
             self.hire(name, phone)
         if "sip" in self.columns:
-            site.configure({"sip": {"listen": ["tcp://127.0.0.1:5071"]}})
+            site.configure({"sip": {"listen": ["tcp://127.0.0.1:5071"], "trusted_peers": ["127.0.0.1"]}})
         if self.columns[0] == "sip":
             site.use_table("file", self.table())
 

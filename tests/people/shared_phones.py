@@ -17,7 +17,7 @@ ANNAS_ROW, CARLS_ROW = f"{ANNA},{LINE},5101,Anna Berg\n", f"{CARL},{LINE},5101,C
 
 def listen_for_lync(site: Site) -> None:
     """Only the first node does."""
-    site.restart_with('[sip]\nlisten = ["tcp://127.0.0.1:5071"]\n')
+    site.restart_with('[sip]\nlisten = ["tcp://127.0.0.1:5071"]\ntrusted_peers = ["127.0.0.1"]\n')
 
 
 def in_lync(user: str, line: str = LINE) -> lync.Client | None:

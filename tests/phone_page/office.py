@@ -75,6 +75,8 @@ class Office(Asterisk):
         self.list_users()
         # Unlike the other suites, this node has the default ports and folders.
         self.gateway.files[1].write_text(CONFIGURATION.format(host=self.host, crm=CRM, menu=MENU))
+        self.gateway.admin_urls[1] = ADMIN
+        self.gateway.use_token(1, work / "data/admin-token")
         self.node = self.gateway.start(1)
         for phone in NAMES:
             self.add_person(phone)

@@ -38,6 +38,7 @@ address = "csta://127.0.0.1:{pbx_port}"
 [sip]
 fqdn = "phone.contoso.test"
 listen = ["mtls://127.0.0.1:{port}"]
+trusted_peers = ["127.0.0.1"]
 peer_names = ["pool.contoso.test"]
 [sip.tls]
 cert = "phone.pem"

@@ -28,6 +28,7 @@ listen = ["tcp://127.0.0.1:$admin"]
 [sip]
 fqdn = "rccgw.contoso.com"
 listen = ["tcp://127.0.0.1:$sip"]
+trusted_peers = ["127.0.0.1"]
 # A scenario must answer each event before it can receive the next.
 event_wait_ms = 32000
 [[cti]]
@@ -63,7 +64,7 @@ wait_until() {
     echo "gave up waiting: $*"
     exit 1
 }
-has_link() { [[ $(curl --silent --noproxy '*' "http://127.0.0.1:$admin/api/v1/node") == *'"links_up":1'* ]]; }
+has_link() { [[ $("$lyncpin" ctl --config "$work/lyncpin.toml" --json status 2>/dev/null) == *'"links_up": 1'* ]]; }
 listens() { [ -n "$(ss --no-header --listening --tcp "sport = :$1")" ]; }
 wait_until has_link
 wait_until listens "$sip"

@@ -11,6 +11,8 @@ from typing import Any
 from rig import (
     PASSWORD,
     PROGRAM,
+    TOKEN,
+    URLS_WITH_TOKEN,
     VOTERS,
     WITNESS,
     NotYet,
@@ -63,13 +65,23 @@ class Gateway(Processes):
         if has_tls:
             subprocess.run([PROGRAM, "certs", "--dir", folder], check=True, capture_output=True)
 
-    def write(self, voter: int, tables: str, node: str = "", cluster: str = "", admin: str = "", sip: str = "") -> None:
+    def write(self, voter: int, tables: str, node: str = "", cluster: str = "", sip: str = "") -> None:
         """The witness gets no `tables`. The other arguments are further keys of the table with their name."""
         text = voter_tables(voter, self.addresses, node, cluster, self.has_tls)
-        text += f'[admin]\nlisten = ["tcp://127.0.0.1:{self.ports[1] + voter}"]\n{admin}\n'
+        text += f'[admin]\nlisten = ["tcp://127.0.0.1:{self.ports[1] + voter}"]\nsecret_file = "admin-token"\n'
         if voter != WITNESS:
-            text += f'[sip]\nlisten = ["tcp://127.0.0.1:{self.ports[2] + voter}"]\n{sip}\n{tables}'
+            text += f'[sip]\nlisten = ["tcp://127.0.0.1:{self.ports[2] + voter}"]\ntrusted_peers = ["127.0.0.1"]\n'
+            text += f"{sip}\n{tables}"
         self.files[voter].write_text(text)
+        self.use_token(voter, self.folder / "admin-token")
+
+    def use_token(self, voter: int, file: Path) -> None:
+        """Writes `TOKEN` into the file in which the voter looks for it."""
+        self.token_files[voter] = file
+        URLS_WITH_TOKEN.add(self.admin_urls[voter])
+        file.parent.mkdir(exist_ok=True)
+        if not file.exists():
+            file.write_text(TOKEN)
 
     def set_up(self, voter: int, *command: str) -> str:
         """Runs `lyncpin init` or `join` at the address 127.0.0.VOTER, and returns its output."""
@@ -80,6 +92,7 @@ class Gateway(Processes):
             [file] = re.findall(rf"^  lyncpin {role_of(voter)} --config (.*)", printed, re.MULTILINE)
             self.files[voter], self.token_files[voter] = Path(file), folder / "admin-token"
             self.admin_urls[voter] = f"http://127.0.0.{voter}:8481"
+            URLS_WITH_TOKEN.discard(self.admin_urls[voter])
         return printed
 
     def start(self, voter: int, *options: str, program: Path = PROGRAM) -> subprocess.Popen[bytes]:
@@ -109,7 +122,7 @@ class Gateway(Processes):
         return subprocess.run(line, check=False, capture_output=True, text=True)
 
     def token(self, node: int = 1) -> str:
-        return self.token_files[node].read_text().strip() if node in self.token_files else ""
+        return self.token_files[node].read_text().strip()
 
     def admin(self, method: str, path: str, body: object = None, node: int = 1) -> Any:
         return self.send(method, f"{self.admin_urls[node]}/api/v1/{path}", body, self.token(node))

@@ -16,7 +16,7 @@ use lyncpin_users::files::DirectoryWatch;
 
 use super::pbx;
 pub use super::pbx::FIRST;
-use super::users::{front_end, number_in};
+use super::users::{front_end, number_in, with_front_ends};
 use super::wait::{PATIENCE, WAIT};
 
 /// Does not wait for the links.
@@ -60,7 +60,7 @@ impl Lab {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("users.csv");
         std::fs::write(&file, users_csv(FIRST..FIRST + plan.users)).expect("written");
-        let mut text = format!("[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n{}\n", plan.sip);
+        let mut text = format!("[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n{}\n", with_front_ends(plan.sip));
         for (n, address) in pbx.addresses().iter().enumerate() {
             writeln!(text, "[[cti]]\nname = \"cm{n}\"\naddress = \"csta://{address}\"\n{}", plan.cti)
                 .expect("a string takes it");

@@ -8,8 +8,6 @@ from gateway import Gateway, pbx
 from lync import FrontEnd
 from rig import NODES, VOTERS, NotYet, control, insist, until
 
-# Only node2 requires it.
-TOKEN = "a long enough token"
 NODE = """
 [users]
 file = "users{voter}.csv"
@@ -49,12 +47,9 @@ class LabPair(Gateway):
         """Starts no voter yet. `users` is the users file, `cluster` has further keys, and `sections` may use `{voter}`."""
         super().__init__(Path(tempfile.gettempdir()), send=insist, restarts=True)
         self.front_end = FrontEnd()
-        self.token_files[2] = self.folder / "token"
-        self.token_files[2].write_text(TOKEN)
         for voter in VOTERS:
             tables = (NODE + sections).format(voter=voter) + LINK.format(link=1) + LINK.format(link=2)
-            admin = 'secret_file = "token"' if voter == 2 else ""
-            self.write(voter, tables, "stop_linger_s = 0", f'pace = "wan"\n{cluster}', admin)
+            self.write(voter, tables, "stop_linger_s = 0", f'pace = "wan"\n{cluster}')
         for node in NODES:
             self.replace_file(f"users{node}.csv", users)
         self.start_pbx("--listen", "127.0.0.1:8801", "--listen", "127.0.0.1:8802")

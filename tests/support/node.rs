@@ -11,10 +11,10 @@ use lyncpin_node::client::FrontEnd;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::http::{self, Request};
+use super::http::{self, Request, TOKEN};
 use super::memory::limit_memory;
 use super::signal;
-use super::users::{front_end, named_users};
+use super::users::{FRONT_ENDS, front_end, named_users};
 use super::voters::{PROGRAM, print_tail};
 use super::wait::{WAIT, until};
 
@@ -40,8 +40,12 @@ impl Node {
     /// `settings` is the rest of that file. It may begin with further keys of `[admin]`.
     pub fn new(settings: &str) -> Self {
         let [sip, admin] = [(); 2].map(|()| free_address().unwrap());
-        let text = format!("[sip]\nlisten = [\"tcp://{sip}\"]\n[admin]\nlisten = [\"tcp://{admin}\"]\n{settings}");
-        Self { child: None, folder: tempfile::tempdir().unwrap(), admin, sip }.with_file("node.toml", text)
+        let text = format!(
+            "[sip]\nlisten = [\"tcp://{sip}\"]\n{FRONT_ENDS}\
+             [admin]\nsecret_file = \"admin-token\"\nlisten = [\"tcp://{admin}\"]\n{settings}"
+        );
+        let node = Self { child: None, folder: tempfile::tempdir().unwrap(), admin, sip };
+        node.with_file("node.toml", text).with_file("admin-token", TOKEN)
     }
 
     /// As [`Self::new`], with a link that reaches no phone system. `settings` may begin with further keys of that link.
@@ -159,10 +163,10 @@ impl Node {
         self.until(&format!("the log has {words:?}"), || self.has_logged(words));
     }
 
-    /// `lyncpin` in the node's folder, as the operator `olga`.
+    /// `lyncpin` in the node's folder, as the operator `olga`, who has the token.
     pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(PROGRAM);
-        command.args(arguments).current_dir(self.folder.path()).env("USER", "olga");
+        command.args(arguments).current_dir(self.folder.path()).env("USER", "olga").env("LYNCPIN_TOKEN", TOKEN);
         command
     }
 

@@ -20,6 +20,9 @@ PROGRAM = Path(
 ).resolve()
 PATIENCE = float(os.environ.get("LYNCPIN_PATIENCE_S", "90"))
 PASSWORD = "correct horse battery"
+# The token of each machine whose file a test writes, and the URLs of their admin ports.
+TOKEN = "a long enough token"
+URLS_WITH_TOKEN: set[str] = set()
 NODES, WITNESS = (1, 2), 3
 VOTERS = (*NODES, WITNESS)
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -43,7 +46,12 @@ def until(what: str, is_so: Callable[[], object], patience: float = PATIENCE, ev
 
 
 def exchange(method: str, url: str, body: object = None, token: str = "") -> tuple[int, Any]:
-    """Returns the status, with the JSON of a success or the text of a refusal. A body of bytes is sent as it is."""
+    """Returns the status, with the JSON of a success or the text of a refusal. A body of bytes is sent as it is.
+
+    At one of `URLS_WITH_TOKEN`, an empty `token` stands for `TOKEN`.
+    """
+    if not token and url.partition("/api/")[0] in URLS_WITH_TOKEN:
+        token = TOKEN
     headers = {"authorization": f"Bearer {token}"} if token else {}
     # A client of the phone page sends only its token.
     if not token or "/api/v1/phone" not in url:

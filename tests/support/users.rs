@@ -9,6 +9,14 @@ use lyncpin_node::client::{CallView, FrontEnd, FrontEndOptions, Phase, RccUser, 
 use super::pair::{PATIENCE, Pair};
 use super::retry::sign_in;
 
+/// The line of `[sip]` that lets the front ends of a test connect.
+pub const FRONT_ENDS: &str = "trusted_peers = [\"127.0.0.1\"]\n";
+
+/// These lines of `[sip]`, after [`FRONT_ENDS`] unless they list the front ends themselves.
+pub fn with_front_ends(sip: &str) -> String {
+    if sip.contains("trusted_peers") { sip.to_owned() } else { format!("{FRONT_ENDS}{sip}") }
+}
+
 /// Alice, Bob and six more, on the phones from 5101.
 pub fn named_user(n: usize) -> UserOptions {
     const NAMES: [&str; 8] = ["alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"];

@@ -132,6 +132,7 @@ impl Voters {
     pub fn start_build(program: &Path, csv: &str, addresses: Addresses, settings: &Settings<'_>) -> Self {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("users.csv"), csv).unwrap();
+        http::write_token(folder.path());
         configure(folder.path(), &addresses, settings).unwrap();
         let pair = Pair::start(program, folder.path(), addresses).unwrap();
         tokio::task::spawn_local(pair.keep_running());

@@ -46,7 +46,7 @@ SNAPSHOTS_TAKE_S = 2.0
 
 
 def link(office: Office, *arguments: str | Path) -> list[str | Path]:
-    return [PROGRAM, "link", "--admin", f"127.0.0.1:848{office.front_end.node}", *arguments]
+    return [PROGRAM, "link", "--config", office.services.files[office.front_end.node], *arguments]
 
 
 def accepts(office: Office) -> Any:

@@ -19,7 +19,7 @@ from guide import (
     TLS_PORT,
     VOTERS,
 )
-from rig import PROGRAM, WITNESS, voter_tables
+from rig import PROGRAM, TOKEN, WITNESS, voter_tables
 from waiting import PATIENCE, require, until_reported
 
 PHONE_SYSTEM_NAME = "pbx1.contoso.com"
@@ -71,6 +71,7 @@ class Pair:
         )
         if not settings.states_without_quorum:
             text = text.replace('without_quorum = "stop"\n', "")
+        text += '[admin]\nsecret_file = "admin-token"\n'
         if voter == WITNESS:
             return text
         tables = (
@@ -92,6 +93,7 @@ class Pair:
         return text + tables + settings.links.get(voter, "")
 
     async def start(self, settings: Settings) -> None:
+        (self.folder / "admin-token").write_text(TOKEN)
         for voter in VOTERS:
             file = self.folder / f"voter{voter}.toml"
             file.write_text(self.configuration(voter, settings))

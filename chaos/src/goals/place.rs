@@ -168,12 +168,12 @@ impl Place {
             }
             text
         };
-        let sip =
-            if variant.has_address { format!("trusted_peers = [\"{CLIENTS}\"]") } else { "keepalive_s = 0".into() };
+        let keepalive = if variant.has_address { "" } else { "keepalive_s = 0\n" };
         let settings = Settings {
             cluster: format!("pace = \"{}\"", build.pace),
             scheme: if has_tls { "tls" } else { "tcp" },
-            sip: sip + "\nsessions_max = 200000",
+            front_ends: vec![variant.own_host().to_string()],
+            sip: format!("{keepalive}sessions_max = 200000"),
             sections: Box::new(sections),
             ..Settings::default()
         };

@@ -84,7 +84,6 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
     if addresses.asterisk.is_some() {
         fs::write(folder.join("asterisk-secret"), "lab\n")?;
     }
-    let trusted: Vec<String> = addresses.trusted.iter().map(|peer| format!("\"{peer}\"")).collect();
     let sections = |node: u32| {
         let mut text = String::new();
         if addresses.needs_tls {
@@ -113,11 +112,8 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
         store: "/store",
         cluster: format!("name = \"{CLUSTER}\"\n{without_quorum}"),
         has_witness: addresses.has_witness,
-        sip: format!(
-            "{balancers}trusted_peers = [{}]\n[sip.limits]\nhead_timeout_s = {}",
-            trusted.join(", "),
-            addresses.head_timeout_s
-        ),
+        front_ends: addresses.trusted.clone(),
+        sip: format!("{balancers}[sip.limits]\nhead_timeout_s = {}", addresses.head_timeout_s),
         sections: Box::new(sections),
         ..Settings::default()
     };

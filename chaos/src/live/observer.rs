@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -33,6 +34,8 @@ const FRESH: Duration = Duration::from_secs(3);
 pub struct ObserverPart {
     #[arg(long, default_value = ADMIN_ADDRESS)]
     address: SocketAddr,
+    #[arg(long)]
+    token_file: PathBuf,
     /// Print the body of this page once instead.
     #[arg(long)]
     page: Option<String>,
@@ -74,17 +77,18 @@ pub struct Metrics {
 impl ObserverPart {
     /// Runs until standard output is closed.
     pub(crate) fn run(&self) -> io::Result<()> {
+        let api = Api { address: self.address, token: std::fs::read_to_string(&self.token_file)? };
         if let Some(page) = &self.page {
-            return io::stdout().write_all(fetch(self.address, page, PATIENCE)?.body.as_bytes());
+            return io::stdout().write_all(fetch(&api, page, PATIENCE)?.body.as_bytes());
         }
-        let address = self.address;
-        let verdict = ShownVerdict::follow(move |patience| Ok(fetch(address, "/api/v1/health", patience)?.body))?;
+        let followed = api.clone();
+        let verdict = ShownVerdict::follow(move |patience| Ok(fetch(&followed, "/api/v1/health", patience)?.body))?;
         loop {
-            let metrics = fetch(self.address, "/metrics", PATIENCE).ok();
+            let metrics = fetch(&api, "/metrics", PATIENCE).ok();
             let look = Look {
                 ahead_s: metrics.as_ref().and_then(|page| Some(page.date_s? - now_s())),
                 metrics: metrics.map(|page| Metrics::of(&page.body)),
-                cluster: fetch(self.address, "/api/v1/cluster", PATIENCE).ok().and_then(|page| Cluster::of(&page.body)),
+                cluster: fetch(&api, "/api/v1/cluster", PATIENCE).ok().and_then(|page| Cluster::of(&page.body)),
                 verdict: verdict.lock().clone(),
             };
             let mut out = io::stdout().lock();
@@ -106,11 +110,17 @@ struct Page {
     body: String,
 }
 
-fn fetch(address: SocketAddr, path: &str, patience: Duration) -> io::Result<Page> {
-    let mut stream = TcpStream::connect_timeout(&address, patience)?;
+#[derive(Clone)]
+struct Api {
+    address: SocketAddr,
+    token: String,
+}
+
+fn fetch(Api { address, token }: &Api, path: &str, patience: Duration) -> io::Result<Page> {
+    let mut stream = TcpStream::connect_timeout(address, patience)?;
     stream.set_read_timeout(Some(patience))?;
     // With HTTP/1.0 the body ends with the connection.
-    write!(stream, "GET {path} HTTP/1.0\r\nHost: localhost\r\n\r\n")?;
+    write!(stream, "GET {path} HTTP/1.0\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n\r\n")?;
     let mut text = String::new();
     stream.take(BYTES_MAX).read_to_string(&mut text)?;
     let (head, body) = text.split_once("\r\n\r\n").ok_or(io::ErrorKind::UnexpectedEof)?;
@@ -182,6 +192,7 @@ type Looks = BTreeMap<u32, (Instant, Look)>;
 
 /// Observers of the data nodes. Dropping this ends their processes.
 pub struct Observers {
+    token_file: PathBuf,
     nodes: Vec<u32>,
     children: Vec<Child>,
     looks: Arc<Mutex<Looks>>,
@@ -199,12 +210,13 @@ impl Drop for Observers {
 
 impl Observers {
     /// Starts one in the namespace of each of these nodes.
-    pub fn start(nodes: &[u32]) -> io::Result<Self> {
-        let mut observers = Self { nodes: nodes.to_vec(), children: Vec::new(), looks: Arc::default() };
+    pub fn start(nodes: &[u32], token_file: PathBuf) -> io::Result<Self> {
+        let mut observers = Self { token_file, nodes: nodes.to_vec(), children: Vec::new(), looks: Arc::default() };
         let own = std::env::current_exe()?;
         for node in nodes.iter().copied() {
             let mut command = Command::new("nsenter");
             command.arg(format!("--net=/run/netns/{}", network::namespace(node))).arg(&own).arg("part-observer");
+            command.arg("--token-file").arg(&observers.token_file);
             let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
             let printed = child.stdout.take().map(BufReader::new);
             observers.children.push(child);
@@ -242,7 +254,9 @@ impl Observers {
         for node in &self.nodes {
             let mut command = tokio::process::Command::new("nsenter");
             command.arg(format!("--net=/run/netns/{}", network::namespace(*node))).arg(&own);
-            command.args(["part-observer", "--page", "/api/v1/sessions?max=10000"]);
+            command
+                .args(["part-observer", "--page", "/api/v1/sessions?max=10000", "--token-file"])
+                .arg(&self.token_file);
             let Ok(output) = command.output().await else { continue };
             if let Ok(page) = serde_json::from_slice::<Sessions>(&output.stdout) {
                 let calls = page.sessions.into_iter().map(|session| {

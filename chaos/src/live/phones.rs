@@ -257,8 +257,8 @@ impl Phones {
         std::fs::write(folder.join("users.csv"), users_csv(self.numbers()))?;
         let config = folder.join(format!("{name}.toml"));
         let text = format!(
-            "[admin]\nlisten = []\n[sip]\nlisten = [\"tcp://{sip}\"]\n[users]\nfile = \"users.csv\"\n[log]\nlevel = \"warn\"\n\
-             [[cti]]\nname = \"{name}\"\n{link}\n"
+            "[admin]\nlisten = []\n[sip]\nlisten = [\"tcp://{sip}\"]\ntrusted_peers = [\"127.0.0.1\"]\n\
+             [users]\nfile = \"users.csv\"\n[log]\nlevel = \"warn\"\n[[cti]]\nname = \"{name}\"\n{link}\n"
         );
         std::fs::write(&config, text)?;
         let log = std::fs::File::create(folder.join(format!("{name}.log")))?;

@@ -249,7 +249,7 @@ impl Site {
             pair_address::until_it_answers(front).await?;
         }
         if has_network {
-            site.observers = Some(Observers::start(&[1, 2])?);
+            site.observers = Some(Observers::start(&[1, 2], pair::token_file(&site.folder))?);
         }
         Ok(site)
     }

@@ -4,6 +4,8 @@
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use lyncpin_lab::pair::token_file;
+
 use super::config::{VOTERS, WITNESS};
 use super::observer::{self, Observers};
 use super::process::Version;
@@ -41,7 +43,8 @@ pub fn ctl(site: &Site, node: u32, arguments: &[&str]) -> Result<Command, LiveEr
     let voter = site.voters.get(&node).ok_or(LiveError::Unavailable("a voter that does not exist"))?;
     let mut command = Command::new("nsenter");
     command.arg(format!("--net=/run/netns/{}", network::namespace(node))).arg(&voter.product.program);
-    command.args(&voter.product.arguments).args(["ctl", "--admin", ADMIN_API]).args(arguments);
+    command.args(&voter.product.arguments).args(["ctl", "--admin", ADMIN_API]);
+    command.arg("--token-file").arg(token_file(&site.folder)).args(arguments);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     Ok(command)
 }

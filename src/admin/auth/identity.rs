@@ -57,8 +57,6 @@ pub enum Proof {
     Token,
     /// A stored token that may only read, by its id.
     ReadToken(String),
-    /// No token is configured: a caller that reaches the listener on this machine is its administrator.
-    Nothing,
 }
 
 impl Proof {
@@ -68,7 +66,6 @@ impl Proof {
             Self::Domain(_) => "domain",
             Self::Provider(_) => "provider",
             Self::Token | Self::ReadToken(_) => "token",
-            Self::Nothing => "nothing",
         }
     }
 
@@ -76,7 +73,7 @@ impl Proof {
     pub fn sign_in(&self) -> Option<&str> {
         match self {
             Self::SignIn(id) | Self::Domain(id) | Self::Provider(id) => Some(id),
-            Self::Token | Self::ReadToken(_) | Self::Nothing => None,
+            Self::Token | Self::ReadToken(_) => None,
         }
     }
 }
@@ -134,10 +131,7 @@ pub(crate) async fn identify(
         return required(&*backend, find, "this token is revoked or wrong").await.map_err(refusal);
     }
     match authenticator.check(from, authorization, Instant::now()).await {
-        Verdict::Granted => {
-            let proof = if authenticator.has_secret() { Proof::Token } else { Proof::Nothing };
-            Ok(Identity { name: operator_of(headers), role: Role::Administrator, proof })
-        }
+        Verdict::Granted => Ok(Identity { name: operator_of(headers), role: Role::Administrator, proof: Proof::Token }),
         Verdict::Denied => Err(unauthorized("the token is missing or wrong")),
         Verdict::LockedOut => {
             info!(peer = %from, "locked out of the admin API for a minute: too many wrong tokens");
@@ -199,7 +193,7 @@ pub(crate) fn is_still_valid(backend: Arc<dyn Backend>, identity: &Identity) -> 
     let present = match &identity.proof {
         Proof::SignIn(id) | Proof::Domain(id) | Proof::Provider(id) => signed_in(backend, id),
         Proof::ReadToken(id) => reader(&*backend, id),
-        Proof::Token | Proof::Nothing => return true,
+        Proof::Token => return true,
     };
     present.is_ok_and(|present| present.as_ref() == Some(identity))
 }

@@ -1,18 +1,37 @@
-//! Checks the token of `[admin] secret_file`, in constant time or with its Argon2 hash.
+//! Creates the token of a machine, and checks it in constant time or with its Argon2 hash.
 //!
 //! Each request reads the file, so a replaced token ends at once. While the file is unusable, no token is accepted.
 
+use std::fs::DirBuilder;
+use std::io;
 use std::net::IpAddr;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::Path;
 use std::time::Instant;
 
 use argon2::{Params, PasswordHash};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use lyncpin_proto::config::{Secret, SecretError, SecretSource};
+use lyncpin_proto::config::{Secret, SecretError, SecretSource, files, write_private};
 use parking_lot::Mutex;
 
+use super::identity::random_text;
 use super::lock_out::LockOut;
 use super::password::{PasswordCheck, Verdict};
+
+/// Writes a random token that only the file's owner can read, unless the file exists.
+pub fn create_token_file(file: &Path) -> io::Result<()> {
+    files::attempt(file, files::READ_TIMEOUT, |file| {
+        if file.try_exists()? {
+            return Ok(());
+        }
+        let token = random_text().ok_or_else(|| io::Error::other("the kernel provides no random numbers"))?;
+        if let Some(folder) = file.parent() {
+            DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+        }
+        write_private(file, format!("{token}\n").as_bytes())
+    })
+}
 
 /// Why the configured token cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -61,7 +80,7 @@ pub struct Authenticator {
 }
 
 impl Authenticator {
-    /// Without a source, every request is granted.
+    /// Without a source, no token is accepted.
     pub(crate) fn new(source: Option<SecretSource>) -> Self {
         let (hashes, lock_out) = Default::default();
         Self { source, hashes, lock_out, cached: Mutex::default(), comparing: Default::default() }
@@ -72,10 +91,6 @@ impl Authenticator {
         StoredSecret::read(self.source.as_ref()?).err()
     }
 
-    pub fn has_secret(&self) -> bool {
-        self.source.is_some()
-    }
-
     /// The present content of the file, for noticing that it is replaced.
     pub(crate) fn secret(&self) -> Option<Secret> {
         self.source.as_ref()?.load().ok()
@@ -83,8 +98,7 @@ impl Authenticator {
 
     /// `authorization`: the header as received. Programs send Bearer, browsers send Basic with any user name.
     pub(crate) async fn check(&self, from: IpAddr, authorization: Option<&str>, now: Instant) -> Verdict {
-        let Some(source) = &self.source else { return Verdict::Granted };
-        let Ok(stored) = StoredSecret::read(source) else { return Verdict::Denied };
+        let Some(Ok(stored)) = self.source.as_ref().map(StoredSecret::read) else { return Verdict::Denied };
         let lock_out = &self.lock_out;
         if lock_out.is_on(from, now) {
             return Verdict::LockedOut;
@@ -205,14 +219,18 @@ mod tests {
         for header in [None, Some("Bearer "), Some("Bearer right")] {
             assert_eq!(authenticator.check(HERE, header, now).await, Verdict::Denied, "{header:?}");
         }
-        assert!(
-            authenticator.has_secret()
-                && authenticator.trouble().is_some_and(|error| error.to_string().contains("token"))
-        );
+        assert!(authenticator.trouble().is_some_and(|error| error.to_string().contains("token")));
         std::fs::write(&file, "right\n").unwrap();
         assert!(authenticator.trouble().is_none());
         assert_eq!(authenticator.check(HERE, Some("Bearer right"), now).await, Verdict::Granted);
         assert_eq!(authenticator.check(HERE, Some("Bearer wrong"), now).await, Verdict::Denied);
+    }
+
+    #[tokio::test]
+    async fn without_a_source_no_token_is_accepted() {
+        for header in [None, Some("Bearer "), Some("Bearer any")] {
+            assert_eq!(Authenticator::new(None).check(HERE, header, Instant::now()).await, Verdict::Denied);
+        }
     }
 
     #[tokio::test]

@@ -52,9 +52,6 @@ pub async fn guard(
         }
     };
     let headers = request.headers();
-    if !state.authenticator.has_secret() && !is_local_name(headers) {
-        return problem(StatusCode::FORBIDDEN, "without a token this API answers to localhost and addresses only");
-    }
     // A page of another site can use a password that the browser remembers, but not the token of a sign-in.
     let is_signed_in = pass.as_ref().is_some_and(|pass| pass.identity.proof.sign_in().is_some());
     if is_changing && !is_signed_in && !headers.contains_key(OPERATOR_HEADER) {
@@ -102,15 +99,4 @@ pub async fn guard(
         problem(StatusCode::INTERNAL_SERVER_ERROR, "the request failed; please report the panic in the node's log")
     });
     pass.limit_stream(answer)
-}
-
-/// Any other name may belong to an attacker whose DNS server points it here (DNS rebinding).
-fn is_local_name(headers: &HeaderMap) -> bool {
-    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-    let name = match host.rsplit_once(':') {
-        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,
-        _ => host,
-    };
-    let name = name.trim_matches(['[', ']']);
-    name.eq_ignore_ascii_case("localhost") || name.parse::<IpAddr>().is_ok()
 }

@@ -22,7 +22,7 @@ type Schemas = BTreeMap<String, RefOr<Schema>>;
     info(
         title = "Lyncpin, the admin API",
         version = "1",
-        description = "The listener of [admin]. Without a token it answers on this machine alone. A request that \
+        description = "The listener of [admin]. A request that \
             changes something carries the operator's name and leaves an audit line in the log. Any route \
             may answer 503 if the port has reached connections_max, 408 if the body arrives too slowly, \
             and 400 to dry_run unless it has a preview. The member x-lyncpin-role of an operation is the \
@@ -44,7 +44,7 @@ pub(super) fn document(parts: [OpenApi; 2]) -> String {
     components.responses = responses::components();
     components.parameters.insert("Operator".into(), operator_header().into());
     for (name, scheme, description) in [
-        ("token", HttpAuthScheme::Bearer, "The token of [admin] secret_file or secret_env, or that of a sign-in."),
+        ("token", HttpAuthScheme::Bearer, "The machine's token (see [admin] secret_file), or that of a sign-in."),
         ("password", HttpAuthScheme::Basic, "Any name, and the token as password."),
     ] {
         let scheme = HttpBuilder::new().scheme(scheme).description(Some(description)).build();

@@ -40,10 +40,8 @@ pub fn import_change() -> ObjectBuilder {
 }
 
 pub fn proof() -> ObjectBuilder {
-    one_of(&["password", "domain", "provider", "token", "nothing"]).description(Some(
-        "Domain: an account of Active Directory. Provider: single sign-on. Nothing: no token is configured, and the request \
-            comes from this machine.",
-    ))
+    one_of(&["password", "domain", "provider", "token"])
+        .description(Some("Domain: an account of Active Directory. Provider: single sign-on."))
 }
 
 pub(crate) fn works() -> ObjectBuilder {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
+use lyncpin_proto::config::Config;
 use lyncpin_site::setup::token::MachineRole;
 
 pub const CONFIG_DIR: &str = "/etc/lyncpin";
@@ -20,6 +21,14 @@ pub fn config_name(role: MachineRole) -> &'static str {
 /// The configuration files of the units: a node's, then a witness's.
 pub fn configs() -> [PathBuf; 2] {
     MachineRole::ALL.map(|role| Path::new(CONFIG_DIR).join(config_name(role)))
+}
+
+/// The configuration of `lyncpin serve` without a file. Its data folder is the same for all commands of one user, so
+/// that `lyncpin ctl` finds the token.
+pub fn demo_config() -> Config {
+    let mut config = Config::embedded();
+    config.node.data_dir = std::env::home_dir().unwrap_or_default().join(".local/state/lyncpin-demo");
+    config
 }
 
 /// The default of the commands that check a configuration: `lyncpin.toml` in the current folder, else the installed one.

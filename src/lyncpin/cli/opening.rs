@@ -1,13 +1,16 @@
 //! Opens the admin API before the node starts, so that a node can report that it waits for the other voters.
 
+use std::net::SocketAddr;
+use std::path::Path;
 use std::sync::Arc;
 
-use lyncpin_admin::{AdminServer, StartError};
-use lyncpin_proto::config::{Config, LastGood};
+use lyncpin_admin::{AdminServer, StartError, create_token_file};
+use lyncpin_proto::config::{Admin, Config, LastGood, SecretSource};
 use lyncpin_site::phone_page::server::serve_phone_page;
 use lyncpin_site::setup::join_listener::serve_joins;
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
+use super::ctl::escaped;
 use super::notify;
 use crate::gateway::StartingBackend;
 use crate::gateway::api::API;
@@ -28,10 +31,10 @@ pub async fn open_admin_api(
     copies: Option<LastGood>,
     starting: Arc<StartingBackend>,
 ) -> Result<AdminServer, StartError> {
-    let mut admin = AdminServer::start(&API, &config.admin, starting, copies.clone()).await?;
+    let mut admin = AdminServer::start(&API, &with_token(config), starting, copies.clone()).await?;
     serve_phone_page(&mut admin, &config.phone_page, copies).await?;
     if let Err(reason) = serve_joins(&admin, config).await {
-        tracing::error!(%reason, "no machine can join through this node; fix the cause and restart it");
+        error!(%reason, "no machine can join through this node; fix the cause and restart it");
     }
     for address in admin.addresses() {
         info!(%address, "listening for operators");
@@ -40,6 +43,29 @@ pub async fn open_admin_api(
         info!(%address, "listening for users of the phone page");
     }
     Ok(admin)
+}
+
+/// `[admin]` with the machine's own token, if it names none. A folder that cannot be written must not stop the service.
+fn with_token(config: &Config) -> Admin {
+    let mut admin = config.admin.clone();
+    if let Some(file) = config.own_token_file() {
+        match create_token_file(&file) {
+            Ok(()) => admin.secret_file = Some(file),
+            Err(reason) => error!(
+                %reason,
+                "the admin API accepts no token, because {} cannot be created; let the service write there, and restart it",
+                file.display()
+            ),
+        }
+    }
+    admin
+}
+
+/// The URL of a demonstration's admin page, which signs in with the token. A browser sends no fragment to the node.
+pub fn admin_link(address: SocketAddr, token_file: &Path) -> String {
+    let token = SecretSource::File(token_file.to_owned()).load();
+    let fragment = token.map(|token| format!("#token={}", escaped(token.reveal()))).unwrap_or_default();
+    format!("http://{address}/{fragment}")
 }
 
 /// Runs `begin`. Until it is done, `starting` and systemd report what the node waits for.

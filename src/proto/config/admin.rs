@@ -15,7 +15,8 @@ settings! {
         listen: Vec<ListenAddress> = vec!["tcp://127.0.0.1:8480".parse().expect("an address")];
         /// Who may connect: addresses and networks.
         trusted_peers: Vec<Network> = ["127.0.0.1", "::1"].map(|text| text.parse().expect("an address")).to_vec();
-        /// A file with the token of the admin API or, better, with its Argon2 hash ("$argon2id$...").
+        /// A file with the token of the admin API or, better, with its Argon2 hash ("$argon2id$..."). Default:
+        /// admin-token in [node] data_dir, which the machine creates.
         secret_file: Option<PathBuf> = None;
         /// The same, in an environment variable.
         secret_env: Option<String> = None;
@@ -29,10 +30,18 @@ settings! {
 }
 
 impl Admin {
-    /// Where the token is stored; `None`: every trusted peer can use the API without a token.
+    /// Where the configured token is stored. `None`: see [`Config::own_token_file`].
     pub fn secret(&self) -> Option<SecretSource> {
         let file = self.secret_file.clone().map(SecretSource::File);
         file.or_else(|| self.secret_env.clone().map(SecretSource::Environment))
+    }
+}
+
+impl Config {
+    /// The token that this machine creates for its admin API. `None`: one is configured, or the API is off.
+    pub fn own_token_file(&self) -> Option<PathBuf> {
+        let is_needed = self.admin.secret().is_none() && !self.admin.listen.is_empty();
+        is_needed.then(|| self.node.data_dir.join("admin-token"))
     }
 }
 
@@ -44,7 +53,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
                 Problem::fault("form", format!("admin.listen[{n}]"))
                     .value(format!("{:?}", address.to_string()))
                     .allowed("operators authenticate with a token, not a certificate")
-                    .remedy("write tls:// and name secret_file"),
+                    .remedy("write tls://"),
             );
         }
     }
@@ -58,23 +67,15 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             );
         }
     }
-    let exposed = admin.listen.iter().find(|address| !address.is_loopback());
-    if let Some(address) = exposed {
-        if !address.security.is_secure() {
-            found.push(
-                Problem::fault("admin_without_tls", "admin.listen")
-                    .value(format!("{:?}", address.to_string()))
-                    .allowed("beyond this machine the admin API requires TLS")
-                    .remedy("write tls:// and name cert and key, or listen on 127.0.0.1"),
-            );
-        }
-        if admin.secret().is_none() {
-            found.push(
-                Problem::fault("admin_without_secret", "admin.secret_file")
-                    .allowed(format!("{address} can be reached from outside, and there is no default token"))
-                    .remedy("write a long random token into a file that only the service can read, and name it"),
-            );
-        }
+    if let Some(address) = admin.listen.iter().find(|address| !address.is_loopback())
+        && !address.security.is_secure()
+    {
+        found.push(
+            Problem::fault("admin_without_tls", "admin.listen")
+                .value(format!("{:?}", address.to_string()))
+                .allowed("beyond this machine the admin API requires TLS")
+                .remedy("write tls:// and name cert and key, or listen on 127.0.0.1"),
+        );
     }
     if admin.secret_file.is_some() && admin.secret_env.is_some() {
         found.push(

@@ -84,16 +84,6 @@ fn collide(one: &ListenAddress, other: &ListenAddress) -> bool {
 fn peers(config: &Config, found: &mut Vec<Problem>) {
     let sip = &config.sip;
     let exposed = sip.listen.iter().find(|address| !address.is_loopback());
-    if let Some(exposed) = exposed
-        && sip.trusted_peers.is_empty()
-    {
-        found.push(
-            Problem::fault("no_trusted_peers", "sip.trusted_peers")
-                .value("[]")
-                .allowed(format!("{exposed} can be reached from outside, so those who may connect must be named"))
-                .remedy("name the addresses or networks of the front ends"),
-        );
-    }
     for (n, network) in sip.trusted_peers.iter().enumerate().filter(|(_, network)| network.is_everything()) {
         found.push(
             Problem::warning("everybody_trusted", format!("sip.trusted_peers[{n}]"))

@@ -210,7 +210,7 @@ impl Config {
             device: extension.to_string(),
             ..UserEntry::default()
         };
-        let mut sip = Sip::default();
+        let mut sip = Sip { trusted_peers: vec!["127.0.0.1".parse().expect("an address")], ..Sip::default() };
         // All simulated users connect from this machine, perhaps each over its own flow.
         sip.limits.flows_per_peer_max = sip.limits.flows_max;
         Self {

@@ -37,8 +37,9 @@ settings! {
         /// Where to listen. Contact and Via use the port and transport of the first listener, unless contact_port and
         /// contact_transport are set.
         listen: Vec<ListenAddress> = vec!["tcp://127.0.0.1:5060".parse().expect("an address")];
-        /// Addresses and networks of the front ends (and lab clients) that may connect. All others are refused.
-        trusted_peers: Vec<Network> = ["127.0.0.1", "::1"].map(|text| text.parse().expect("an address")).to_vec();
+        /// Addresses and networks of the front ends that may connect. All others are refused, also programs on this
+        /// machine.
+        trusted_peers: Vec<Network> = Vec::new();
         /// Names of the front ends. A client certificate on an mtls:// listener must contain one of them. "*"
         /// accepts every certificate that the CA has signed.
         peer_names: Vec<PeerName> = Vec::new();

@@ -13,7 +13,7 @@ use lyncpin_admin::TroubleView;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{ConnectOptions, Connector, expect_port_tests_from};
 use lyncpin_proto::alert_name::AlertName;
-use lyncpin_proto::config::{Config, ListenAddress, PairFolder, Sip, TrunkPeer};
+use lyncpin_proto::config::{Config, ListenAddress, PairFolder, TrunkPeer};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
@@ -98,7 +98,7 @@ impl PortTest {
 }
 
 pub(super) fn has_front_ends(config: &Config) -> bool {
-    config.sip.trusted_peers != Sip::default().trusted_peers || !config.sip.balancers.is_empty()
+    !config.sip.trusted_peers.is_empty()
 }
 
 /// The host at which the other node finds this listener. `None`: it is not meant to find it.

@@ -70,7 +70,7 @@ async function read() {
     fetch_json("/api/v1/links"),
     fetch_json("/api/v1/refusals"),
   ]);
-  // A node without a token continues to answer while the form is shown.
+  // The sign-in has ended while these requests were on their way.
   if (seen && !by("sign-in").hidden) return;
   seen = { node, cluster: verdict.as_cluster(node, cluster), health, links: link_list, refusals, at_ms: Date.now() };
   sign_in.show(me);

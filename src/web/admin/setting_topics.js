@@ -79,7 +79,7 @@ async function uses_lync() {
   const settings = await read_settings().catch(() => null);
   const { sip, presence, trunk, profile, trace } = settings?.sections ?? {};
   // Every site has the section `sip`, but front ends can only connect if it has their addresses.
-  return Boolean(sip?.trusted_peers || sip?.balancers || presence || trunk || profile || trace);
+  return Boolean(sip?.trusted_peers || presence || trunk || profile || trace);
 }
 
 /**

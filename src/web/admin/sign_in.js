@@ -38,10 +38,8 @@ export function show(now) {
       domain: `${now.name}, ${now.role}`,
       provider: `${now.name}, ${now.role}`,
       token: "with the token",
-      nothing: "not signed in",
     }[now.proof],
   );
-  set_text(by("sign-out"), now.proof === "nothing" ? "Sign in" : "Sign out");
 }
 
 /**
@@ -93,7 +91,6 @@ async function submit(after) {
 
 /** @param {() => void} prompt shows the form */
 async function sign_out(prompt) {
-  if (me?.proof === "nothing") return prompt();
   sign_on.ask_again();
   if (has_sign_in()) ending.begin(token());
   forget();
@@ -114,11 +111,20 @@ async function finish_sign_out(prompt) {
   if (has_ended) set_text(by("sign-in-problem"), "");
 }
 
+/** A demonstration prints a link with the token. */
+function use_linked_token() {
+  const linked = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (!linked) return;
+  set_token(linked);
+  history.replaceState(null, "", location.pathname);
+}
+
 /**
  * @param {() => void} follow begins to read the node
  * @param {() => void} prompt hides the page and shows the form
  */
 export function begin(follow, prompt) {
+  use_linked_token();
   // A page that has shown the node already may still follow it as another account.
   const after = () => (me ? location.reload() : follow());
   by("sign-in-form").addEventListener("submit", (event) => {

@@ -13,11 +13,12 @@ use lyncpin_users::files::{Appearance, DirectoryWatch};
 use super::administrator::Administrator;
 use super::lab::{Lab, WAIT_FOR_DOMAIN};
 use super::reading::users_count;
+use crate::support::users::FRONT_ENDS;
 
 /// Starts a node that keeps its records in this folder.
 pub async fn start(folder: &Path, active_directory: &str) -> Gateway {
     let text = format!(
-        "[node]\ndata_dir = {folder:?}\n[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n\
+        "[node]\ndata_dir = {folder:?}\n[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n{FRONT_ENDS}\
          [[cti]]\nname = \"cm1\"\naddress = \"csta://127.0.0.1:1\"\n\
          [[user]]\nsip = \"sip:alice@contoso.test\"\nline = \"tel:5101\"\ndevice = \"5101\"\n{active_directory}"
     );

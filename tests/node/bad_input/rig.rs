@@ -19,7 +19,7 @@ use tokio::task::{JoinHandle, spawn_local};
 
 use crate::support::gateway::{links_are_up, stop};
 pub use crate::support::users::named_user as account;
-use crate::support::users::{named_users, talk};
+use crate::support::users::{named_users, talk, with_front_ends};
 pub use crate::support::wait::PATIENCE;
 use crate::support::wait::until;
 
@@ -53,7 +53,7 @@ pub fn line(extension: u16) -> String {
 /// A configuration file; `sip` and `limits` are lines of these tables.
 pub fn config_text(sip: &str, limits: &str) -> String {
     let listen = if sip.contains("listen") { "" } else { "listen = [\"tcp://127.0.0.1:0\"]\n" };
-    let users = named_users(6);
+    let (sip, users) = (with_front_ends(sip), named_users(6));
     format!(
         "[sip]\n{listen}{sip}\n[sip.limits]\n{limits}\n[[cti]]\nname = \"lab\"\naddress = \"csta://127.0.0.1:8800\"\n\
          [lab]\nembedded_pbx = true\n{users}"

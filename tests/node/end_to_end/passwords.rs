@@ -6,6 +6,7 @@ use lyncpin_lab::pbx::{PbxLab, PbxOptions};
 
 use super::rig::Files;
 use crate::support::gateway::links_are_up;
+use crate::support::users::FRONT_ENDS;
 use crate::support::wait::{accept_if, until, until_async};
 
 /// Waits until each link has made this many attempts. Returns the time until the next one, and the trouble.
@@ -30,7 +31,7 @@ fn rests_until_the_administrator_acts(scheme: &str, keys: &str) {
         let files = Files::new();
         std::fs::write(files.path("password"), "wrong\n").unwrap();
         std::fs::write(files.path("accounts.csv"), "device,user,password\n").unwrap();
-        let mut text = "[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n".to_owned();
+        let mut text = format!("[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n{FRONT_ENDS}");
         for host in ["127.0.0.1", "localhost"] {
             text += &format!(
                 "[[cti]]\nname = \"{}\"\naddress = \"{scheme}://lyncpin@{host}:{}\"\n\

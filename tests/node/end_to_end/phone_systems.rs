@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 
 use super::rig::{Files, Wanted, account, is_clean, one_call, run};
 use crate::support::gateway::links_are_up;
-use crate::support::users::{front_end, named_users};
+use crate::support::users::{FRONT_ENDS, front_end, named_users};
 use crate::support::wait::until;
 
 /// Makes calls in both directions over a link to a simulated PBX with these options.
@@ -94,7 +94,8 @@ fn a_dmcc_link_over_tls_logs_in_and_carries_calls() {
         let pbx = pbx.await.unwrap();
         let aes = tls_in_front_of(pbx.addresses()[0], &files).await;
         let text = format!(
-            "[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n[[cti]]\nname = \"aes\"\naddress = \"dmccs://lyncpin@{aes}\"\n\
+            "[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n{FRONT_ENDS}\
+             [[cti]]\nname = \"aes\"\naddress = \"dmccs://lyncpin@{aes}\"\n\
              password_file = \"FOLDER/password\"\nswitch_name = \"CM1\"\ntls_ca = \"FOLDER/ca.pem\"\n\
              tls_name = \"aes.contoso.com\"\n"
         );

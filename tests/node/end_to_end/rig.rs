@@ -20,8 +20,8 @@ use tokio_rustls::client::TlsStream;
 
 use crate::support::gateway::{self, links_are_up};
 use crate::support::pbx;
-pub use crate::support::users::talk;
 use crate::support::users::{front_end, named_user, named_users};
+pub use crate::support::users::{talk, with_front_ends};
 pub use crate::support::wait::PATIENCE;
 use crate::support::wait::until;
 
@@ -71,7 +71,7 @@ pub fn run_to_the_end(
         options.devices = vec![DeviceRange { first: "5101".into(), count: USERS }];
         pbx(&mut options);
         let pbx = PbxLab::start(options).await.unwrap();
-        let mut text = format!("[sip]\nlisten = {}\n{}\n", wanted.listen, wanted.sip);
+        let mut text = format!("[sip]\nlisten = {}\n{}\n", wanted.listen, with_front_ends(wanted.sip));
         for (n, address) in pbx.addresses().iter().enumerate() {
             text += &format!("[[cti]]\nname = \"cm{n}\"\n{}\n", wanted.cti.replace("ADDRESS", &address.to_string()));
         }

@@ -21,7 +21,7 @@ fn start() -> Node {
     ));
     let at = |name: &str| node.path(name);
     let text = fs::read_to_string(at("node.toml")).unwrap().replace("csta://", "cstas://");
-    fs::write(at("node.toml"), text.replace("[admin]\n", "[admin]\nsecret_file = \"token\"\n")).unwrap();
+    fs::write(at("node.toml"), text.replace("admin-token", "token")).unwrap();
     write_certificates(&at("."), &["--fqdn", "rccgw.contoso.com", "--voters", "1"]);
     fs::copy(at("sip-ca.pem"), at("pbx-ca.pem")).unwrap();
     for (name, text) in [

@@ -9,7 +9,7 @@ use lyncpin_admin::Role;
 use serde_json::{Value, json};
 
 use super::fake_node::{AdminRig, PASSWORD};
-use crate::support::http::Request;
+use crate::support::http::{Request, TOKEN};
 use crate::support::pair::{Pair, run, until};
 
 /// Sends one request. Returns status and body.
@@ -29,7 +29,7 @@ fn token_of(at: SocketAddr, name: &str) -> String {
 
 #[tokio::test]
 async fn each_role_has_its_permissions() {
-    let rig = AdminRig::open(Some("a long enough token")).await;
+    let rig = AdminRig::open().await;
     let at = rig.address();
     let roles = [Role::Viewer, Role::Operator, Role::Administrator];
     for role in Role::ALL {
@@ -59,7 +59,7 @@ async fn each_role_has_its_permissions() {
 
 #[tokio::test]
 async fn a_sign_in_lasts_until_it_is_ended_and_names_its_account() {
-    let rig = AdminRig::open(Some("a long enough token")).await;
+    let rig = AdminRig::open().await;
     let at = rig.address();
     rig.add_account("grace", Role::Operator).await;
     let (status, reply) = sign_in(at, " Grace ", PASSWORD);
@@ -81,7 +81,7 @@ async fn a_sign_in_lasts_until_it_is_ended_and_names_its_account() {
 
 #[tokio::test]
 async fn names_and_passwords_cannot_be_guessed() {
-    let rig = AdminRig::open(Some("a long enough token")).await;
+    let rig = AdminRig::open().await;
     let at = rig.address();
     rig.add_account("grace", Role::Viewer).await;
     let wrong = sign_in(at, "grace", "wrong");
@@ -97,7 +97,7 @@ async fn names_and_passwords_cannot_be_guessed() {
 
 #[tokio::test]
 async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let at = rig.address();
     let accounts =
         |method: &str, name: &str, body: Value| ask(at, "", method, &format!("/api/v1/accounts{name}"), body);
@@ -124,7 +124,7 @@ async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays()
 
 #[tokio::test]
 async fn people_change_their_own_password_and_stay_signed_in_there() {
-    let rig = AdminRig::open(Some("a long enough token")).await;
+    let rig = AdminRig::open().await;
     let at = rig.address();
     rig.add_account("grace", Role::Viewer).await;
     let [here, there] = [token_of(at, "grace"), token_of(at, "grace")];
@@ -144,7 +144,7 @@ async fn people_change_their_own_password_and_stay_signed_in_there() {
 
 #[tokio::test]
 async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account() {
-    let rig = AdminRig::open(Some("a long enough token")).await;
+    let rig = AdminRig::open().await;
     let at = rig.address();
     rig.add_account("help.desk", Role::Viewer).await;
     let number = "14255550101";
@@ -186,7 +186,7 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
 /// Runs `lyncpin ctl` with this text as its standard input.
 fn ctl(at: SocketAddr, what: &[&str], input: &str) -> (bool, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-    command.args(["ctl", "--admin", &format!("http://{at}")]).args(what);
+    command.args(["ctl", "--admin", &format!("http://{at}")]).args(what).env("LYNCPIN_TOKEN", TOKEN);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
     let run = child.wait_with_output().unwrap();

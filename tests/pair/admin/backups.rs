@@ -9,6 +9,7 @@ use lyncpin_cluster::{Body, Claims, Incarnation, Record, backup};
 use serde_json::{Value, json};
 
 use super::single_node::{SingleNode, head_of, send_from};
+use crate::support::http::TOKEN;
 use crate::support::pair::{run, until};
 use crate::support::wait::{WAIT_FOR_CTL, accept_if};
 
@@ -32,6 +33,13 @@ fn restore(node: &SingleNode, arguments: &[&str], expected: &[&str]) -> bool {
     let (is_whole, output) = node.ctl(&[&["restore"], arguments].concat());
     assert!(expected.iter().all(|text| output.contains(text)), "{expected:?}: {output}");
     is_whole
+}
+
+fn restore_head(length: usize) -> String {
+    format!(
+        "POST /api/v1/restore HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {TOKEN}\r\nlyncpin-operator: x\r\n\
+         Content-Length: {length}"
+    )
 }
 
 #[test]
@@ -105,8 +113,7 @@ fn a_damaged_backup_changes_nothing_and_a_huge_one_needs_little_memory() {
         let of_users = upload_whole(|| restore_huge(&node, "site/users/entered/", 193));
         assert!(node.peak_bytes() < before + 240 * MIB, "{} MiB", node.peak_bytes() / MIB);
         assert!(of_users.contains("nothing was restored") && of_users.contains("exceed"), "{of_users}");
-        let head =
-            "POST /api/v1/restore HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: x\r\nContent-Length: 2000000000";
+        let head = restore_head(2_000_000_000);
         assert!(head_of(&mut send_from(1, node.admin, &format!("{head}\r\n\r\n"))).starts_with("http/1.1 413 "));
 
         node.add_account("anna", "viewer").await;
@@ -170,7 +177,7 @@ fn restores_run_one_at_a_time_and_an_unreadable_record_fails_the_command() {
         let (is_done, output) = node.ctl(&["restore", "odd"]);
         assert!(!is_done && output.contains("skipped 1 entered user (anna@contoso.com)"), "{output}");
 
-        let head = "POST /api/v1/restore HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: x\r\nContent-Length: 900";
+        let head = restore_head(900);
         until("the second restore is refused", || {
             let _first = send_from(1, node.admin, &format!("{head}\r\n\r\n"));
             node.ctl(&["restore", "odd"]).1.contains("another restore runs at this node")

@@ -4,6 +4,7 @@ use std::io::{ErrorKind, Read};
 use std::net::{SocketAddr, TcpStream};
 
 use super::single_node::{SingleNode, get_from, head_of, send_from, token_of};
+use crate::support::http::TOKEN;
 use crate::support::pair::{run, until};
 use crate::support::wait::WAIT;
 
@@ -25,7 +26,7 @@ fn connections_without_a_whole_request_make_way_and_are_closed() {
                 // Behind a balancer, the other clients have the same address.
                 for from in [2, 3] {
                     assert_eq!(get_from(from, at, "", "/livez").0, 200, "{text:?} from {from}");
-                    until("another client is served", || get_from(from, at, "", usual).0 == 200).await;
+                    until("another client is served", || get_from(from, at, TOKEN, usual).0 == 200).await;
                 }
             }
         }

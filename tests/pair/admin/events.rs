@@ -13,10 +13,10 @@ use lyncpin_admin::{
     RefusalView, ServiceView, SessionColumn, SessionView, TakeoverView,
 };
 use lyncpin_node::store::{Change, Claims, Command, FencedStore, Incarnation, MemoryStore, Reply, Watch};
-use lyncpin_proto::config::Admin;
 use lyncpin_proto::machine::sort_order::Order;
 use serde_json::Value;
 
+use crate::support::http::{TOKEN, admin_settings};
 use crate::support::wait::until;
 
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -130,6 +130,7 @@ struct Rig {
     backend: Arc<Set>,
     server: AdminServer,
     incarnation: Incarnation,
+    _folder: tempfile::TempDir,
 }
 
 impl Rig {
@@ -159,9 +160,10 @@ impl Rig {
         let refusals = vec![refusal(5, "old")];
         let state = Mutex::new(State { node, link, sessions: Vec::new(), refusals });
         let backend = Arc::new(Set { was_read: AtomicBool::new(false), store, state });
-        let config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
+        let folder = tempfile::tempdir().unwrap();
+        let config = admin_settings(folder.path());
         let server = AdminServer::start(&API, &config, backend.clone(), None).await.unwrap();
-        Self { backend, server, incarnation }
+        Self { backend, server, incarnation, _folder: folder }
     }
 
     /// Writes the record of a session. Its content does not matter.
@@ -191,7 +193,8 @@ impl Follower {
         let mut stream = TcpStream::connect(address).unwrap();
         stream.set_read_timeout(Some(PATIENCE)).unwrap();
         let last = last.map(|last| format!("Last-Event-ID: {last}\r\n")).unwrap_or_default();
-        write!(stream, "GET /api/v1/events HTTP/1.1\r\nHost: localhost\r\n{last}\r\n").unwrap();
+        write!(stream, "GET /api/v1/events HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {TOKEN}\r\n{last}\r\n")
+            .unwrap();
         let mut lines = BufReader::new(stream);
         let mut head = String::new();
         while !head.ends_with("\r\n\r\n") {
@@ -345,7 +348,7 @@ async fn many_sessions_at_once_are_one_event() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_full_server_and_its_stop_are_reported_to_readers() {
-    let Rig { backend, server, .. } = Rig::start().await;
+    let Rig { backend, server, _folder, .. } = Rig::start().await;
     let address = server.addresses()[0];
     let mut followers: Vec<Follower> = (0..32).map(|_| Follower::of(address, None)).collect();
     let refused = Follower::of(address, None);

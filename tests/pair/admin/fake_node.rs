@@ -27,6 +27,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::phone_backend::OnePhone;
+use crate::support::http::admin_settings;
 
 pub const PASSWORD: &str = "correct horse battery";
 
@@ -370,18 +371,13 @@ pub struct AdminRig {
 }
 
 impl AdminRig {
-    pub async fn open(token: Option<&str>) -> Self {
-        Self::with_store(token, Arc::new(MemoryStore::new())).await
+    pub async fn open() -> Self {
+        Self::with_store(Arc::new(MemoryStore::new())).await
     }
 
-    pub async fn with_store(token: Option<&str>, store: Arc<dyn FencedStore>) -> Self {
+    pub async fn with_store(store: Arc<dyn FencedStore>) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
-        if let Some(token) = token {
-            let file = folder.path().join("token");
-            std::fs::write(&file, token).unwrap();
-            config.secret_file = Some(file);
-        }
+        let mut config = admin_settings(folder.path());
         let records = Records::join(store.clone(), "node1").await.unwrap();
         let tokens = Arc::new(ReadTokens::new(store));
         let backend =

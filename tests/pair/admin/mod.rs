@@ -37,6 +37,7 @@ use lyncpin_proto::config::Admin;
 use lyncpin_proto::machine::sort_order::Order;
 use tempfile::TempDir;
 
+use crate::support::http::{TOKEN, admin_settings};
 use crate::support::wait::{WAIT_FOR_CTL, accept_if};
 
 /// A node that counts the commands it receives.
@@ -111,7 +112,7 @@ struct AdminRig {
 impl AdminRig {
     async fn open(change: impl FnOnce(&mut Admin, &TempDir)) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
+        let mut config = admin_settings(folder.path());
         change(&mut config, &folder);
         let backend = Arc::new(Counting::default());
         let server = AdminServer::start(&API, &config, backend.clone(), None).await.unwrap();
@@ -138,6 +139,10 @@ impl AdminRig {
     /// Sends one request with this head. Returns status and body.
     fn ask(&self, head: &str) -> (u16, String) {
         self.send(&format!("{head}\r\nConnection: close\r\n\r\n"))
+    }
+
+    fn ask_with_token(&self, head: &str) -> (u16, String) {
+        self.ask(&format!("{head}\r\nAuthorization: Bearer {TOKEN}"))
     }
 
     fn send(&self, request: &str) -> (u16, String) {
@@ -194,15 +199,13 @@ async fn wrong_tokens_lock_the_client_out() {
 #[tokio::test]
 async fn a_foreign_page_in_the_operators_browser_can_do_nothing() {
     let rig = AdminRig::open(|_, _| {}).await;
-    // A foreign host name that resolves to this address (DNS rebinding).
-    let (status, body) = rig.ask("GET /api/v1/node HTTP/1.1\r\nHost: evil.example:8480");
-    assert_eq!(status, 403, "{body}");
-    for host in ["127.0.0.1", "localhost:8480", "[::1]:8480"] {
-        assert_eq!(rig.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: {host}")).0, 200, "{host}");
+    // No host name is a credential, because a foreign one may resolve to this address (DNS rebinding).
+    for host in ["evil.example:8480", "127.0.0.1", "localhost:8480", "[::1]:8480"] {
+        assert_eq!(rig.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: {host}")).0, 401, "{host}");
     }
     // A request by a foreign form or image lacks the header for which a browser must ask permission first.
     for method in ["POST /api/v1/drain", "DELETE /api/v1/drain", "POST /api/v1/restore", "DELETE /api/v1/voters/2"] {
-        let (status, body) = rig.ask(&format!("{method} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0"));
+        let (status, body) = rig.ask_with_token(&format!("{method} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0"));
         assert!(status == 403 && body.contains("lyncpin-operator"), "{method}: {status} {body}");
     }
     assert_eq!(rig.executed(), 0);
@@ -215,7 +218,7 @@ async fn invalid_requests_are_explained_and_oversized_ones_are_not_read() {
         let length = body.len();
         rig.send(&format!(
             "POST /api/v1/voters HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: me\r\nConnection: close\r\n\
-             Content-Length: {length}\r\n\r\n{body}"
+             Authorization: Bearer {TOKEN}\r\nContent-Length: {length}\r\n\r\n{body}"
         ))
     };
     let (status, body) = voters("{\"id\": 4}");
@@ -223,9 +226,9 @@ async fn invalid_requests_are_explained_and_oversized_ones_are_not_read() {
     assert_eq!(voters("{\"id\": 4, \"address\": \"10.0.0.4:7400\"}").0, 200);
     assert_eq!(voters(&"x".repeat(70_000)).0, 413);
     assert_eq!(rig.executed(), 1);
-    let (status, body) = rig.ask("GET /api/v2/node HTTP/1.1\r\nHost: localhost");
+    let (status, body) = rig.ask_with_token("GET /api/v2/node HTTP/1.1\r\nHost: localhost");
     assert!(status == 404 && body.contains("/api/v1"), "{status} {body}");
-    assert_eq!(rig.ask("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
+    assert_eq!(rig.ask_with_token("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
     assert_eq!(rig.send("no HTTP at all\r\n\r\n").0, 400);
 }
 
@@ -322,7 +325,8 @@ async fn listing_all_sessions_delays_no_health_check() {
     let address = rig.address();
     let ask = move || {
         let mut stream = TcpStream::connect(address).unwrap();
-        write!(stream, "GET /api/v1/sessions HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").unwrap();
+        let head = "GET /api/v1/sessions HTTP/1.1\r\nHost: localhost\r\nConnection: close";
+        write!(stream, "{head}\r\nAuthorization: Bearer {TOKEN}\r\n\r\n").unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).map(|_| answer).unwrap()
     };

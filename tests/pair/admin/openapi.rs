@@ -12,6 +12,7 @@ use lyncpin_admin::{
 use serde_json::{Value, json};
 
 use super::fake_node::{AdminRig, PASSWORD, well};
+use crate::support::http::TOKEN;
 
 /// The part of JSON Schema that the document uses, but stricter: an object has every required property, and no
 /// unnamed one.
@@ -110,9 +111,9 @@ fn ask(rig: &AdminRig, method: &str, path: &str) -> Answer {
     send(rig, method, path, "")
 }
 
-/// Sends a request. The body of the response is parsed if it is JSON.
+/// Sends a request, with the token unless it is for the phone page. The body of the response is parsed if it is JSON.
 pub fn send(rig: &AdminRig, method: &str, path: &str, body: &str) -> Answer {
-    send_with(rig, "", method, path, body)
+    send_with(rig, if path.starts_with("/api/v1/phone") { "" } else { TOKEN }, method, path, body)
 }
 
 /// `token`: empty for none.
@@ -165,7 +166,7 @@ async fn document(rig: &AdminRig) -> Document {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_response_matches_the_document() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let document = document(&rig).await;
     let paths = document.0["paths"].as_object().expect("paths").clone();
     for name in ["grace", "linus"] {
@@ -204,7 +205,7 @@ async fn every_response_matches_the_document() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_route_refuses_the_roles_below_its_own_and_a_viewer_changes_nothing() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let document = document(&rig).await;
     let mut refused = 0;
     for (name, role) in [("grace", Role::Viewer), ("linus", Role::Operator)] {
@@ -241,7 +242,7 @@ async fn every_route_refuses_the_roles_below_its_own_and_a_viewer_changes_nothin
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_response_of_the_phone_page_matches_the_document() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let document = document(&rig).await;
     let user = Some("sip:zoe@contoso.com".to_owned());
     let zoe = Account { name: "zoe".into(), role: Role::User, password: hash_of(PASSWORD).unwrap(), user };
@@ -275,7 +276,7 @@ async fn every_response_of_the_phone_page_matches_the_document() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_command_result_matches_the_document() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let document = document(&rig).await;
     let drained = DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() };
     let done =
@@ -342,7 +343,7 @@ fn after(event: &Event, reply: &Value) -> Option<Event> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_event_matches_the_document() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let document = document(&rig).await;
     let schema = &document.0["components"]["schemas"]["Event"];
     let reply = well();

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::fake_node::PASSWORD;
 use super::single_node::{SingleNode, head_of, send_from, token_of};
-use crate::support::http::ask;
+use crate::support::http::{TOKEN, ask};
 use crate::support::pair::run;
 use crate::support::wait::until_async;
 
@@ -74,7 +74,10 @@ fn dry_run_changes_nothing_at_any_route_and_hides_no_change() {
         assert!(refused > 100, "{refused}");
         let rows = "sip,line,device\nsip:bob@contoso.com,tel:+14255550102,5102\n";
         for query in ["dry_run=true", "name=dry_run=true.csv&dry_run=false"] {
-            let head = format!("POST /api/v1/users/import?{query} HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: x");
+            let head = format!(
+                "POST /api/v1/users/import?{query} HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: x\r\n\
+                 Authorization: Bearer {TOKEN}"
+            );
             let mut import =
                 send_from(1, node.admin, &format!("{head}\r\nContent-Length: {}\r\n\r\n{rows}", rows.len()));
             assert!(head_of(&mut import).starts_with("http/1.1 200 "), "{query}");
@@ -121,7 +124,8 @@ fn no_answer_of_the_api_may_be_cached() {
         let admin =
             ["/api/v1/users", "/api/v1/history.csv", "/api/v1/backup", "/api/v1/sign-in", "/api/v1/none", "/metrics"];
         for (at, path) in admin.map(|path| (node.admin, path)).into_iter().chain([(node.page, "/api/v1/phone")]) {
-            let head = head_of(&mut send_from(1, at, &format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n")));
+            let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {TOKEN}\r\n\r\n");
+            let head = head_of(&mut send_from(1, at, &request));
             assert!(head.contains("\r\ncache-control: no-store\r\n"), "{path}: {head}");
         }
     });

@@ -36,7 +36,11 @@ fn a_switchover_whose_operator_goes_away_continues_to_its_end() {
         let going_away = async {
             tokio::time::sleep(Duration::from_millis(100)).await;
             let mut operator = TcpStream::connect(pair.admin_address(1)).unwrap();
-            let head = "POST /api/v1/switchover HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: grace\r\nContent-Length: 0\r\n\r\n";
+            let head = format!(
+                "POST /api/v1/switchover HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: grace\r\n\
+                 Authorization: Bearer {}\r\nContent-Length: 0\r\n\r\n",
+                http::TOKEN
+            );
             operator.write_all(head.as_bytes()).unwrap();
             until("it has begun", || pair.count_logged(1, "an operator begins to change something") == 1).await;
             assert_eq!(pair.count_logged(1, "an operator changed something"), 0, "it is under way");

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::fake_node::AdminRig;
 use super::openapi::{Answer, send};
+use crate::support::http::TOKEN;
 
 const BOB: &str = "/api/v1/users/5f0c27d1a3b94e66";
 
@@ -25,7 +26,7 @@ fn counts(body: &Value) -> [&Value; 6] {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn users_are_found_by_part_and_source_and_never_more_than_asked_for() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     for (query, total, first) in [
         ("like=AGER&max=2", 4, "sip:alice@contoso.com"),
         ("like=5103", 1, "sip:carol@contoso.com"),
@@ -40,7 +41,7 @@ async fn users_are_found_by_part_and_source_and_never_more_than_asked_for() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_entry_that_was_changed_meanwhile_is_not_overwritten() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let bob = |device: &str| json!({ "user": "bob@contoso.com", "line": "tel:5102", "device": device }).to_string();
     assert_eq!(send(&rig, "PUT", &format!("{BOB}?version=3"), &bob("first")).status, 200);
     let late = send(&rig, "PUT", &format!("{BOB}?version=3"), &bob("second"));
@@ -58,7 +59,7 @@ async fn an_entry_that_was_changed_meanwhile_is_not_overwritten() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_wrong_field_is_named_with_its_remedy() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let body = json!({ "user": "erin", "line": "5105", "device": " ", "name": "x".repeat(129) }).to_string();
     let answer = send(&rig, "POST", "/api/v1/users", &body);
     let fields = answer.body["fields"].as_array().expect("fields").clone();
@@ -73,7 +74,7 @@ async fn each_wrong_field_is_named_with_its_remedy() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_is_previewed_then_entered_without_its_faulty_rows() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let rows = "sip:bob@contoso.com,tel:+14255555102;ext=5102,SEP5102\nsip:erin@contoso.com,tel:5105,5105\nfrank,tel:5106,5106\n";
     let preview = import(&rig, "dry_run=true", rows).body;
     assert_eq!(counts(&preview), [&json!(false), &json!(1), &json!(1), &json!(0), &json!(0), &json!(1)]);
@@ -91,7 +92,7 @@ async fn an_import_is_previewed_then_entered_without_its_faulty_rows() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replacing_import_removes_no_user_because_of_a_faulty_row() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let cut = import(&rig, "replace=true", "sip:erin@contoso.com,tel:5105,5105\nsip:ca");
     assert!(cut.status == 409 && cut.body["error"].to_string().contains("ends within a row"), "{}", cut.body);
     assert_eq!(import(&rig, "replace=true", "").status, 409, "an empty file");
@@ -106,7 +107,7 @@ async fn a_replacing_import_removes_no_user_because_of_a_faulty_row() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_faulty_row_costs_no_user_a_line() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     assert_eq!(
         import(&rig, "", "sip:erin@contoso.com,tel:5105,5105\nsip:erin@contoso.com,tel:5106,5106\n").status,
         200
@@ -119,7 +120,7 @@ async fn a_faulty_row_costs_no_user_a_line() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_is_limited_as_the_users_file_is() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let rows = |count: usize| (0..count).map(|n| format!("u{n}@c.com,tel:{n},{n}\n")).collect::<String>();
     // users_max of this node is 1,000, file_bytes_max 64 KiB. One user is entered already.
     let full = import(&rig, "", &rows(1_000));
@@ -132,14 +133,20 @@ async fn an_import_is_limited_as_the_users_file_is() {
 /// Runs `lyncpin users`: whether it succeeded, and what it printed.
 fn lyncpin(rig: &AdminRig, arguments: &[&str]) -> (bool, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-    let output = command.arg("users").args(arguments).args(["--admin", &rig.url()]).output().unwrap();
+    let output = command
+        .arg("users")
+        .args(arguments)
+        .args(["--admin", &rig.url()])
+        .env("LYNCPIN_TOKEN", TOKEN)
+        .output()
+        .unwrap();
     let printed = [output.stdout, output.stderr].concat();
     (output.status.success(), String::from_utf8(printed).unwrap())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_command_line_enters_exports_imports_and_removes() {
-    let rig = AdminRig::open(None).await;
+    let rig = AdminRig::open().await;
     let (_, listed) = lyncpin(&rig, &["list", "ager"]);
     assert!(
         listed.contains("carol@contoso.com") && listed.contains("users file") && listed.contains("-> give him"),

@@ -8,17 +8,17 @@ use lyncpin_node::store::Records;
 use lyncpin_node::store::kinds::READ_TOKENS_KEY;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenScope, Tokens};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::Lagging;
 use crate::admin::fake_node::{AdminRig, PASSWORD};
-use crate::support::http::ask;
+use crate::support::http::{Request, ask};
 
 const PAGES: [&str; 2] = ["/api/v1", "/api/v1/phone"];
 
 async fn start() -> (AdminRig, Arc<Lagging>) {
     let store = Lagging::new();
-    (AdminRig::with_store(Some("a long enough token"), store.clone()).await, store)
+    (AdminRig::with_store(store.clone()).await, store)
 }
 
 /// Adds an account for both pages.
@@ -36,7 +36,7 @@ async fn sign_in(node: &AdminRig, page: &str) -> Result<String, u16> {
 }
 
 async fn status_for(node: &AdminRig, page: &str, token: &str) -> u16 {
-    ask(node.address(), token, "GET", &format!("{page}/me"), Value::Null).await.0
+    Request::get(node.address(), &format!("{page}/me")).without_token().token(token).send_async().await.unwrap().status
 }
 
 #[tokio::test]

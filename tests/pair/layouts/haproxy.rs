@@ -90,7 +90,7 @@ impl Proxy for Haproxy {
     fn lab() {}
 
     fn nodes((): &()) -> Beside {
-        behind_proxy("tcp", "contact_port = 5065\nbalancers = [\"127.0.0.1\"]\ntrusted_peers = [\"127.0.0.1\"]")
+        behind_proxy("tcp", "contact_port = 5065\nbalancers = [\"127.0.0.1\"]")
     }
 
     async fn start(pair: &Pair, (): ()) -> Self {

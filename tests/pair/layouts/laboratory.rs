@@ -63,7 +63,7 @@ impl Laboratory {
 
     /// The nodes' settings for the balancer, and the certificate names that they accept.
     pub fn nodes(&self, sip: &str, names: &[&str]) -> Beside {
-        let sip = format!("{sip}\ntrusted_peers = [\"127.0.0.1\"]\npeer_names = {names:?}");
+        let sip = format!("{sip}\npeer_names = {names:?}");
         let [cert, key, ca] = ["sip.pem", "sip.key", "sip-ca.pem"].map(|file| self.path(file));
         let tls = format!("[sip.tls]\ncert = {cert:?}\nkey = {key:?}\nca = {ca:?}\n");
         Beside { links: [(1, tls.clone()), (2, tls)].into(), has_tls: true, ..behind_proxy("mtls", &sip) }

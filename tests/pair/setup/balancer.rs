@@ -77,7 +77,8 @@ fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
         let _phones = add_phones(&first).await;
         let address = unused_address();
         let (name, authority) = (address.to_string(), first.read("data/pair/authority.pem"));
-        let sip = json!({ "fqdn": name, "listen": ["tcp://0.0.0.0:5065"], "balancers": ["127.0.0.1"] });
+        let here = ["127.0.0.1"];
+        let sip = json!({ "fqdn": name, "listen": ["tcp://0.0.0.0:5065"], "balancers": here, "trusted_peers": here });
         first.configure(json!({ "sip": sip })).await;
         let tokens = tokens_in(&welcome);
         let (second, _) = Machine::set_up(&["join", &tokens[0]]).await;

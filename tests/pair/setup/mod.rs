@@ -24,9 +24,9 @@ use rcgen::{CertificateParams, Issuer, KeyPair};
 use serde_json::{Value, json};
 
 use self::machine::{Machine, POLL, tokens_in};
-use crate::support::pair::account;
+use crate::support::pair::{account, answers};
 use crate::support::retry::sign_in;
-use crate::support::voters::{PATIENCE, Phones, Voters, run};
+use crate::support::voters::{PATIENCE, PROGRAM, Phones, Voters, run};
 
 const DAY_S: i64 = 86_400;
 
@@ -38,6 +38,13 @@ async fn add_phones(node: &Machine) -> Phones {
     fs::write(node.path("users.csv"), Voters::users_csv(2)).unwrap();
     node.operate(&["users", "import", node.path("users.csv").to_str().unwrap()]).await;
     phones
+}
+
+/// Enters this machine as a front end.
+async fn add_front_end(node: &Machine) {
+    let mut sip = node.until("/api/v1/settings", |settings| settings["version"] != 0).await["sections"]["sip"].take();
+    sip["trusted_peers"] = json!(["127.0.0.1"]);
+    node.configure(json!({ "sip": sip })).await;
 }
 
 /// Two users of one front end, in a call with each other.
@@ -95,10 +102,28 @@ impl Callers {
 }
 
 #[test]
+fn a_program_on_a_new_node_is_no_front_end_until_it_is_entered() {
+    run(async {
+        let (node, _) = Machine::set_up(&["init"]).await;
+        let _phones = add_phones(&node).await;
+        let sip = SocketAddr::new(node.address, 5065);
+        let is_refused = async || !answers(sip).await && node.read("log").contains("peer_not_trusted");
+        POLL.until_async("the connection is refused", is_refused).await;
+        let checked = std::process::Command::new(PROGRAM).arg("check-config").arg(node.config()).output().unwrap();
+        let report = String::from_utf8(checked.stdout).unwrap();
+        assert!(report.contains("good"), "{report}");
+        assert!(!report.contains("trusted_peers") && !report.contains("token"), "it needs no upgrade step: {report}");
+        add_front_end(&node).await;
+        Callers::sign_in(node.address).await;
+    });
+}
+
+#[test]
 fn a_node_grows_into_a_pair_and_is_replaced_while_its_users_stay_signed_in() {
     run(async {
         let (mut first, welcome) = Machine::set_up(&["init"]).await;
         let phones = add_phones(&first).await;
+        add_front_end(&first).await;
         let callers = Callers::sign_in(first.address).await;
 
         let tokens = tokens_in(&welcome);

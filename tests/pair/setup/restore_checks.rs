@@ -47,7 +47,8 @@ fn a_site_is_restored_only_when_it_no_longer_runs_and_may_get_another_name() {
         let balancer = unused_address();
         let _balancer = TcpListener::bind((balancer, 8443)).unwrap();
         let listen = ["tcp://0.0.0.0:5065", "tcp://0.0.0.0:5066"];
-        site.configure(json!({ "sip": { "fqdn": balancer, "listen": listen } })).await;
+        let mut sip = json!({ "fqdn": balancer, "listen": listen, "trusted_peers": ["127.0.0.1"] });
+        site.configure(json!({ "sip": sip })).await;
         let _phones = add_phones(&site).await;
         let _callers = Callers::sign_in(site.address).await;
         let file = back_up(&site, "second").await;
@@ -69,7 +70,8 @@ fn a_site_is_restored_only_when_it_no_longer_runs_and_may_get_another_name() {
         let output = restored.run(&command).await.unwrap();
         assert!(output.contains("2 entered users") && output.contains("2 sessions"), "{output}");
         let settings = restored.until("/api/v1/settings", |_| true).await;
-        assert_eq!(settings["sections"]["sip"], json!({ "fqdn": name, "listen": listen }));
+        sip["fqdn"] = json!(name);
+        assert_eq!(settings["sections"]["sip"], sip);
     });
 }
 

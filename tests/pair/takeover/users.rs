@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::support::http::{Request, Response};
+use crate::support::http::{Request, Response, TOKEN};
 use crate::support::memory::limit_memory;
 use crate::support::pair::{PATIENCE, Pair, run, until};
 use crate::support::retry::sign_in;
@@ -237,6 +237,7 @@ fn an_import_is_refused_if_another_voter_has_too_little_memory() {
             until("the preview names the voter", || {
                 let mut preview = std::process::Command::new(PROGRAM);
                 preview.args(["users", "--admin", &format!("http://{}", pair.admin_address(1)), "import", "--dry-run"]);
+                preview.env("LYNCPIN_TOKEN", TOKEN);
                 let report = String::from_utf8(preview.arg(&file).output().unwrap().stdout).unwrap();
                 report.contains(&format!("{name} needs about")) && report.contains(&format!("limited to {mb} MB"))
             })

@@ -1,5 +1,6 @@
 //! `lyncpin check-config`: reports every fault of a configuration, its users and the files it names.
 
+mod access;
 pub(super) mod named_files;
 
 use std::io::{self, Write};
@@ -79,9 +80,11 @@ impl Report {
     /// upgrade, and one whose users file is held back starts with its copy.
     fn strict(path: &Path) -> Self {
         let checked = load(path);
+        let of_access = if checked.has_faults() { Vec::new() } else { access::check(&checked.config, &checked.lines) };
         let changed_default = unstated_without_quorum(&checked);
         let (Self { file, links, users, mut problems, .. }, config, users_file) = Self::from_checked(path, checked);
         problems.extend(changed_default);
+        problems.extend(of_access);
         for problem in problems.iter_mut().filter(|problem| problem.rule == NO_NAME) {
             problem.severity = Severity::Fault;
         }

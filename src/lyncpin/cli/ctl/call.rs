@@ -1,7 +1,7 @@
 //! One HTTP request to a node's admin listener.
 //!
 //! The options override the node's configuration. The credentials are the first of these that is given: `--sign-in`,
-//! `--token-file`, `LYNCPIN_TOKEN`, and the token that the configuration names.
+//! `--token-file`, `LYNCPIN_TOKEN`, and the machine's token.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind, Write};
@@ -24,7 +24,7 @@ use ureq::{Agent, Body, RequestBuilder, SendBody, http::Response};
 
 use super::Failed;
 use crate::cli::check_directory::UNREADABLE;
-use crate::cli::installed::configs;
+use crate::cli::installed::{configs, demo_config};
 use crate::cli::password;
 use crate::cli::tls_config;
 
@@ -93,8 +93,9 @@ impl Call {
         let mut authority = node.ca.clone();
 
         // This node's token is not sent to the address of another node.
-        let here =
-            if node.admin.is_none() && node.config.is_none() { installed(&configs(), &mut missing) } else { None };
+        let is_here = node.admin.is_none() && node.config.is_none();
+        let here = if is_here { installed(&configs(), &mut missing) } else { None };
+        let mut secret = None;
         let config_file = node.config.clone().or(here);
         if let Some(path) = &config_file {
             let checked = load(path);
@@ -103,6 +104,7 @@ impl Call {
             {
                 return Err(Failed::Reason(format!("{}: {}", path.display(), problem.allowed)));
             }
+            secret = checked.config.admin.secret().or(checked.config.own_token_file().map(SecretSource::File));
             let admin = checked.config.admin;
             let Some(address) = admin.listen.first() else {
                 let reason = format!("{}: [admin] listen is empty, so this node cannot be asked", path.display());
@@ -110,18 +112,19 @@ impl Call {
             };
             let scheme = if address.security.is_secure() { "https" } else { "http" };
             base.get_or_insert_with(|| format!("{scheme}://{}:{}", reachable(&address.host.to_string()), address.port));
-            let secret = admin.secret();
             if scheme == "https" {
                 authority = authority.or(admin.cert);
             }
-            if token.is_none()
-                && node.token_file.is_none()
-                && let Some(secret) = secret
-            {
-                match token_of(&secret) {
-                    Ok(found) => token = Some(found),
-                    Err(error) => missing = Some(error),
-                }
+        } else if is_here && missing.is_none() {
+            secret = demo_config().own_token_file().filter(|file| file.exists()).map(SecretSource::File);
+        }
+        if token.is_none()
+            && node.token_file.is_none()
+            && let Some(secret) = secret
+        {
+            match token_of(&secret) {
+                Ok(found) => token = Some(found),
+                Err(error) => missing = Some(error),
             }
         }
         if let Some(file) = &node.token_file {

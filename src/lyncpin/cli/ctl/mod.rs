@@ -73,8 +73,8 @@ Examples:
   lyncpin ctl account add grace --role operator
   lyncpin ctl status --admin https://node1:8480 --ca ca.pem --token-file token
 
-Without --admin and --config it asks the node that is installed here (with sudo: the token is in \
-/etc/lyncpin), else http://127.0.0.1:8480.";
+Without --admin and --config it asks the node that is installed here (with sudo, to read its \
+token), else http://127.0.0.1:8480.";
 
 /// A subcommand of `lyncpin ctl`.
 #[derive(Debug, Subcommand)]

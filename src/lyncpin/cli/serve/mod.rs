@@ -22,7 +22,8 @@ use self::process::Process;
 use super::check_config::Report;
 use super::exit_watch;
 use super::hanging_files::{ExitDeadline, read_at_start};
-use super::opening::open_admin_api;
+use super::installed::demo_config;
+use super::opening::{admin_link, open_admin_api};
 use super::signals::Signals;
 use crate::gateway::{self, Gateway, Membership, StartingBackend};
 
@@ -116,10 +117,12 @@ impl Serve {
             let check = |checked| Report::from_checked(Path::new(""), checked).0.problems;
             membership.settings = merged.map(|merged| Arc::new(NodeSettings::new(merged, check)));
             let phone_page = config.phone_page.clone();
+            let token_file = config.own_token_file().filter(|_| is_demo);
+            let admin_page = admin.addresses().first().zip(token_file).map(|(at, file)| admin_link(*at, &file));
             let process = Process { in_use: prepared, phone_page, threads, admin, starting, membership, signals };
             let serving = process.run(|gateway| {
                 after_first_start(gateway, &users_file);
-                if is_demo && let Err(error) = print_addresses(out, gateway, pbx.as_ref()) {
+                if is_demo && let Err(error) = print_addresses(out, gateway, admin_page.as_deref(), pbx.as_ref()) {
                     warn!(reason = %error, "the addresses of the demo cannot be printed");
                 }
             });
@@ -142,7 +145,7 @@ impl Serve {
     /// An `Err` is a report to print; nothing has been started.
     pub fn prepare(&self) -> Result<Prepared, Report> {
         let Some(path) = &self.config else {
-            let config = Config::embedded();
+            let config = demo_config();
             return match DirectoryWatch::open(&config, &Lines::default()) {
                 Ok((users_file, problems)) => Ok(Prepared { config, directory: Arc::new(users_file), problems }),
                 Err(problems) => Err(Report::new("the built-in configuration", problems)),
@@ -193,8 +196,16 @@ pub(super) fn report_problem(problem: &Problem) {
 }
 
 /// Prints the addresses of the demo, and the next command to try.
-fn print_addresses(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>) -> io::Result<()> {
+fn print_addresses(
+    out: &mut impl Write,
+    gateway: &Gateway,
+    admin_page: Option<&str>,
+    pbx: Option<&PbxLab>,
+) -> io::Result<()> {
     writeln!(out, "Lyncpin is running on loopback, with a simulated phone system and twenty demo users.")?;
+    if let Some(link) = admin_page {
+        writeln!(out, "  admin page    {link}")?;
+    }
     for address in gateway.addresses() {
         writeln!(out, "  SIP           tcp://{address}")?;
     }

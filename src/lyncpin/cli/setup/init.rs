@@ -131,7 +131,7 @@ impl Init {
         installation.complete(&MachineFile { role: MachineRole::Node, number: 1, address, shared })
     }
 
-    /// SIP accepts no other machine until the administrator names the front ends.
+    /// SIP accepts no connection until the administrator names the front ends.
     fn first_settings(
         &self,
         installation: &Installation,

@@ -164,7 +164,8 @@ list = "full"
         let started_at = Instant::now();
         let nodes = self.admin_pages;
         loop {
-            match spawn_blocking(move || store_accounts(nodes)).await? {
+            let token_file = pair.token_file();
+            match spawn_blocking(move || store_accounts(nodes, &token_file)).await? {
                 Ok(()) => return Ok(()),
                 Err(Failed::Reason(reason)) if started_at.elapsed() > EXPLAIN_AFTER => {
                     out.show(format!("Adding the accounts; trying again ({reason})"))?;
@@ -241,8 +242,11 @@ fn is_ringing_colleague(party: &PartySeen, page_phones: &[String]) -> bool {
 
 /// Stores the accounts at the first node, and checks that the second one has them. An account from an earlier run with
 /// the same `--dir` is reset, so that the printed password is right.
-fn store_accounts(nodes: [SocketAddr; 2]) -> Result<(), Failed> {
-    let client = |address| Call::new(&NodeOptions { admin: Some(format!("http://{address}")), ..Default::default() });
+fn store_accounts(nodes: [SocketAddr; 2], token_file: &Path) -> Result<(), Failed> {
+    let client = |address| {
+        let (admin, token_file) = (Some(format!("http://{address}")), Some(token_file.to_owned()));
+        Call::new(&NodeOptions { admin, token_file, ..Default::default() })
+    };
     let listed = |node: &Call| read::<Vec<AccountView>>(node.get(ACCOUNTS_PATH)?);
     let first = client(nodes[0])?;
     let second = client(nodes[1])?;

@@ -20,6 +20,7 @@ use super::site::{addresses, configure_with};
 use super::start::until_started;
 use super::terminal::Terminal;
 use crate::cli::check_phones::CheckPhones;
+use crate::cli::opening::admin_link;
 use crate::cli::password;
 
 /// Environment variable with the password, for runs without a password file.
@@ -198,11 +199,11 @@ impl OwnSite {
             let logs = self.folder.keep().display();
             return Err(io::Error::other(format!("{error}; see the logs in {logs}")));
         }
-        let admin = admin.map_or_else(String::new, |[_, second, _]| second.to_string());
+        let admin = admin.map_or_else(String::new, |[_, second, _]| admin_link(second, &pair.token_file()));
         let pid = pair.pid(1).unwrap_or_default();
         writeln!(
             out,
-            "\nA pair serves these phones. Admin page: http://{admin}/\nTo try a failure, kill node1 during a call: kill -9 {pid}\n\
+            "\nA pair serves these phones. Admin page: {admin}\nTo try a failure, kill node1 during a call: kill -9 {pid}\n\
              The call continues, and node1 is started again.\n"
         )?;
         let conversation = async {

@@ -201,7 +201,8 @@ impl Site {
 
     /// Prints the processes with their addresses.
     fn print(&self, links: &[SocketAddr], options: &Up, out: &mut dyn Write) -> io::Result<()> {
-        writeln!(out, "A pair on this machine, in {}\n", self.folder.display())?;
+        writeln!(out, "A pair on this machine, in {}", self.folder.display())?;
+        writeln!(out, "The token of its admin pages is in {}\n", self.pair.token_file().display())?;
         let scheme = if options.icws { "icws" } else { "csta" };
         let mut row = |name: &str, pid: &dyn fmt::Display, serves: &str, control: &str| {
             writeln!(out, "  {}", format!("{name:<9}{pid:<8}{serves:<27}{control}").trim_end())

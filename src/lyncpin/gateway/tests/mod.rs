@@ -26,7 +26,8 @@ async fn start() -> (Gateway, TempDir) {
     let folder = tempfile::tempdir().unwrap();
     let text = format!(
         "[node]\nid = 1\ndata_dir = \"{}\"\nstop_linger_s = 0\n[[cluster.voter]]\nid = 1\naddress = \"{}\"\n\
-         [sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n[[cti]]\nname = \"cm1\"\naddress = \"csta://{}\"\n",
+         [sip]\nlisten = [\"tcp://127.0.0.1:0\"]\ntrusted_peers = [\"127.0.0.1\"]\n\
+         [[cti]]\nname = \"cm1\"\naddress = \"csta://{}\"\n",
         folder.path().display(),
         free_address().unwrap(),
         free_address().unwrap(),

@@ -170,8 +170,7 @@ fn listeners_and_peers_must_fit_together() {
         found(&format!("{head}{lines}\n"))
     };
     assert_eq!(sip("listen = []"), "sip.listen no_listener\n");
-    assert_eq!(sip("listen = [\"tcp://0.0.0.0:5060\"]\ntrusted_peers = []"), "sip.trusted_peers no_trusted_peers\n");
-    assert_eq!(sip("trusted_peers = []"), "", "loopback only");
+    assert_eq!(sip("listen = [\"tcp://0.0.0.0:5060\"]\ntrusted_peers = []"), "", "a site without Lync");
     assert_eq!(sip("listen = [\"tcp://a:1\", \"tcp://a:1\"]"), "sip.listen[1] listener_twice\n");
     assert_eq!(sip("listen = [\"tcp://a:1\", \"tcp://0.0.0.0:1\"]"), "sip.listen[1] listener_twice\n");
     assert_eq!(sip("listen = [\"tcp://127.0.0.1:0\", \"tcp://127.0.0.1:0\"]"), "");

@@ -75,7 +75,7 @@ pub struct MeView {
     /// The account, or the value of the header lyncpin-operator.
     pub name: String,
     pub role: Role,
-    /// `password`, `domain`, `provider`, `token`, or `nothing`: no token is configured, and the request comes from this machine.
+    /// `password`, `domain`, `provider` or `token`.
     #[schema(schema_with = schema::proof)]
     pub proof: String,
 }

@@ -142,7 +142,7 @@ impl Ways {
                 places.insert(way, place(listeners));
             }
         }
-        // A pair without pages and without listed front ends is a trial, whose front end runs on the same machine.
+        // Without any way, the pair would count as tested.
         if has_front_ends(config) || places.is_empty() {
             places.insert(Way::FromLync, place(&config.sip.listen));
             places.insert(Way::ToLync, place(&[]));

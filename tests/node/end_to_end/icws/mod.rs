@@ -14,7 +14,7 @@ use lyncpin_proto::config::check;
 use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
 
 use super::rig::{PATIENCE, account, is_clean, one_call, talk};
-use crate::support::users::{front_end, named_users};
+use crate::support::users::{FRONT_ENDS, front_end, named_users};
 use crate::support::wait::{WAIT, accept_if, until};
 use crate::support::{gateway, pbx};
 
@@ -46,7 +46,7 @@ impl Site {
         pbx.centre().set_login_delay(login_delay);
         let folder = tempfile::tempdir().unwrap();
         let link = pbx::centre_link(&pbx, folder.path(), accounts);
-        let text = format!("[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n{link}{}", named_users(USERS));
+        let text = format!("[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n{FRONT_ENDS}{link}{}", named_users(USERS));
         let gateway = gateway::start(check(&text).unwrap(), Options::default()).await;
         until("the link is up", || gateway::links_are_up(&gateway)).await;
         let front_end = front_end(gateway.addresses()[0]).await;
