@@ -68,6 +68,8 @@ impl PageLab {
             ("192.0.2.32", network::node(2).to_string()),
             ("/etc/haproxy/phone-ca.pem", file("phone-ca.pem")),
             ("log /dev/log", "log stdout format raw".to_owned()),
+            // The nodes list the balancer only if it also passes SIP on.
+            ("send-proxy-v2 ", String::new()),
             ("maxconn 10000", "maxconn 400".to_owned()),
         ];
         let text = text.iter().fold(EXAMPLE.to_owned(), |text, (example, own)| text.replace(example, own));

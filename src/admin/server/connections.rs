@@ -1,7 +1,7 @@
 //! Shares the connections of one listener between its clients.
 //!
-//! An address has no fixed limit, because a balancer gives all people one address. If the listener is full, a new
-//! connection displaces another one:
+//! An address has no fixed limit, because NAT or a balancer may give all people one address. If the listener is full,
+//! a new connection displaces another one:
 //!
 //! 1. The address with the most waiting connections loses the one that has waited longest for a request.
 //! 2. If that is the new connection, an address with at least two connections more loses its newest one.

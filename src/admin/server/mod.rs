@@ -16,8 +16,8 @@ use std::time::Duration;
 
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{
-    ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, PreferredCertificate, RustlsEngine, TlsEngine,
-    TlsError, TlsFiles, TlsOptions,
+    Balancers, ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, PreferredCertificate, RustlsEngine,
+    TlsEngine, TlsError, TlsFiles, TlsOptions,
 };
 use lyncpin_proto::config::{Admin, LastGood, Secret, SecretError, files};
 use tokio::sync::{oneshot, watch};
@@ -86,6 +86,8 @@ pub struct AdminServer {
     pub closing: watch::Sender<bool>,
     /// The admin page answers there, too.
     pub pair_address: watch::Sender<Option<IpAddr>>,
+    /// Both pages take the client's address from the PROXY header of these.
+    pub balancers: Balancers,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -115,12 +117,14 @@ impl AdminServer {
         let (pair_address, wanted) = watch::channel(None);
         let (publish, receiver) = oneshot::channel();
         let config = config.clone();
+        let balancers = Balancers::default();
+        let listed = balancers.clone();
         let troubles = alerts_of(&state);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serve = move || {
             files::mark_serving_thread();
             runtime.block_on(async move {
-                let listeners = match bind(&config, certificate.as_ref()).await {
+                let listeners = match bind(&config, certificate.as_ref(), &listed).await {
                     Ok(listeners) => listeners,
                     Err(error) => {
                         // Err: the caller no longer waits.
@@ -138,6 +142,7 @@ impl AdminServer {
                     spawn_task(pair_address::follow(
                         wanted,
                         config.clone(),
+                        listed,
                         engine.clone(),
                         app.clone(),
                         closed.clone(),
@@ -161,6 +166,7 @@ impl AdminServer {
             phone_stop: None,
             closing,
             pair_address,
+            balancers,
             thread: Some(thread),
         })
     }
@@ -203,7 +209,11 @@ fn alerts_of(state: &Arc<AdminState>) -> TroubleSource {
     Arc::new(move || state.upgrade().map(|state| state.troubles()).unwrap_or_default())
 }
 
-pub async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) -> Result<Vec<Listener>, StartError> {
+pub async fn bind(
+    config: &Admin,
+    certificate: Option<&Arc<KeptEngine>>,
+    balancers: &Balancers,
+) -> Result<Vec<Listener>, StartError> {
     let mut listeners = Vec::new();
     for address in &config.listen {
         let failed = |source| StartError::Listen { address: address.to_string(), source };
@@ -212,18 +222,19 @@ pub async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) -> Resu
         let socket = socket.ok_or_else(|| failed(io::ErrorKind::AddrNotAvailable.into()))?;
         let engine = if address.security.is_secure() { certificate.cloned() } else { None };
         let engine = engine.map(|engine| -> Arc<dyn TlsEngine> { engine });
-        listeners.push(Listener::bind(listen_options(config, socket), engine).await.map_err(failed)?);
+        listeners.push(Listener::bind(listen_options(config, socket, balancers), engine).await.map_err(failed)?);
     }
     Ok(listeners)
 }
 
-fn listen_options(config: &Admin, socket: SocketAddr) -> ListenOptions {
+fn listen_options(config: &Admin, socket: SocketAddr, balancers: &Balancers) -> ListenOptions {
     let usual = ListenOptions::new(socket);
     // `Connections` enforces the configured limit. It can only choose among connections that the listener accepts.
     let arriving = usual.handshakes_pending_max + 2 * usual.accepted_queue_max;
     let connections_max = config.connections_max + 2 * SURPLUS_MAX + arriving;
     ListenOptions {
         peers_allowed: config.trusted_peers.clone(),
+        http_balancers: balancers.clone(),
         connections_max,
         connections_per_peer_max: connections_max,
         spare_descriptors: SPARE_DESCRIPTORS,

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use axum::Router;
-use lyncpin_node::transport::{KeptEngine, Listener};
+use lyncpin_node::transport::{Balancers, KeptEngine, Listener};
 use lyncpin_proto::config::Admin;
 use tokio::sync::watch;
 use tracing::error;
@@ -16,6 +16,7 @@ use super::listener::serve;
 pub(super) async fn follow(
     mut wanted: watch::Receiver<Option<IpAddr>>,
     config: Admin,
+    balancers: Balancers,
     engine: Arc<KeptEngine>,
     app: Router,
     closed: watch::Receiver<bool>,
@@ -24,7 +25,7 @@ pub(super) async fn follow(
         let address = *wanted.borrow_and_update();
         let serving = async {
             if let Some(socket) = address.and_then(|address| socket_at(&config, address)) {
-                match Listener::bind_ahead(listen_options(&config, socket), Some(engine.clone())) {
+                match Listener::bind_ahead(listen_options(&config, socket, &balancers), Some(engine.clone())) {
                     Ok(listener) => serve(listener, app.clone(), config.connections_max, closed.clone()).await,
                     Err(error) => error!("the admin page cannot listen on {socket}: {error}"),
                 }

@@ -32,6 +32,20 @@ pub fn expect_port_tests_from(other_node: Option<IpAddr>) {
     *PORT_TESTER.lock() = other_node;
 }
 
+/// Addresses of load balancers that can change while a listener runs. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct Balancers(Arc<Mutex<Vec<IpAddr>>>);
+
+impl Balancers {
+    pub fn set(&self, addresses: &[IpAddr]) {
+        *self.0.lock() = addresses.iter().map(IpAddr::to_canonical).collect();
+    }
+
+    fn contains(&self, address: IpAddr) -> bool {
+        self.0.lock().contains(&address)
+    }
+}
+
 /// The settings of one listener. Everything that a peer can use up has a limit here.
 #[derive(Clone, Debug)]
 pub struct ListenOptions {
@@ -43,6 +57,9 @@ pub struct ListenOptions {
     /// other connection may. A connection that a balancer opens for itself (LOCAL, a health check) also needs
     /// its address in `peers_allowed`.
     pub balancers: Vec<IpAddr>,
+    /// Load balancers whose connections may begin with a PROXY header, or not. They must be in `peers_allowed`
+    /// themselves. Only for protocols whose first byte is not that of the header, such as HTTP and TLS.
+    pub http_balancers: Balancers,
     /// Time-out from the accept to the end of the TLS handshake. Default: 10 s.
     pub handshake_timeout_ms: u64,
     /// Handshakes in progress at the same time. Default: 256.
@@ -76,6 +93,7 @@ impl ListenOptions {
                 Network::from(IpAddr::V6(Ipv6Addr::LOCALHOST)),
             ],
             balancers: Vec::new(),
+            http_balancers: Balancers::default(),
             handshake_timeout_ms: 10_000,
             handshakes_pending_max: 256,
             handshake_grace_ms: 1000,
@@ -207,16 +225,20 @@ struct Admission {
 }
 
 impl Admission {
-    fn is_balancer(&self, address: IpAddr) -> bool {
+    fn requires_header(&self, address: IpAddr) -> bool {
         self.options.balancers.iter().any(|balancer| balancer.to_canonical() == address)
     }
 
+    fn is_balancer(&self, address: IpAddr) -> bool {
+        self.requires_header(address) || (self.options.http_balancers.contains(address) && self.is_allowed(address))
+    }
+
+    fn is_allowed(&self, address: IpAddr) -> bool {
+        self.options.peers_allowed.iter().any(|network| network.contains(address))
+    }
+
     fn admit(&self, address: IpAddr) -> Result<Slot, Refused> {
-        if self.options.peers_allowed.iter().any(|network| network.contains(address)) {
-            self.slots.take(address)
-        } else {
-            Err(Refused::PeerNotTrusted)
-        }
+        if self.is_allowed(address) { self.slots.take(address) } else { Err(Refused::PeerNotTrusted) }
     }
 
     /// Checks PROXY header, allow-list and TLS of one connection. `slot` is `None` if a load balancer will
@@ -229,6 +251,9 @@ impl Admission {
     ) -> Result<Accepted, TlsRefused> {
         let (address, slot) = match slot {
             Some(slot) => (via, slot),
+            None if !self.requires_header(via.ip()) && !begins_with_header(&socket).await? => {
+                (via, self.admit(via.ip())?)
+            }
             None => {
                 let address = match proxy::read_header(&mut socket).await? {
                     Announced::Itself => via,
@@ -259,6 +284,14 @@ impl Admission {
         } else {
             tracing::warn!(%peer, reason = reason.name(), "connection refused");
         }
+    }
+}
+
+async fn begins_with_header(socket: &TcpStream) -> Result<bool, Refused> {
+    let mut first = [0];
+    match socket.peek(&mut first).await {
+        Ok(0) | Err(_) => Err(Refused::ClosedEarly),
+        Ok(_) => Ok(proxy::SIGNATURE.starts_with(&first)),
     }
 }
 

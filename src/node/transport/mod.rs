@@ -54,7 +54,7 @@ pub use inherited::take_inherited_sockets;
 pub use kept::{Copies, KeptEngine, chain};
 #[cfg(feature = "legacy-tls")]
 pub use legacy::LegacyEngine;
-pub use listen::{Accepted, ListenOptions, Listener, expect_port_tests_from};
+pub use listen::{Accepted, Balancers, ListenOptions, Listener, expect_port_tests_from};
 pub use lyncpin_proto::config::Network;
 pub use own_address::{DISCARD_PORT, any_address, is_own_address, source_address};
 pub use peer::{BadName, NamePattern, Peer};

@@ -43,7 +43,8 @@ settings! {
         /// Names of the front ends. A client certificate on an mtls:// listener must contain one of them. "*"
         /// accepts every certificate that the CA has signed.
         peer_names: Vec<PeerName> = Vec::new();
-        /// Addresses of the load balancers. They must send a PROXY protocol v2 header; no other peer may send one.
+        /// Addresses of the load balancers. They must send a PROXY protocol v2 header with SIP, and may send one to both
+        /// pages. No other peer may send one.
         balancers: Vec<IpAddr> = Vec::new();
         /// User part of our Contact.
         contact_user: String = "rccgw".to_owned();

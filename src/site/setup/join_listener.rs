@@ -17,7 +17,7 @@ use lyncpin_admin::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine}
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::runtime::spawn_task;
-use lyncpin_node::transport::{PreferredCertificate, TlsError};
+use lyncpin_node::transport::{Balancers, PreferredCertificate, TlsError};
 use lyncpin_proto::config::{Admin, Config, ListenAddress, PairFile, PairFolder, Security};
 use tracing::{error, info};
 
@@ -53,7 +53,7 @@ pub async fn serve_joins(server: &AdminServer, config: &Config) -> Result<(), St
     let app = Router::new().route(AUTHORITY_PATH, get(authority)).route(JOIN_PATH, post(join));
     let app = app.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)).with_state(state);
     let certificate = engine(&listeners, None, "join", PreferredCertificate::default())?;
-    for listener in bind(&listeners, certificate.as_ref()).await? {
+    for listener in bind(&listeners, certificate.as_ref(), &Balancers::default()).await? {
         spawn_task(serve(listener, app.clone(), CONNECTIONS_MAX, server.closing.subscribe()));
     }
     // Ends with the runtime.

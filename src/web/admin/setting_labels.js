@@ -198,7 +198,7 @@ const USUAL = {
   "sip.listen": ["Listen on", "Such as `mtls://0.0.0.0:5061` or `tcp://0.0.0.0:5060`."],
   "sip.trusted_peers": ["Addresses of the front ends", "Addresses or networks. All others are refused."],
   "sip.peer_names": ["Names of the front ends", "With `mtls://`, a front end's certificate must contain one of them."],
-  "sip.balancers": ["Addresses of the balancers", "Only needed for Lync. They must use PROXY protocol v2."],
+  "sip.balancers": ["Addresses of the balancers", "From which they connect, with PROXY protocol v2."],
   "sip.tls": ["Certificates"],
   "sip.tls.cert": ["Certificate"],
   "sip.tls.key": ["Private key"],

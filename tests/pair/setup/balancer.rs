@@ -1,6 +1,8 @@
 //! The output of `lyncpin ctl balancer`, unchanged, in a real HAProxy.
 
 use std::fs;
+use std::net::IpAddr;
+use std::process::Command;
 
 use lyncpin_cluster::peer::crypto_provider;
 use serde_json::{Value, json};
@@ -10,10 +12,11 @@ use ureq::{Agent, Body};
 use super::machine::{Machine, POLL, tokens_in, unused_address};
 use super::{Callers, add_phones};
 use crate::layouts::part::Part;
-use crate::support::pair::answers;
+use crate::support::pair::{account, answers};
 use crate::support::programs::{Program, require};
 use crate::support::signal;
 use crate::support::voters::{PATIENCE, run};
+use crate::support::wait::WAIT;
 
 const EVENTS: &str = "/api/v1/events";
 
@@ -68,6 +71,66 @@ async fn pages_load(name: &str, authority: &str) {
     }
 }
 
+fn start_haproxy(node: &Machine, text: &str) -> Part {
+    // The unit of HAProxy creates it.
+    fs::create_dir_all("/run/haproxy").unwrap();
+    let file = node.path("haproxy.cfg");
+    fs::write(&file, text).unwrap();
+    let arguments = ["-W", "-db", "-n", "100", "-f", file.to_str().unwrap()].map(str::to_owned);
+    Part::start("haproxy", tempfile::tempdir().unwrap(), |_| arguments.to_vec())
+}
+
+/// Signs in from the computer with this address. Returns the status; `000`: there is no response.
+async fn sign_in_from(computer: IpAddr, url: &str, name: &str, password: &str) -> String {
+    let mut curl = Command::new("curl");
+    curl.args(["--silent", "--insecure", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}"]);
+    curl.args(["--interface", &computer.to_string(), "--header", "lyncpin-operator: test", url]);
+    curl.arg("--json").arg(json!({ "name": name, "password": password }).to_string());
+    String::from_utf8(tokio::task::spawn_blocking(move || curl.output().unwrap()).await.unwrap().stdout).unwrap()
+}
+
+#[test]
+#[ignore = "needs HAProxy"]
+fn wrong_passwords_behind_the_balancer_block_only_their_own_computer() {
+    const PASSWORD: &str = "a long and rare phrase";
+    require(Program::Haproxy);
+    run(async {
+        let (node, _) = Machine::set_up(&["init"]).await;
+        let _phones = add_phones(&node).await;
+        let [address, guesser, own] = [(); 3].map(|()| unused_address());
+        let pages = [("anna", "8480/api/v1/sign-in"), ("bert", "8443/api/v1/phone/sign-in")];
+        let pages = pages.map(|(name, page)| (name, format!("https://{address}:{page}")));
+        for (n, (name, _)) in pages.iter().enumerate() {
+            let new = json!({ "name": name, "role": "viewer", "password": PASSWORD, "user": account(n).user });
+            node.insist("POST", "/api/v1/accounts", &new, |_| true).await;
+        }
+        let until_both_sign_in = async || {
+            for (name, url) in &pages {
+                POLL.until_async(url, async || sign_in_from(own, url, name, PASSWORD).await == "200").await;
+            }
+        };
+
+        let mut sip = json!({ "fqdn": address, "listen": ["tcp://0.0.0.0:5065"] });
+        node.configure(json!({ "sip": sip })).await;
+        let without_header = node.operate(&["ctl", "balancer"]).await;
+        assert!(!without_header.contains("send-proxy"), "{without_header}");
+        sip["balancers"] = json!(["127.0.0.1"]);
+        node.configure(json!({ "sip": sip })).await;
+        let former = start_haproxy(&node, &without_header);
+        until_both_sign_in().await;
+        drop(former);
+
+        let _haproxy = start_haproxy(&node, &node.operate(&["ctl", "balancer"]).await);
+        until_both_sign_in().await;
+        for (name, url) in &pages {
+            let is_blocked = async || sign_in_from(guesser, url, name, "wrong").await == "429";
+            WAIT.every_ms(20).until_async("the guesses are refused", is_blocked).await;
+            assert_eq!(sign_in_from(own, url, name, PASSWORD).await, "200", "{url}");
+            assert_eq!(sign_in_from(guesser, url, name, PASSWORD).await, "429", "{url}");
+        }
+    });
+}
+
 #[test]
 #[ignore = "needs HAProxy"]
 fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
@@ -85,28 +148,20 @@ fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
         let (mut witness, _) = Machine::set_up(&["join", &tokens[1]]).await;
         first.until_redundant().await;
 
-        // The unit of HAProxy creates it.
-        fs::create_dir_all("/run/haproxy").unwrap();
         let printed = second.operate(&["ctl", "balancer"]).await;
-        let start_haproxy = |text: String| {
-            let file = second.path("haproxy.cfg");
-            fs::write(&file, text).unwrap();
-            let arguments = ["-W", "-db", "-n", "100", "-f", file.to_str().unwrap()].map(str::to_owned);
-            Part::start("haproxy", tempfile::tempdir().unwrap(), |_| arguments.to_vec())
-        };
         // The silence of the second node counts from here, which also gives the witness time to see that the name works.
-        let complete = start_haproxy(printed.clone());
+        let complete = start_haproxy(&second, &printed);
         second.until("/api/v1/node", |node| node["service"]["way_in"]["check_interval_ms"].is_u64()).await;
         drop(complete);
-        let without_second = printed.split_inclusive('\n').filter(|line| !line.contains("node2")).collect();
-        let outdated = start_haproxy(without_second);
+        let without_second: String = printed.split_inclusive('\n').filter(|line| !line.contains("node2")).collect();
+        let outdated = start_haproxy(&second, &without_second);
         first.until_problem("not_balanced/node2").await;
         drop(outdated);
         let (verdict, _) = first.until_problem("way_in/node1").await;
         assert!(verdict["says"].as_str().unwrap().contains("some users could not telephone"), "{verdict}");
         first.until_problem("way_in/node3").await;
 
-        let haproxy = start_haproxy(printed);
+        let haproxy = start_haproxy(&second, &printed);
         first.until("/api/v1/health", |verdict| verdict["headline"] == "All is well").await;
         pages_load(&name, &authority).await;
         POLL.until_async("SIP is answered", async || answers((address, 5065).into()).await).await;

@@ -99,6 +99,7 @@ impl Process {
 
     async fn start_gateway(&mut self) -> Result<Gateway, Box<dyn Error>> {
         let Prepared { config, directory, .. } = &self.in_use;
+        self.admin.balancers.set(&config.sip.balancers);
         if self.phone_page != config.phone_page {
             self.phone_page = config.phone_page.clone();
             serve_phone_page(&mut self.admin, &config.phone_page, directory.copies().cloned()).await?;

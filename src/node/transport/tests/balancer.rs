@@ -46,6 +46,28 @@ async fn the_announced_address_is_the_peer_and_the_socket_is_the_way() {
 }
 
 #[tokio::test]
+async fn a_balancer_of_pages_may_omit_the_header_but_must_be_allowed_itself() {
+    let http_balancers = crate::transport::Balancers::default();
+    let mut options =
+        ListenOptions { balancers: Vec::new(), http_balancers: http_balancers.clone(), ..behind_a_balancer() };
+    let stranger = echo(options.clone(), None).await;
+    options.peers_allowed.push("127.0.0.1".parse().unwrap());
+    let mut trusting = echo(options, None).await;
+    http_balancers.set(&["127.0.0.1".parse().unwrap()]);
+    for (first, client) in [(header("192.0.2.7:40000"), "192.0.2.7"), (local(), "127.0.0.1"), (Vec::new(), "127.0.0.1")]
+    {
+        let mut socket = TcpStream::connect(trusting.address).await.unwrap();
+        socket.write_all(&first).await.unwrap();
+        assert_eq!(echoed(&mut socket).await, b"INFO");
+        assert_eq!(trusting.peers.recv().await.unwrap().address.ip().to_string(), client);
+    }
+    assert_eq!(raw(trusting.address, &header("198.51.100.1:40000")).await, b"");
+    trusting.until_refused(Refused::PeerNotTrusted, 1).await;
+    let _socket = TcpStream::connect(stranger.address).await;
+    stranger.until_refused(Refused::PeerNotTrusted, 1).await;
+}
+
+#[tokio::test]
 async fn tls_continues_behind_the_header() {
     let authority = Authority::new("contoso");
     let (_files, options) = gateway(&authority);

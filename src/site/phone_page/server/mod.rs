@@ -97,6 +97,7 @@ pub async fn serve_phone_page(
     *server.slot.page_troubles.lock() = Some(Arc::new(move || reported.trouble().into_iter().collect()));
 
     let closed = server.closing.subscribe();
+    let balancers = server.balancers.clone();
     let (reply, receiver) = oneshot::channel();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
     let mut stopped = server.phone_stop.insert(watch::Sender::new(false)).subscribe();
@@ -105,11 +106,11 @@ pub async fn serve_phone_page(
         runtime.block_on(async {
             let binding = async {
                 if let Some((config, app)) = redirect {
-                    for listener in bind(&config, None).await? {
+                    for listener in bind(&config, None, &balancers).await? {
                         spawn_task(serve(listener, app.clone(), config.connections_max, closed.clone()));
                     }
                 }
-                bind(&config, certificate.as_ref()).await
+                bind(&config, certificate.as_ref(), &balancers).await
             };
             let listeners = match binding.await {
                 Ok(listeners) => listeners,

@@ -44,7 +44,7 @@ fn sip(transport: &str, tls_options: &str) -> String {
 }
 
 fn phone_page() -> String {
-    let head = head(&["maxconn 10000"], &verified("phone.contoso.com", "phone-ca.pem"));
+    let head = head(&["maxconn 10000"], &format!("send-proxy-v2 {}", verified("phone.contoso.com", "phone-ca.pem")));
     let checks = Checks::http("phone_page_nodes", "ready");
     [head, service("phone_page", "phone_page_nodes", 8443, &checks)].join("\n")
 }

@@ -65,7 +65,7 @@ impl<'a> Balancer<'a> {
         for node in &self.nodes {
             preferences += &format!("    use-server node{0} if {{ srv_is_up(ready/node{0}) }}\n", node.number);
         }
-        let servers = self.servers(self.admin_port, "");
+        let servers = self.servers(self.admin_port, self.page_options());
         format!(
             "{frontend}
 # Prefers a node that is ready. If none is, the page is still there to show why.
@@ -82,7 +82,19 @@ backend ready
         let page = &self.config.phone_page;
         let port = tls_port(&page.listen)?;
         let frontend = self.frontend("phone_page", port, &page.trusted_peers);
-        Some(frontend + &backends("phone_page", &Checks::http("phone_page", "ready"), &self.servers(port, "")))
+        Some(
+            frontend
+                + &backends(
+                    "phone_page",
+                    &Checks::http("phone_page", "ready"),
+                    &self.servers(port, self.page_options()),
+                ),
+        )
+    }
+
+    /// The nodes refuse a PROXY header from a balancer that they do not list.
+    fn page_options(&self) -> &'static str {
+        if self.config.sip.balancers.is_empty() { "" } else { " send-proxy-v2" }
     }
 
     fn redirect(&self) -> Option<String> {
@@ -98,8 +110,12 @@ backend ready
         if sip.balancers.is_empty() {
             // The nodes would take every front end for the balancer.
             return Some(
-                "# No SIP. For Lync, add this machine's address to sip.balancers, and print this again.\n".into(),
+                "# No SIP, and the pages see only this machine's address. Add it to sip.balancers, and print this again.\n"
+                    .into(),
             );
+        }
+        if sip.trusted_peers.is_empty() {
+            return None;
         }
         let port = sip.listen.first()?.port;
         // A check with a port of its own has no PROXY header.
@@ -108,7 +124,7 @@ backend ready
         Some(frontend + &backends("sip", &Checks::http("sip", "alone"), &self.servers(port, &options)))
     }
 
-    /// Applies `trusted_peers`, because the pages see only the balancer's address.
+    /// Applies `trusted_peers`, because without a PROXY header the nodes see only the balancer's address.
     fn frontend(&self, name: &str, port: u16, trusted_peers: &[Network]) -> String {
         let bind = match self.own_address() {
             Some(address) => host_and_port(&address.to_string(), port),
