@@ -21,7 +21,7 @@ use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{PreferredCertificate, ServerCertificate, TlsError, chain};
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::site::{SealedSecret, SettingsFolder};
-use lyncpin_proto::config::{Config, Host, PairFile, PairFolder};
+use lyncpin_proto::config::{Config, Host};
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
@@ -47,8 +47,6 @@ enum CertificateRefusal {
     NotForServers,
     #[error("nothing was changed: this node has no [node] data_dir")]
     NoDataDir,
-    #[error("this node was set up by files, so it has no authority of its own")]
-    NoAuthority,
     #[error("the key cannot be encrypted: {0}")]
     NotSealed(std::io::Error),
 }
@@ -89,8 +87,6 @@ pub struct PageCertificate {
     serves_alone: bool,
     /// `None`: the node writes no files.
     keys: Option<SettingsFolder>,
-    /// `None`: the pair has no authority of its own.
-    pair_folder: Option<PairFolder>,
     pair_name: Host,
     alerts: Arc<Alerts>,
 }
@@ -127,7 +123,6 @@ impl PageCertificate {
             records: context.node.records.clone(),
             serves_alone: context.node.serves_alone,
             keys: context.data_dir().map(SettingsFolder::of),
-            pair_folder: PairFolder::of(config),
             pair_name: config.sip.fqdn.clone(),
             alerts: context.alerts.clone(),
         }
@@ -190,12 +185,6 @@ impl PageCertificate {
             Some(_) => tally.skip(Skip::Expired, "of the pages"),
         }
         Ok(tally)
-    }
-
-    /// The certificate of the pair's own authority, as PEM.
-    fn authority(&self) -> Result<String, NotDone> {
-        let folder = self.pair_folder.as_ref().ok_or_else(|| NotDone::refused(CertificateRefusal::NoAuthority))?;
-        folder.read(PairFile::Authority).map_err(NotDone::failed)
     }
 
     /// The pair's name may have changed since the installation.

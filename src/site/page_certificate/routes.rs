@@ -14,6 +14,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::PageCertificate;
+use crate::setup::feature::Setup;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(install), Role::Administrator, Audit::DetailedChange("installed a certificate for the pages"));
@@ -61,7 +62,8 @@ async fn remove(State(state): Shared) -> Response {
     answer(async { backend.feature::<PageCertificate>()?.remove().await }.await)
 }
 
-/// The certificate of the pair's own authority, for browsers that are to trust it.
+/// The certificate of the pair's own authority, for browsers that are to trust it. It is valid only for the pair's
+/// present names and addresses.
 #[utoipa::path(
     get, path = "/api/v1/authority", operation_id = "authority", tag = "Look",
     responses(
@@ -70,7 +72,7 @@ async fn remove(State(state): Shared) -> Response {
     ),
 )]
 async fn authority(State(state): Shared) -> Response {
-    match state.backend().feature::<PageCertificate>().and_then(|certificate| certificate.authority()) {
+    match state.backend().feature::<Setup>().and_then(|setup| setup.authority_for_browsers()) {
         Ok(pem) => pem.into_response(),
         Err(error) => answer(Err(error)),
     }

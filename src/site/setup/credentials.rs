@@ -53,7 +53,7 @@ impl Credentials {
         self.days_left(PairFile::VoterCertificate, &[]) < RENEW_DAYS
     }
 
-    /// Issues the certificate of the pages if it is missing, is due, or lacks one of the names.
+    /// Issues the certificate of the pages if it is missing, is due, or has other names.
     pub fn renew_page(&self, names: &[String]) -> Result<(), CertificateError> {
         if self.days_left(PairFile::PageCertificate, names) < RENEW_DAYS {
             let certificate = self.authority()?.issue(&self.key()?, names, VALID_DAYS)?;
@@ -71,7 +71,7 @@ impl Credentials {
         self.folder.read(file).ok().and_then(begins_in_s).is_some_and(|seconds| seconds > 0)
     }
 
-    /// 0: the certificate cannot be read, is not valid now, or lacks one of the names.
+    /// 0: the certificate cannot be read, is not valid now, or has other names than these, if any are given.
     pub(crate) fn days_left(&self, file: PairFile, names: &[String]) -> u64 {
         if self.is_early(file) && !mutant(Mutant::EarlyCertificateKept) {
             return 0;
@@ -99,7 +99,9 @@ fn seconds_left(pem: &str, names: &[String]) -> Option<u64> {
         Err(_) => present.contains(&GeneralName::DNSName(name)),
     };
     let left_s = u64::try_from(seconds_until(certificate.validity().not_after.timestamp())).ok()?;
-    names.iter().all(is_covered).then_some(left_s)
+    // Browsers reject a certificate with a former name, because the authority that they trust is limited to the present ones.
+    let has_no_other = names.is_empty() || present.len() <= names.len();
+    (has_no_other && names.iter().all(is_covered)).then_some(left_s)
 }
 
 #[cfg(test)]
@@ -107,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_certificate_of_the_pages_changes_only_for_a_new_name() {
+    fn the_certificate_of_the_pages_changes_only_with_its_names() {
         let data = tempfile::tempdir().unwrap();
         let credentials = Credentials { folder: PairFolder::below(data.path()) };
         let authority = Authority::create("test", 1).unwrap();
@@ -120,6 +122,9 @@ mod tests {
         };
         let first = renewed("one.contoso.com");
         assert_eq!(renewed("one.contoso.com"), first);
-        assert_ne!(renewed("two.contoso.com"), first);
+        let second = renewed("two.contoso.com");
+        assert_ne!(second, first);
+        credentials.renew_page(&["two.contoso.com".to_owned()]).unwrap();
+        assert_ne!(credentials.folder.read(PairFile::PageCertificate).unwrap(), second);
     }
 }

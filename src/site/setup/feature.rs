@@ -24,7 +24,7 @@ use crate::setup::admission::{
     Admission, JoinRefusal, JoinRequest, NodeSecrets, SharedKeys, check_reachable, choose_number,
 };
 use crate::setup::balancer::Balancer;
-use crate::setup::credentials::Credentials;
+use crate::setup::credentials::{Credentials, page_names};
 use crate::setup::issued_tokens::{IssuedTokens, KEY};
 use crate::setup::token::{Fingerprint, JoinToken, MachineRole};
 
@@ -152,6 +152,20 @@ impl Setup {
         }
     }
 
+    /// The certificate of the authority as PEM, limited to the names of the pages of all nodes.
+    pub(crate) fn authority_for_browsers(&self) -> Result<String, NotDone> {
+        let credentials = Credentials::from_config(&self.config);
+        let credentials = credentials.ok_or_else(|| NotDone::refused(SetupRefusal::NoAuthority))?;
+        let pair = self.pair()?;
+        let mut names = page_names(&self.config, &pair.own_address().to_string());
+        for node in pair.machines().iter().filter(|machine| !machine.is_witness) {
+            if !names.iter().any(|name| name == node.host()) {
+                names.push(node.host().to_owned());
+            }
+        }
+        credentials.authority().and_then(|authority| authority.limited_to(&names)).map_err(NotDone::failed)
+    }
+
     pub(crate) fn balancer(&self) -> Result<BalancerView, NotDone> {
         let machines = self.pair()?.machines();
         let balancer = Balancer::new(&self.config, &machines).map_err(NotDone::refused)?;
@@ -159,13 +173,15 @@ impl Setup {
     }
 }
 
-/// Why this node admits or certifies no machine.
+/// Why this node admits no machine, or provides no certificate.
 #[derive(Debug, thiserror::Error)]
 enum SetupRefusal {
     #[error("this is a single node; `lyncpin init` sets up one that can grow")]
     SingleNode,
     #[error("this node was set up by files, so further machines are too: see docs/install/by-files.md")]
     ByFiles,
+    #[error("this node was set up by files, so it has no authority of its own")]
+    NoAuthority,
     #[error("{name} was removed from the pair")]
     Removed { name: String },
     #[error("the other machines contradict this node's clock")]

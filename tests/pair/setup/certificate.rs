@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use lyncpin_cluster::peer::crypto_provider;
 use lyncpin_lab::ports::free_address;
+use lyncpin_site::setup::authority::Authority;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -60,6 +61,43 @@ async fn keep_using(mut page: TlsStream<TcpStream>) {
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
+}
+
+/// Whether `openssl verify` accepts this server's certificate, if it trusts the authority that browsers are offered.
+async fn is_trusted(offering: &Machine, certificate: &str) -> bool {
+    let offered = offering.until("/api/v1/authority", |_| true).await;
+    let [authority, server] = ["offered.pem", "server.pem"].map(|name| offering.path(name));
+    fs::write(&authority, offered.as_str().unwrap()).unwrap();
+    fs::write(&server, certificate).unwrap();
+    let mut verify = std::process::Command::new("openssl");
+    verify.args(["verify", "-x509_strict", "-purpose", "sslserver", "-trusted"]).args([authority, server]);
+    let run = verify.output().unwrap();
+    assert!(run.status.success() || String::from_utf8_lossy(&run.stderr).contains("subtree violation"), "{run:?}");
+    run.status.success()
+}
+
+#[test]
+#[ignore = "needs OpenSSL"]
+fn the_authority_for_browsers_covers_both_nodes_and_no_other_site() {
+    require(Program::Openssl);
+    run(async {
+        let (first, welcome) = Machine::set_up(&["init"]).await;
+        let (second, _) = Machine::set_up(&["join", &tokens_in(&welcome)[0]]).await;
+        let [certificate, key] = ["pem", "key"].map(|kind| first.read(&format!("data/pair/authority.{kind}")));
+        let (stolen, key) = (Authority::from_pem(certificate, key).unwrap(), rcgen::KeyPair::generate().unwrap());
+        for name in [first.address.to_string(), NAME.to_owned(), "fd00::20".to_owned(), second.address.to_string()] {
+            first.configure(json!({ "sip": { "fqdn": name, "listen": ["tcp://0.0.0.0:5065"] } })).await;
+            for (offering, serving) in [(&first, &second), (&second, &first)] {
+                let is_accepted = async || is_trusted(offering, &serving.read("data/pair/page.pem")).await;
+                POLL.until_async(format!("{} is accepted as {name}", serving.address), is_accepted).await;
+            }
+            assert!(is_trusted(&first, &stolen.issue(&key, std::slice::from_ref(&name), 1).unwrap()).await);
+            for other in ["bank.example", &format!("www.{NAME}"), &format!("x{NAME}"), "192.0.2.1", "2001:db8::1"] {
+                let forged = stolen.issue(&key, &[name.clone(), other.to_owned()], 1).unwrap();
+                assert!(!is_trusted(&first, &forged).await, "{other} beside {name}");
+            }
+        }
+    });
 }
 
 #[test]

@@ -214,7 +214,6 @@ pub(super) fn welcome(installation: &Installation, call: &Call, out: &mut impl W
         Some(address) => (page_url(&address.to_string(), ADMIN_PORT), page_url(config.sip.fqdn.as_str(), page_port)),
         None => (page_url(own_host, ADMIN_PORT), page_url(own_host, page_port)),
     };
-    let authority = installation.credentials.folder.path(PairFile::Authority);
     Ok(writeln!(
         out,
         "Lyncpin is running. {next}:
@@ -222,7 +221,7 @@ pub(super) fn welcome(installation: &Installation, call: &Call, out: &mut impl W
   Admin page   {admin_page}{account}
   Phone page   {phone_page}
 
-Browsers warn until they trust {}.
+Browsers warn until they trust a certificate: see docs/operate/certificates.md.
 
 To survive the loss of a machine, install Lyncpin on two more. On the second node, run:
 
@@ -232,8 +231,7 @@ On the witness:
 
   {witness}
 
-Each command works once, within 24 hours. `lyncpin ctl join-token` creates new ones.",
-        authority.display()
+Each command works once, within 24 hours. `lyncpin ctl join-token` creates new ones."
     )?)
 }
 
