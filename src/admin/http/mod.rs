@@ -2,7 +2,7 @@
 
 pub(super) mod dry_run;
 pub mod json_body;
-pub(super) mod masking;
+pub mod masking;
 pub mod rate_limit;
 pub mod response;
 pub mod scan_queue;

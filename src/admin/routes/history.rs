@@ -1,9 +1,9 @@
 //! `/api/v1/history`: what happened on all nodes, as a list, as a table for spreadsheets, and as figures for graphs.
 
-use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use lyncpin_node::clock::utc;
 use lyncpin_node::history::{self, Kind, Span};
 use lyncpin_node::runtime::spawn_blocking;
@@ -15,6 +15,9 @@ use utoipa_axum::routes;
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
+use crate::auth::identity::Identity;
+use crate::backend::Backend;
+use crate::http::masking::Search;
 use crate::http::response::{Problem, problem};
 use crate::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView};
 use crate::view::role::Role;
@@ -98,12 +101,25 @@ impl Parameters {
         (status = 422, body = Problem, description = "A kind that does not exist."),
     ),
 )]
-async fn list(State(state): Shared, Query(parameters): Query<Parameters>, Query(limit): Query<ListLimit>) -> Response {
+async fn list(
+    State(state): Shared,
+    Extension(by): Extension<Identity>,
+    Query(parameters): Query<Parameters>,
+    Query(limit): Query<ListLimit>,
+) -> Response {
     let max = limit.max.unwrap_or(ENTRIES_USUAL).min(ENTRIES_MAX);
-    match parameters.query(max) {
-        Ok(query) => Json(state.backend().history(query).await).into_response(),
-        Err(error) => problem(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
-    }
+    let search = Search::new(&parameters.like, by.role);
+    let history = match parameters.query(search.limit(max).min(ENTRIES_MAX)) {
+        Ok(query) => state.backend().history(query).await,
+        Err(error) => return problem(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
+    };
+    // Many entries must not delay health checks.
+    let visible = move |_: &dyn Backend| {
+        let known = history.entries.len() + usize::from(history.has_more);
+        let (entries, total) = search.visible((history.entries, known), &["user", "by", "device"], max);
+        Json(HistoryView { entries, has_more: total > max, ..history })
+    };
+    state.scans.run(state.backend(), visible).await.into_response()
 }
 
 /// The history as a table for spreadsheets.

@@ -1,9 +1,9 @@
 //! The status of the node and the pair: sessions, links and refused sign-ins.
 
-use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use lyncpin_proto::machine::sort_order::Order;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -12,8 +12,10 @@ use utoipa_axum::routes;
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
+use crate::auth::identity::Identity;
 use crate::backend::Backend;
 use crate::feature::status::{LOCAL_WAIT, refresh};
+use crate::http::masking::Search;
 use crate::http::response::{Problem, problem};
 use crate::view::role::Role;
 use crate::view::{ClusterView, LinkView, NodeView, RefusalView, SessionColumn, SessionView};
@@ -91,9 +93,17 @@ struct Sessions {
     params(Parameters),
     responses((status = 200, body = Sessions, description = "The first of them.")),
 )]
-async fn sessions(State(state): Shared, Query(parameters): Query<Parameters>) -> Response {
+async fn sessions(
+    State(state): Shared,
+    Extension(by): Extension<Identity>,
+    Query(parameters): Query<Parameters>,
+) -> Response {
     let max = parameters.max.unwrap_or(SESSIONS_USUAL).min(SESSIONS_MAX);
-    let find = move |backend: &dyn Backend| backend.sessions(&parameters.like, parameters.sort, max);
+    let find = move |backend: &dyn Backend| {
+        let search = Search::new(&parameters.like, by.role);
+        let found = backend.sessions(&parameters.like, parameters.sort, search.limit(max));
+        search.visible(found, &["user", "device", "line"], max)
+    };
     let found = state.scans.run(state.backend(), find).await;
     match found {
         Ok((sessions, total)) => Json(Sessions { total, sessions }).into_response(),

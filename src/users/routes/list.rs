@@ -9,6 +9,7 @@ use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::masking::{Search, is_hidden_id};
 use lyncpin_admin::http::response::{AuditTarget, Problem, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Failed;
@@ -74,10 +75,16 @@ struct UserList {
     params(Parameters),
     responses((status = 200, body = UserList, description = "The first of them.")),
 )]
-async fn list(State(state): Shared, Query(parameters): Query<Parameters>) -> Response {
+async fn list(
+    State(state): Shared,
+    Extension(by): Extension<Identity>,
+    Query(parameters): Query<Parameters>,
+) -> Response {
     let max = parameters.max.unwrap_or(USERS_USUAL).min(USERS_MAX);
     let found = state.scans.run(state.backend(), move |backend| {
-        let (users, total) = backend.users(&parameters.like, parameters.source, parameters.sort, max);
+        let search = Search::new(&parameters.like, by.role);
+        let found = backend.users(&parameters.like, parameters.source, parameters.sort, search.limit(max));
+        let (users, total) = search.visible(found, &["user", "name", "line", "device"], max);
         // A long list is written here, off the thread that answers health checks. Err: never, every field can be
         // written.
         serde_json::to_vec(&UserList { total, users }).unwrap_or_default()
@@ -118,8 +125,9 @@ async fn sources(State(state): Shared) -> Response {
         (status = 404, body = Problem, description = "There is none with this id."),
     ),
 )]
-async fn show(State(state): Shared, Path(id): Path<String>) -> Response {
-    match once_in_use(&state, current(&state, id).await).await {
+async fn show(State(state): Shared, Extension(by): Extension<Identity>, Path(id): Path<String>) -> Response {
+    let is_guessed = by.role == Role::Viewer && is_hidden_id(&id);
+    match once_in_use(&state, current(&state, id).await).await.filter(|_| !is_guessed) {
         Some(user) => Json(user).into_response(),
         None => problem(StatusCode::NOT_FOUND, "there is no such user; it may have been removed"),
     }

@@ -1,9 +1,11 @@
 //! `GET /api/v1/directory`: the phone book.
 
-use axum::Json;
 use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::backend::Backend;
+use lyncpin_admin::http::masking::Search;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
@@ -26,7 +28,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
 #[into_params(parameter_in = Query)]
 struct Parameters {
     /// Parts of names, departments, addresses and numbers, in any order, without regard to case and accents. Numbers
-    /// may be written in any notation.
+    /// may be written in any notation. A viewer finds no masked digits.
     #[serde(default)]
     #[param(default = "", example = "ager")]
     search: String,
@@ -52,9 +54,17 @@ struct PhoneBookEntries {
     params(Parameters),
     responses((status = 200, body = PhoneBookEntries, description = "The first of them.")),
 )]
-async fn find(State(state): Shared, Query(parameters): Query<Parameters>) -> Response {
+async fn find(
+    State(state): Shared,
+    Extension(by): Extension<Identity>,
+    Query(parameters): Query<Parameters>,
+) -> Response {
     let limit = parameters.limit.unwrap_or(LIMIT_USUAL).min(LIMIT_MAX);
-    let find = move |backend: &dyn Backend| backend.directory(&parameters.search, parameters.sort, limit);
+    let find = move |backend: &dyn Backend| {
+        let search = Search::new(&parameters.search, by.role);
+        let found = backend.directory(&parameters.search, parameters.sort, search.limit(limit));
+        search.visible(found, &["name", "department", "title", "mail", "user", "numbers"], limit)
+    };
     let found = state.scans.run(state.backend(), find);
     found.await.map(|(entries, total)| Json(PhoneBookEntries { total, entries })).into_response()
 }

@@ -171,6 +171,8 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
         );
     }
     assert_eq!(numbers, 4, "an operator sees them");
+    let finds = |token: &str| ask(at, token, "GET", "/api/v1/sessions?like=10101", Value::Null).1["total"] != 0;
+    assert_eq!([finds(TOKEN), finds(&token)], [true, false], "a search confirms no masked digit");
 
     let mut stream = TcpStream::connect(at).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();

@@ -109,7 +109,7 @@ impl Backend for FakeBackend {
     /// Any order is that of devices. The same for users.
     fn sessions(&self, like: &str, order: Option<Order<SessionColumn>>, max: usize) -> (Vec<SessionView>, usize) {
         let mut found: Vec<SessionView> = self.part("sessions");
-        found.retain(|session| session.user.contains(like));
+        found.retain(|session| session.user.contains(like) || session.device.contains(like));
         found.sort_by_key(|session| order.map(|order| order.place(Some(session.device.clone()))));
         let total = found.len();
         found.truncate(max);

@@ -110,10 +110,28 @@ fn a_viewer_finds_no_whole_number_in_any_answer() {
             let texts: String = answer.to_string().split('"').skip(1).step_by(2).collect::<Vec<_>>().join("\n");
             assert!(status == 200 && !numbers.iter().any(|number| texts.contains(number)), "{path}: {answer:#}");
         }
-        let (_, found) = ask(node.admin, &token, "GET", "/api/v1/users?like=SEP5106", Value::Null).await;
+        let (_, found) = ask(node.admin, &token, "GET", "/api/v1/users?like=Phone", Value::Null).await;
         let card = format!("/api/v1/users/{}", found["users"][0]["id"].as_str().unwrap());
         let (status, user) = ask(node.admin, &token, "GET", &card, Value::Null).await;
         assert_eq!((status, &user["name"]), (200, &json!("Phone xx06")), "the masked id opens the user's card");
+
+        let get = async |token: &str, path: &str| {
+            ask(node.admin, token, "GET", &format!("/api/v1/{path}"), Value::Null).await
+        };
+        for (route, right, wrong) in [
+            ("directory?search=", "phone+106", "phone+206"),
+            ("directory?search=", "%EF%BC%95%EF%BC%91", "%EF%BC%95%EF%BC%92"),
+            ("directory?search=", "4+2+5+5+5+5+0", "4+2+5+5+5+5+9"),
+            ("users?like=", "SEP51", "SEP52"),
+            ("users?max=0&like=", "5550106", "5550206"),
+            ("history?like=", "4255550106", "4255550206"),
+            ("users/", "%2B14255550106@contoso.com", "%2B14255550206@contoso.com"),
+        ] {
+            let [right, wrong] = [right, wrong].map(|guess| format!("{route}{guess}"));
+            assert_eq!(get(&token, &right).await, get(&token, &wrong).await, "{right}");
+            assert_ne!(get(TOKEN, &right).await, get(TOKEN, &wrong).await, "an administrator finds {right}");
+        }
+        assert_eq!(get(&token, "directory?search=06").await.1["total"], 1, "the last two digits are visible");
     });
 }
 

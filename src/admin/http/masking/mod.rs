@@ -1,7 +1,11 @@
 //! Masks phone numbers in the answers to viewers. It covers every route and every member, so that a new one cannot
 //! forget it.
 
+mod search;
 mod text;
+
+use std::hash::{BuildHasher, RandomState};
+use std::sync::LazyLock;
 
 use axum::body::{Body, Bytes, to_bytes};
 use axum::http::{StatusCode, header};
@@ -9,9 +13,9 @@ use axum::response::Response;
 use futures_util::StreamExt;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::trace::strictly_masked;
-use lyncpin_proto::machine::transaction::fingerprint;
 use serde_json::Value;
 
+pub use self::search::Search;
 use self::text::{masked_message, masked_text};
 use super::response::problem;
 
@@ -40,7 +44,7 @@ const MASKED_ID: &str = "masked-";
 
 /// Masks all digits but the last two of each number in an answer. Only JSON and event streams are masked; viewers have
 /// no route with another format that contains numbers.
-pub async fn masked_answer(answer: Response) -> Response {
+pub(crate) async fn masked_answer(answer: Response) -> Response {
     let kind = answer.headers().get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     let (is_json, is_stream) = (kind.starts_with("application/json"), kind.starts_with("text/event-stream"));
     let (mut head, body) = answer.into_parts();
@@ -99,8 +103,7 @@ fn mask(value: &mut Value, member: &str) {
         Value::Array(elements) => elements.iter_mut().for_each(|element| mask(element, member)),
         Value::String(text) if !UNMASKED.contains(&member) && text.contains(char::is_numeric) => {
             *text = match member {
-                // The ids of sessions and of Active Directory are random. Other ids of users contain the address.
-                "id" if text.contains('@') && masked_text(text) != *text => masked_id(text),
+                "id" if is_hidden_id(text) => masked_id(text),
                 "id" => return,
                 _ if NUMBERS.contains(&member) && !text.contains("tel:") => strictly_masked(text),
                 _ if MESSAGES.contains(&member) => masked_message(text),
@@ -111,9 +114,17 @@ fn mask(value: &mut Value, member: &str) {
     }
 }
 
-/// Letters only, so that it resembles no number.
+/// Whether a viewer gets another id in its place. Those of sessions and of Active Directory are random, but other ids of
+/// users contain the address.
+pub fn is_hidden_id(id: &str) -> bool {
+    id.contains('@') && masked_text(id) != id
+}
+
+/// Letters only, so that it resembles no number. Each process has its own key, because otherwise a viewer could hash
+/// all possible numbers.
 fn masked_id(id: &str) -> String {
-    let hash = fingerprint(id.as_bytes());
+    static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    let hash = KEY.hash_one(id);
     MASKED_ID.chars().chain((0..16).map(|n| char::from(b'a' + (hash >> (4 * n)) as u8 % 16))).collect()
 }
 
