@@ -23,6 +23,8 @@ final class Line {
     /** The name means another appearance now, but the present one has a call. */
     boolean isMoveDue;
     boolean isReviewQueued;
+    /** Its number is being opened again. Its monitors are not informed that it is out of service meanwhile. */
+    boolean isRenewing;
     /** System.nanoTime() of the last event of its calls, or of its coming into service. */
     long newsAt = System.nanoTime();
     /** The wait for the calls that it had when it was opened is over. */

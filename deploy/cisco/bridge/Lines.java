@@ -31,6 +31,8 @@ final class Lines {
     private static final long UNUSED_MS = 10_000;
     /** A line of a registered phone is opened again if it is not in service after this time. */
     private static final long STUCK_MS = 8_000;
+    /** A MonitorStart opens a line again if that has had no event for this long. */
+    private static final long SILENT_MS = 8_000;
     private static final long SWEEP_MS = 5_000;
     /** A line that has lost calls goes out of service within this time, if at all. */
     private static final long OUT_WITHIN_MS = 1_000;
@@ -85,6 +87,7 @@ final class Lines {
     /** Answers a MonitorStart. The line may be out of service: then its monitor reports that, and its return. */
     void startMonitor(int invoke, String text, String namespace) throws Exception {
         Line line = open(text);
+        renewIfSilent(line);
         synchronized (this) {
             reportService(line);
             String monitor = String.valueOf(++lastMonitor);
@@ -92,6 +95,39 @@ final class Lines {
             line.monitors.add(monitor);
             if (line.isOut) {
                 wire.send(Wire.EVENT, event("OutOfServiceEvent", monitor, device(line)));
+            }
+        }
+    }
+
+    /**
+     * CUCM can stop reporting a line without a message, and the library cannot test that. So the number is opened again when the gateway
+     * renews a silent monitor. The library then reports any call that has begun meanwhile.
+     */
+    private void renewIfSilent(Line line) throws Exception {
+        List<Line> renewed;
+        synchronized (this) {
+            List<Line> ofNumber = with(List.of(line.numberKey()));
+            boolean isSilent = System.nanoTime() - line.newsAt >= SILENT_MS * 1_000_000;
+            if (!isSilent || !isInService(line) || ofNumber.stream().anyMatch(one -> one.isRenewing || hasCall.test(one))) {
+                return;
+            }
+            renewed = ofNumber.stream().filter(this::isInService).toList();
+            for (Line one : renewed) {
+                one.isRenewing = true;
+                one.unsettle();
+            }
+        }
+        try {
+            observers.renew(line.appearance().address());
+            for (Line one : renewed) {
+                awaitService(one);
+            }
+        } finally {
+            synchronized (this) {
+                for (Line one : renewed) {
+                    one.isRenewing = false;
+                    reportService(one);
+                }
             }
         }
     }
@@ -110,6 +146,11 @@ final class Lines {
                 line.usedAt = System.nanoTime();
             }
         } while (!lookUp(line));
+        awaitService(line);
+        return line;
+    }
+
+    private void awaitService(Line line) throws InterruptedException {
         boolean isExpected = line.appearance().isRegistered();
         synchronized (this) {
             long until = System.nanoTime() + IN_SERVICE_WITHIN_MS * 1_000_000;
@@ -117,7 +158,6 @@ final class Lines {
                 wait(left / 1_000_000 + 1);
             }
         }
-        return line;
     }
 
     /** False: another thread has closed the line meanwhile. */
@@ -342,7 +382,7 @@ final class Lines {
 
     private void reportService(Line line) {
         boolean isIn = isInService(line);
-        if (line.isOut == isIn) {
+        if (line.isOut == isIn && !line.isRenewing) {
             line.isOut = !isIn;
             emit(line, isIn ? "BackInServiceEvent" : "OutOfServiceEvent", device(line));
             if (isIn) {

@@ -13,7 +13,7 @@ import javax.telephony.callcontrol.CallControlCallObserver;
 
 /**
  * Keeps the observer on each number and phone while a line needs it there. A call exists for the library only while one of its numbers has an
- * observer. Both methods wait for CUCM.
+ * observer. Its methods wait for CUCM.
  */
 final class Observers {
     private static final int LOCKS = 1_024;
@@ -45,6 +45,16 @@ final class Observers {
     void remove(Appearance appearance) {
         remove(appearance.address());
         remove(appearance.terminal());
+    }
+
+    /** Makes the library close the number and open it again, however many lines need it. */
+    void renew(Address address) throws Exception {
+        synchronized (lock(address)) {
+            if (counts.containsKey(address)) {
+                unobserve(address);
+                observe(address);
+            }
+        }
     }
 
     private void add(Object observable) throws Exception {
@@ -86,17 +96,21 @@ final class Observers {
             if (counts.computeIfPresent(observable, (same, count) -> count == 1 ? null : count - 1) != null) {
                 return;
             }
-            try {
-                if (observable instanceof Address address) {
-                    unobserved.accept(address);
-                    address.removeCallObserver((CallControlCallObserver) observer);
-                    address.removeObserver((CallControlAddressObserver) observer);
-                } else if (observable instanceof Terminal terminal) {
-                    terminal.removeObserver((TerminalObserver) observer);
-                }
-            } catch (RuntimeException why) {
-                Log.warn("a number or phone cannot be closed: " + Failures.words(why));
+            unobserve(observable);
+        }
+    }
+
+    private void unobserve(Object observable) {
+        try {
+            if (observable instanceof Address address) {
+                unobserved.accept(address);
+                address.removeCallObserver((CallControlCallObserver) observer);
+                address.removeObserver((CallControlAddressObserver) observer);
+            } else if (observable instanceof Terminal terminal) {
+                terminal.removeObserver((TerminalObserver) observer);
             }
+        } catch (RuntimeException why) {
+            Log.warn("a number or phone cannot be closed: " + Failures.words(why));
         }
     }
 

@@ -189,6 +189,9 @@ public final class Cucm {
             case "lose-events":
                 broadcast("!\tlose-events\t" + a[0]);
                 return "";
+            case "drop-observers":
+                broadcast("!\tdrop-observers\t" + a[0]);
+                return "";
             case "forbid":
                 forbidden = List.of(a);
                 return "";

@@ -238,6 +238,7 @@ public final class DoubleProvider implements CiscoProvider {
                 call.isNextEventDamaged = call.isSeen;
             }
             case "lose-events" -> call(Integer.parseInt(fields[2])).losesEvents = true;
+            case "drop-observers" -> address(fields[2]).callObservers.clear();
             case "restricted" -> terminal(fields[2]).isRestricted = true;
             case "fails-once" -> terminal(fields[2]).failsOnce = true;
             case "phone" -> {

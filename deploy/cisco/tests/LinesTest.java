@@ -35,6 +35,31 @@ final class LinesTest {
         }
     }
 
+    void a_second_monitor_brings_back_a_line_that_was_dropped_without_a_message() throws Exception {
+        try (Office office = new Office("SEP000000005101=5101", "SEP000000005102=5102", "SEP000000005103=5103", "SEP00000000AAAA=5103");
+            Gateway gateway = office.gateway()) {
+            String desk = "5103;device=SEP000000005103";
+            String home = "5103;device=SEP00000000AAAA";
+            String dropped = gateway.monitor("5101");
+            String atDesk = gateway.monitor(desk);
+            String atHome = gateway.monitor(home);
+            office.does("drop-observers", "5101;");
+            office.does("drop", office.dials("SEP000000005102", "5102;", "5101"));
+            // Only a line that has been silent for eight seconds is opened again.
+            Thread.sleep(8_500);
+            gateway.expectSilence(dropped);
+            String renewed = gateway.monitor("5101");
+            String call = office.dials("SEP000000005102", "5102;", "5101");
+            gateway.expect(renewed, "Delivered 5101 alerting newCall");
+            office.does("drop", call);
+            // The running monitors of a number notice nothing of its renewal.
+            gateway.monitor(desk);
+            office.dials("SEP000000005102", "5102;", "5103");
+            gateway.expect(atDesk, "Delivered " + desk + " alerting newCall");
+            gateway.expect(atHome, "Delivered " + home + " alerting newCall");
+        }
+    }
+
     void two_numbers_of_one_phone_are_two_lines() throws Exception {
         try (Office office = new Office("SEP000000005101=5101,5111", "SEP000000005102=5102"); Gateway gateway = office.gateway()) {
             String phone = gateway.monitor("SEP000000005101");
