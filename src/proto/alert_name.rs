@@ -66,6 +66,8 @@ alert_names! {
         FileWithoutCopy = "file_without_copy",
         StoreMissing = "store_missing",
         CallListsShortened = "call_lists_shortened",
+        StandbyEnded = "standby_ended",
+        QueuesMissing = "queues_missing",
         CallerNumbers = "caller_numbers",
         StatusStale = "status_stale",
         ServesAlone = "serves_alone",

@@ -22,7 +22,6 @@ pub struct DialContext {
     name: Option<String>,
     due: Option<Moment>,
     is_missing: bool,
-    is_reported: bool,
 }
 
 impl DialContext {
@@ -46,9 +45,7 @@ impl DialContext {
 
     /// Without `func_dialplan` the value is empty, and Asterisk logs an error. So that question is not repeated.
     pub fn answered(&mut self, value: &str, now: Moment) {
-        let is_missing = value == "0";
-        self.is_reported &= self.is_missing == is_missing;
-        self.is_missing = is_missing;
+        self.is_missing = value == "0";
         self.due = (!value.is_empty()).then(|| now.after_ms(AGAIN_AFTER_MS));
     }
 
@@ -58,12 +55,8 @@ impl DialContext {
         self.is_missing.then(|| format!("no number can be dialled: the context {name:?} does not exist in Asterisk"))
     }
 
-    pub fn take_changed_faults(&mut self) -> Option<Vec<CentreFault>> {
-        if std::mem::replace(&mut self.is_reported, true) {
-            return None;
-        }
-        let fault = |text| CentreFault { name: DIAL_CONTEXT, text, remedy: CONTEXT_REMEDY };
-        Some(self.fault().map(fault).into_iter().collect())
+    pub fn centre_fault(&self) -> Option<CentreFault> {
+        Some(CentreFault { name: DIAL_CONTEXT, text: self.fault()?, remedy: CONTEXT_REMEDY })
     }
 
     pub fn deadline(&self) -> Option<Moment> {
@@ -83,11 +76,9 @@ mod tests {
     #[test]
     fn a_context_is_missing_only_while_asterisk_denies_it() {
         let mut context = DialContext::new(Some("office"));
-        for (value, faults, is_asked_again) in
-            [("0", Some(1), true), ("0", None, true), ("1", Some(0), true), ("", None, false)]
-        {
+        for (value, is_fault, is_asked_again) in [("0", true, true), ("1", false, true), ("", false, false)] {
             context.answered(value, Moment(0));
-            assert_eq!(context.take_changed_faults().map(|faults| faults.len()), faults, "{value:?}");
+            assert_eq!(context.centre_fault().is_some(), is_fault, "{value:?}");
             assert_eq!(context.tick(Moment(AGAIN_AFTER_MS)).is_some(), is_asked_again, "{value:?}");
         }
     }

@@ -112,6 +112,8 @@ pub struct AsteriskDriver {
     phones: Phones,
     survey: Survey,
     dial_context: DialContext,
+    /// The faults that the link has taken last.
+    reported_faults: Vec<CentreFault>,
     doubt: Doubt,
     jobs: BTreeMap<Ticket, Job>,
     examination: Option<Examination>,
@@ -138,6 +140,7 @@ impl AsteriskDriver {
             phones: Phones::default(),
             survey: Survey::default(),
             dial_context: DialContext::new(link.context_for_all()),
+            reported_faults: Vec::new(),
             doubt: Doubt::default(),
             jobs: BTreeMap::new(),
             examination: None,
@@ -570,7 +573,13 @@ impl Driver for AsteriskDriver {
     }
 
     fn take_changed_faults(&mut self) -> Option<Vec<CentreFault>> {
-        self.dial_context.take_changed_faults()
+        let of_context = self.dial_context.centre_fault();
+        let faults =
+            Vec::from_iter(of_context.into_iter().chain(self.whole_calls.as_ref().and_then(WholeCalls::queues_fault)));
+        (faults != self.reported_faults).then(|| {
+            self.reported_faults.clone_from(&faults);
+            faults
+        })
     }
 
     fn deadline(&self) -> Option<Moment> {

@@ -1,5 +1,6 @@
 //! The parked calls and the queues. Events of queues need a further right, so they are read once a second instead.
 
+use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::whole_call::{CallNews, FrontDesk, Queue, QueueMember, WaitingCaller};
@@ -9,12 +10,14 @@ use crate::Output;
 use crate::asterisk::block::{Action, Block};
 use crate::asterisk::channel::Channel;
 use crate::asterisk::channels::Channels;
+use crate::centre::CentreFault;
 
 /// ActionID of both lists.
 pub const FRONT_DESK: &str = "front-desk";
 const READ_EVERY_MS: u64 = 1_000;
 /// The most callers, and the most members, in one list.
 const ROWS_MAX: usize = 500;
+const QUEUES_REMEDY: &str = "correct the link's `queues`; `asterisk -rx \"queue show\"` lists the names";
 
 #[derive(Debug, Default)]
 pub(super) struct DeskReader {
@@ -24,6 +27,8 @@ pub(super) struct DeskReader {
     open: usize,
     queues: Vec<Queue>,
     shown: Option<FrontDesk>,
+    /// The queues of the settings that the last round lacked. `None`: no round has begun.
+    missing: Option<Vec<String>>,
 }
 
 impl DeskReader {
@@ -38,9 +43,24 @@ impl DeskReader {
     pub fn deadline(&self) -> Option<Moment> {
         self.due
     }
+
+    /// Call it between two rounds. Asterisk ignores the case of a queue's name.
+    fn note_missing(&mut self, link: &Cti) {
+        let is_missing = |name: &&String| self.queues.iter().all(|queue| !queue.name.eq_ignore_ascii_case(name));
+        let was_asked = self.missing.is_some();
+        self.missing = Some(link.queues.iter().filter(|name| was_asked && is_missing(name)).cloned().collect());
+    }
 }
 
 impl WholeCalls {
+    /// Names the queues of the settings that Asterisk does not have.
+    pub fn queues_fault(&self) -> Option<CentreFault> {
+        let missing = self.desk.missing.as_ref().filter(|missing| !missing.is_empty())?;
+        let names = Vec::from_iter(missing.iter().map(|name| format!("{name:?}"))).join(" or ");
+        let text = format!("Asterisk lists no queue {names}, so the phone page does not show its callers");
+        Some(CentreFault { name: AlertName::QueuesMissing.as_str(), text, remedy: QUEUES_REMEDY })
+    }
+
     /// An Asterisk that has not answered the last round gets no further one.
     pub(super) fn read_front_desk(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         if self.desk.due.is_none_or(|due| now < due) {
@@ -50,6 +70,7 @@ impl WholeCalls {
         if self.desk.open > 0 {
             return;
         }
+        self.desk.note_missing(link);
         self.desk.queues.clear();
         self.desk.open = link.queues.len();
         let question =
