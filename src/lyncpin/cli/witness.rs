@@ -82,7 +82,10 @@ impl Witness {
                 tokio::select! {
                     request = signals.next() => match request {
                         Request::Reload => signals::reload(backend.clone()),
-                        Request::Stop => break ExitCode::SUCCESS,
+                        Request::Stop => {
+                            backend.note_stop();
+                            break ExitCode::SUCCESS;
+                        }
                     },
                     never = &mut tasks => match never {},
                     () = &mut watchdog => break ExitCode::FAILURE,

@@ -1,4 +1,4 @@
-//! Unplanned restarts of this node, and their cause. Only its history outlasts them, so they are counted there.
+//! Unplanned restarts of this machine, and their cause. Only its history outlasts them, so they are counted there.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,7 +8,7 @@ use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::wall_ms;
-use lyncpin_node::history::{Entry, Kind, Query};
+use lyncpin_node::history::{Entry, History, Kind, Query};
 use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_proto::alert_name::AlertName;
 use tokio::time::{Instant, sleep};
@@ -35,17 +35,29 @@ pub(super) fn start_entry() -> Entry {
 }
 
 pub(super) async fn report((node, alerts): (Arc<Node>, Arc<Alerts>)) -> ! {
+    report_from(move || recent_entries(&node.history), "lyncpin", &alerts).await
+}
+
+pub(super) async fn report_of_witness(history: Arc<History>, alerts: &Alerts) -> ! {
+    report_from(move || recent_entries(&history), "lyncpin-witness", alerts).await
+}
+
+fn recent_entries(history: &History) -> Vec<Entry> {
     let query = Query { kinds: vec![Kind::Node], since_ms: wall_ms().saturating_sub(WINDOW_MS), ..Query::default() };
-    // Err: the history cannot be read, which the status reports.
-    let entries = spawn_blocking(move || node.history.select(&query).unwrap_or_default()).await.unwrap_or_default();
+    // Err: the history cannot be read, which a node's status reports.
+    history.select(&query).unwrap_or_default()
+}
+
+async fn report_from(read: impl FnOnce() -> Vec<Entry> + Send + 'static, unit: &str, alerts: &Alerts) -> ! {
+    let entries = spawn_blocking(read).await.unwrap_or_default();
     loop {
-        alerts.set(AlertName::Restarts, alert(&entries, wall_ms()));
+        alerts.set(AlertName::Restarts, alert(&entries, unit, wall_ms()));
         sleep(REPORT_INTERVAL).await;
     }
 }
 
-/// `entries`: the newest first.
-fn alert(entries: &[Entry], now_ms: u64) -> Option<TroubleView> {
+/// `entries`: the newest first. `unit`: the machine's service in systemd.
+fn alert(entries: &[Entry], unit: &str, now_ms: u64) -> Option<TroubleView> {
     let (mut count, mut was_running, mut stall, mut cause) = (0, false, None, None);
     for entry in entries.iter().rev().filter(|entry| now_ms.abs_diff(entry.at_ms) < WINDOW_MS) {
         if entry.reason == PROCESS_STARTED && (was_running || stall.is_some()) {
@@ -61,16 +73,18 @@ fn alert(entries: &[Entry], now_ms: u64) -> Option<TroubleView> {
         Some(cause) => (
             format!(", because it {cause}"),
             "look on its host for swapping, snapshots or a lack of processor time. If its pauses cannot be avoided, \
-             set pace = \"wan\" in [cluster] of all machines",
+             set pace = \"wan\" in [cluster] of all machines"
+                .to_owned(),
         ),
-        None => {
-            (String::new(), "read the last lines before each start in `journalctl -u lyncpin`, and the kernel's log")
-        }
+        None => (
+            String::new(),
+            format!("read the last lines before each start in `journalctl -u {unit}`, and the kernel's log"),
+        ),
     };
     (count >= RESTARTS_MIN).then(|| TroubleView {
         what: AlertName::Restarts.into(),
         says: format!("it had {count} unplanned restarts within an hour{cause}"),
-        remedy: remedy.to_owned(),
+        remedy,
     })
 }
 
@@ -131,7 +145,7 @@ mod tests {
             };
             Entry { reason: reason.to_owned(), ..Entry::new(Kind::Node, says) }
         };
-        alert(&Vec::from_iter(events.chars().rev().map(entry)), now_ms).map(|alert| alert.says)
+        alert(&Vec::from_iter(events.chars().rev().map(entry)), "lyncpin", now_ms).map(|alert| alert.says)
     }
 
     #[test]

@@ -29,6 +29,31 @@ fn a_node_that_stands_still_again_and_again_is_a_warning_with_its_cause() {
 }
 
 #[test]
+fn a_witness_that_crashes_again_and_again_is_a_warning_but_planned_restarts_are_not() {
+    run(async {
+        let pair = Pair::start(1).await;
+        let history = pair.folder().join("data3/history");
+        let starts = || {
+            let files = std::fs::read_dir(&history).into_iter().flatten().flatten();
+            let texts = files.filter_map(|file| std::fs::read_to_string(file.path()).ok());
+            texts.map(|text| text.matches("process_started").count()).sum::<usize>()
+        };
+        for (start, is_planned) in (1..).zip([true, true, true, false, false, false]) {
+            until("the witness has stored its start", || starts() == start).await;
+            until_ctl(&pair, 1, "check", 0, "All is well").await;
+            if is_planned {
+                pair.end(3).await;
+            } else {
+                pair.kill(3);
+            }
+            pair.spawn(3);
+        }
+        let verdict = until_ctl(&pair, 1, "check", 1, "it had 3 unplanned restarts within an hour").await;
+        assert!(verdict.contains("journalctl -u lyncpin-witness"), "{verdict}");
+    });
+}
+
+#[test]
 fn a_machine_that_has_lost_its_data_is_named_as_that() {
     run(async {
         let beside =

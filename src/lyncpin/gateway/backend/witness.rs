@@ -14,7 +14,7 @@ use lyncpin_admin::{
     NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource, TroubleView,
 };
 use lyncpin_admin::{Failure, NotReady};
-use lyncpin_node::history::{Query, Span};
+use lyncpin_node::history::{History, Query, Span};
 use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;
@@ -33,6 +33,7 @@ use super::revert_troubles::revert_troubles;
 use super::version_troubles::version_troubles;
 use crate::gateway::alerts::MachineAlerts;
 use crate::gateway::file_checks::{FileChecks, require_answers};
+use crate::gateway::restarts;
 
 /// After its start, a witness without a quorum still counts as ready for this long.
 const STARTING: Duration = Duration::from_secs(2);
@@ -48,6 +49,8 @@ pub struct WitnessBackend {
     file_checks: FileChecks,
     turn: Arc<StopTurn>,
     status: Arc<PublishedStatus>,
+    /// It has only the starts and stops of the witness.
+    history: Arc<History>,
     started_at: Instant,
 }
 
@@ -69,6 +72,7 @@ impl WitnessBackend {
             file_checks,
             turn,
             status: Arc::default(),
+            history: Arc::new(crate::gateway::history::open(config, true)),
             started_at: Instant::now(),
         });
         backend.status.start(&backend, Self::report);
@@ -84,7 +88,13 @@ impl WitnessBackend {
             never = self.name_test.follow_nodes() => never,
             never = self.name_test.clone().run() => never,
             never = self.turn.clone().run() => never,
+            never = restarts::report_of_witness(self.history.clone(), &self.alerts.reported) => never,
         }
+    }
+
+    /// Notes a planned stop, so that the next start does not count as a crash.
+    pub(crate) fn note_stop(&self) {
+        self.history.close();
     }
 
     /// Collects the state of those tasks, for [`PublishedStatus`].
