@@ -72,6 +72,12 @@ struct CallSummary {
 }
 
 impl PhoneSummary {
+    /// Also beside another call.
+    fn is_ringing(&self) -> bool {
+        matches!(self.state(), PhoneState::Ringing | PhoneState::InCall)
+            && self.calls.values().any(|call| call.local == LocalState::Alerting)
+    }
+
     fn state(&self) -> PhoneState {
         // Without a monitor, the phone system reports no calls.
         if self.monitors.is_empty() || self.monitor_refusal.is_some() {
@@ -138,7 +144,7 @@ impl PhoneStates {
             }
             if let Some((seen, phone)) = present {
                 let state = phone.state();
-                if state == PhoneState::Ringing {
+                if phone.is_ringing() {
                     self.ringing.write().insert(seen.entry, phone.appearance.sip);
                 }
                 if let Some(destination) = phone.forwarded_to {
@@ -148,6 +154,11 @@ impl PhoneStates {
                 progress.sessions.insert(key, seen);
             }
         }
+    }
+
+    /// Whether a call rings at a user's phone, also beside another one. `user`: from [`user_hash`].
+    pub fn is_ringing(&self, user: u64) -> bool {
+        self.ringing.read().range((user, 0)..=(user, u64::MAX)).next().is_some()
     }
 
     /// The addresses of those of these users whose phones ring. `users`: from [`user_hash`], sorted.

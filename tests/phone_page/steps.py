@@ -765,6 +765,9 @@ class Steps:
     def pickup_parking_and_mailbox(self) -> None:
         office, page = self.office, self.page
         page.scroll_to_top()
+        # The customer is Zoë's second caller.
+        office.ask(f"{KENJI} dial {ZOE}")
+        office.picks_up(ZOE)
         anna = office.customer_dials("Anna Sommer", ZOE)
         page.shows("#ringing", "Anna Sommer")
         page.has_in_sight("#ringing button")
@@ -778,6 +781,7 @@ class Steps:
         page.run(f"{ringing} = {call!r}")
         page.use("[data-do=pick_up]")
         page.shows("[data-state=talking]", "Anna Sommer")
+        office.ask(f"{KENJI} hangup")
         office.phone_is(ZOE)
         page.use("[data-do=park]", ALT + "p")
         page.shows("#parked", "Anna Sommer")

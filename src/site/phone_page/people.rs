@@ -143,7 +143,8 @@ impl Lists {
         let rows = self.view.favourites.iter_mut().chain(&mut self.view.colleagues);
         for ((row, hash), (sip, sees_caller)) in rows.zip(&self.users).zip(&self.addresses) {
             let state = phones.states.state_of(*hash);
-            let (call, caller) = if state == PhoneState::Ringing { phones.ringing_at(sip, user) } else { (None, None) };
+            let is_ringing = hash.is_some_and(|hash| phones.states.is_ringing(hash));
+            let (call, caller) = if is_ringing { phones.ringing_at(sip, user) } else { (None, None) };
             let caller = if *sees_caller { caller } else { None };
             has_changed |= row.state != state || row.ringing_call != call || row.caller != caller;
             let forwarded_to = match hash {

@@ -43,7 +43,7 @@ function show_ringing(people) {
   for (const id of ringing.keys()) ringing.set(id, []);
   for (const person of people) {
     const id = person.ringing_call;
-    if (person.state === "ringing" && id) ringing.set(id, [...(ringing.get(id) ?? []), person]);
+    if (id) ringing.set(id, [...(ringing.get(id) ?? []), person]);
   }
   for (const [id, at_phones] of ringing) if (!at_phones.length) ringing.delete(id);
   update(by("ringing"), [...ringing].map(ringing_row));
