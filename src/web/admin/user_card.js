@@ -111,6 +111,7 @@ function body(user, sessions, latest, { entries, session, refusal: before }, of_
           el("p", {}, sentence(user.problem)),
           user.remedy ? el("p.remedy", {}, ...with_code(sentence(user.remedy))) : null,
         );
+  const clients = sessions.filter(({ client }) => client !== "watch");
   const person = [user.title, user.department].filter(Boolean).join(", ");
   return [
     el(
@@ -133,9 +134,10 @@ function body(user, sessions, latest, { entries, session, refusal: before }, of_
     ),
     buttons(user),
     el("h3", {}, "Signed in"),
-    sessions.length
-      ? el("ul", {}, ...sessions.map(session_row))
+    clients.length
+      ? el("ul", {}, ...clients.map(session_row))
       : el("p.quiet", {}, session ? `Not now. Last time, ${moment(session.at_ms)}: ${session.says}.` : "Not now."),
+    clients.length < sessions.length ? el("p.quiet", {}, "The phone is watched, so its calls are recorded.") : null,
     ...of_access,
     el("h3", {}, "Last refused sign-in"),
     refusal ? refused(refusal) : el("p.quiet", {}, "None."),
