@@ -91,7 +91,6 @@ data:
     [sip.tls]
     ca = "/certs/sip-ca.pem"
     require_client_eku = false
-    # For Cisco or Avaya, add `standby_monitors = true`.
     [[cti]]
     name = "cm1"
     address = "csta://192.0.2.21:8800"

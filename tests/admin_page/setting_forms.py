@@ -17,17 +17,6 @@ IN_USE = "In use on node1 and node2"
 # tests/pair/admin/page_facts.rs compares this file with the program.
 FACTS = json.loads(Path(__file__).with_name("facts.json").read_text())
 THEIR_DIAL_PLAN = {"country_code": "43", "outside_line": "0"}
-CHOOSE_KINDS = """
-    const [table, kinds] = arguments;
-    const { address_fields, address_of } = await import("/page/link_address.js");
-    const setting = { form: { id_of: (key) => key, redraw() {} }, key: "address", table };
-    for (const kind of kinds) {
-        const select = address_fields(setting, address_of(table))[0].querySelector("select");
-        select.value = kind;
-        for (const name of ["input", "change"]) select.dispatchEvent(new Event(name));
-    }
-    return table.standby_monitors ?? false;
-"""
 CHOOSE_ENCODING = """
     const [table, name] = arguments;
     const { setting_field } = await import("/page/setting_fields.js");
@@ -51,15 +40,6 @@ def kinds_of_phone_systems_match_the_drivers(site: Company, page: Page) -> None:
     kinds = page.run("return (await import('/page/link_address.js')).KINDS")
     for scheme, driver in FACTS["drivers"].items():
         assert kinds[scheme].items() >= driver.items(), kinds[scheme]
-    # Only a new link to Cisco or Avaya gets standby monitors.
-    for link, choices, has_standby_monitors in [
-        ({}, ["dmcc"], True),
-        ({}, ["icws", "csta+unix"], True),
-        ({}, ["dmcc", "csta"], False),
-        ({"address": "dmcc://aes"}, ["csta", "dmcc"], False),
-        ({"address": "dmcc://aes", "standby_monitors": True}, ["csta"], True),
-    ]:
-        assert page.run(CHOOSE_KINDS, link, choices) == has_standby_monitors, (link, choices)
 
 
 def encoding_of_the_accounts_is_stored_only_if_chosen(site: Company, page: Page) -> None:

@@ -62,7 +62,7 @@ async fn add_account(pair: &Pair, name: &str) {
 fn watching() -> ([SocketAddr; 2], Beside) {
     let pages = [free_address().unwrap(), free_address().unwrap()];
     let section = |page| format!("[phone_page]\nlisten = [\"tcp://{page}\"]\n[calls]\nwatch = true\nlist = \"full\"\n");
-    (pages, Beside { links: (1..).zip(pages.map(section)).collect(), ..Beside::default() })
+    (pages, Beside { links: (1..).zip(pages.map(section)).collect(), has_no_standby: true, ..Beside::default() })
 }
 
 #[test]

@@ -37,6 +37,8 @@ pub struct Beside {
     pub program: Option<PathBuf>,
     /// More `[[cti]]` tables for each node.
     pub links: BTreeMap<u32, String>,
+    /// The simulated links have no standby monitors, so each request to the PBX is that of a session's owner.
+    pub has_no_standby: bool,
     /// More rows of the users file: `sip,line,device,system`.
     pub users: String,
     /// TLS between the voters.
@@ -81,6 +83,11 @@ impl Pair {
         Self::start_at("wan", users, false).await
     }
 
+    /// See [`Beside::has_no_standby`].
+    pub async fn without_standby(users: usize) -> Self {
+        Self::start_beside("wan", users, false, None, Beside { has_no_standby: true, ..Beside::default() }).await
+    }
+
     /// A pair whose users have signed in. See [`Self::users`].
     pub async fn with_users(count: usize, front_ends: usize) -> (Self, Vec<RccUser>) {
         let mut pair = Self::start(count).await;
@@ -118,7 +125,7 @@ impl Pair {
             true => Some(Cables::between(&mut addresses).await),
             false => None,
         };
-        let simulated = phones.links();
+        let simulated = if beside.has_no_standby { phones.links_without_standby() } else { phones.links() };
         let links = |id| other.map_or_else(|| simulated.clone(), |(cti, _)| cti(id));
         let certificates = beside.has_tls.then(voter_certificates);
         let tls = |id| match certificates.as_ref().map(|folder| folder.path().display()) {

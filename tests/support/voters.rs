@@ -12,6 +12,8 @@ use lyncpin_lab::views::{by_phone, difference};
 use lyncpin_node::client::RccUser;
 use lyncpin_proto::csta::Service;
 use tempfile::TempDir;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
 
 use super::http::{self, Response};
 use super::load::Load;
@@ -64,11 +66,26 @@ impl Phones {
 
     /// The `[[cti]]` tables for it. It runs on the test's thread, so it may miss heartbeats while that is busy.
     pub fn links(&self) -> String {
-        csta_links(self.pbx.addresses(), "heartbeat_misses_max = 10\nbackoff_min_ms = 20\n")
+        self.links_with("")
+    }
+
+    pub fn links_without_standby(&self) -> String {
+        self.links_with("standby_monitors = false\n")
+    }
+
+    fn links_with(&self, keys: &str) -> String {
+        csta_links(self.pbx.addresses(), &format!("heartbeat_misses_max = 10\nbackoff_min_ms = 20\n{keys}"))
     }
 
     pub async fn ask(&self, request: Request) -> Reply {
         self.control.ask(&request).await.unwrap()
+    }
+
+    /// Sends a line to the control port that is no [`Request`], such as one with habits.
+    pub async fn control_line(&self, line: serde_json::Value) {
+        let mut port = TcpStream::connect(self.pbx.control_address().unwrap()).await.unwrap();
+        port.write_all(format!("{line}\n").as_bytes()).await.unwrap();
+        BufReader::new(port).read_line(&mut String::new()).await.unwrap();
     }
 
     /// The history after this entry.

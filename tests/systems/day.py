@@ -16,23 +16,25 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
+from operator import gt
 from pathlib import Path
 from random import Random
 from typing import Any
 
 from day_judge import Judge
 from day_phones import TEAMS, LoggedCall, phones_of
-from day_team import Team, stories
+from day_team import Story, Team, stories
 from lync import Client
 from office import ASTERISK_KEYS, Office, Page, shows
-from phone_systems import PHONES, SYSTEMS, A, Genesys, RealAsterisk
+from phone_systems import PHONES, SYSTEMS, A, Avaya, Cisco, Csta, Genesys, RealAsterisk
 from rig import NODES, NotYet, until
 from suite import run_cases
 
 # The freeze is longer than a lease. Afterwards the node has time to report what it has missed.
 FREEZE_S, AWAKE_S = 8.0, 2.0
-# A known issue: a monitor that is younger holds back a picked-up call for this long, and a whole story is shorter.
-NEW_MONITOR_S = 2.5
+# This story can be over within a second. Its events differ from call to call, so it is repeated.
+PICKED_UP: Story = [Team.direct, Team.pick_up, Team.blind_transfer, Team.answer, Team.customer_leaves]
+PICKUP_ROUNDS = 3
 
 
 class Day:
@@ -53,7 +55,6 @@ class Day:
         self.office.gather()
         self.until_ready()
         assert len({session["node"] for session in self.sessions()}) == len(NODES), self.sessions()
-        time.sleep(NEW_MONITOR_S)
 
     def until_ready(self) -> None:
         self.office.until_whole()
@@ -82,6 +83,21 @@ class Day:
                 disturbance()
             for team in working:
                 team.result()
+
+    def pick_up_at_new_monitors(self) -> None:
+        """A picked-up call does not ring first, and neither does one whose ringing a new monitor has missed."""
+        for _ in range(PICKUP_ROUNDS):
+            before = self.generations()
+            self.office.system.close_links()
+            until("both links are back", lambda before=before: all(map(gt, self.generations(), before)))
+            self.until_standing_by()
+            with ThreadPoolExecutor(len(TEAMS)) as threads:
+                list(threads.map(lambda team: team.play(PICKED_UP, is_hurried=True), self.teams))
+            judge = self.judge()
+            judge.until_right(judge.crm_faults)
+
+    def generations(self) -> list[int]:
+        return [self.office.admin("GET", "links", node=node)[0]["generation"] for node in NODES]
 
     def kill(self, node: int) -> None:
         """The node returns only after the other one has taken over."""
@@ -140,6 +156,8 @@ class Day:
 
     def run(self, failovers: int) -> None:
         self.split_teams()
+        if failovers and isinstance(self.office.system, (Avaya, Cisco, Csta)):
+            self.pick_up_at_new_monitors()
         self.work(failovers)
         self.until_ready()
         judge = self.judge()

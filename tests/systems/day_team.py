@@ -42,13 +42,14 @@ class Team:
         self.meant[customer], self.stories[customer] = LoggedCall(), f"{time.strftime('%T')} {story}"
         return customer
 
-    def play(self, story: Story) -> None:
+    def play(self, story: Story, is_hurried: bool = False) -> None:
         self.customer = self.new_customer(", ".join(step.__name__ for step in story))
         self.one, self.other = self.random.sample(self.members, 2)
         try:
             for step in story:
                 step(self)
-                self.hesitate()
+                if not is_hurried:
+                    self.hesitate()
             for party in (self.customer, *self.members):
                 self.phones.until_in(party)
         except (Exception, SystemExit) as error:

@@ -99,7 +99,9 @@ def main() -> None:
     system = os.environ["ROUND"]
     usual = [*OWN_LONG.get(system, []), *LONG] if os.environ.get("LYNCPIN_LONG") else BASIC
     names = chosen([*OWN.get(system, []), *usual], CASES)
-    office = Office(Path(tempfile.gettempdir()), SYSTEMS[system])
+    # The cases count monitors, and `link_change` turns the standby's on. A random day has them from its start.
+    link = {} if system in ("asterisk", "genesys") else {"standby_monitors": False}
+    office = Office(Path(tempfile.gettempdir()), SYSTEMS[system], link=link)
 
     def run(name: str) -> None:
         office.until_whole()

@@ -28,6 +28,8 @@ pub const BRANCH_CALLERS: usize = 4;
 pub const BRANCH_PHONES: Range<usize> = 5_000..5_000 + 2 * BRANCH_CALLS + BRANCH_CALLERS;
 /// The name of its phone system in the nodes' files.
 const BRANCH_SYSTEM: &str = "branch";
+/// The invariants find a session's owner by the requests at the PBX, where those of a standby would look the same.
+const NO_STANDBY: &str = "standby_monitors = false\n";
 
 /// The tasks of this many users.
 pub fn mix_of(users: usize) -> Mix {
@@ -92,8 +94,8 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
         if let Some(links) = addresses.links.get(node as usize - 1) {
             text += &match addresses.has_default_heartbeat {
                 // With the default back-off, a link would not be back before the next fault.
-                true => csta_links(links, "").replace("heartbeat_s = 1", "backoff_max_ms = 1000"),
-                false => csta_links(links, ""),
+                true => csta_links(links, NO_STANDBY).replace("heartbeat_s = 1", "backoff_max_ms = 1000"),
+                false => csta_links(links, NO_STANDBY),
             };
             text += &addresses.asterisk.as_deref().map(branch_link).unwrap_or_default();
             text += addresses.presence.as_deref().unwrap_or_default();

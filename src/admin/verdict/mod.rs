@@ -24,6 +24,9 @@ use super::backend::Backend;
 use super::view::health::{Finding, Level, Verdict};
 use super::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView, TroubleView};
 
+/// These alerts are no problems, so they only add a sentence to the summary.
+const NOTES: [AlertName; 2] = [AlertName::CallListsShortened, AlertName::StandbyEnded];
+
 impl Verdict {
     /// Asks all nodes for their reports.
     pub async fn ask(backend: &dyn Backend) -> Self {
@@ -102,7 +105,7 @@ impl<'a> Site<'a> {
                 + &way_in::holder_sentence(self)
                 + &phones::restart_sentence(self)
                 + &phones::servers_sentence(self)
-                + &self.budget_sentence(),
+                + &self.note_sentences(),
             problems,
             sessions,
             calls: self.services().map(|(_, service)| service.calls).sum(),
@@ -145,8 +148,8 @@ impl<'a> Site<'a> {
         let mut found = Vec::new();
         for report in self.reports() {
             for trouble in &report.troubles {
-                // `reverts` and `budget_sentence` report these.
-                if Revert::in_trouble(trouble).is_some() || trouble.what == AlertName::CallListsShortened {
+                // `reverts` and `note_sentences` report these.
+                if Revert::in_trouble(trouble).is_some() || NOTES.iter().any(|note| trouble.what == *note) {
                     continue;
                 }
                 found.extend(trouble_finding(Some(&report.name), trouble));
@@ -158,13 +161,11 @@ impl<'a> Site<'a> {
         found
     }
 
-    /// Shortened lists of past calls are no problem, so they only add a sentence to the summary.
-    fn budget_sentence(self) -> String {
-        let mut troubles = self.reports().flat_map(|node| &node.troubles);
-        match troubles.find(|trouble| trouble.what == AlertName::CallListsShortened) {
-            Some(trouble) => format!(" {}.", trouble.says),
-            None => String::new(),
-        }
+    /// Each of [`NOTES`] that a node reports, once.
+    fn note_sentences(self) -> String {
+        let reported =
+            |note: AlertName| self.reports().flat_map(|node| &node.troubles).find(|trouble| trouble.what == note);
+        NOTES.into_iter().filter_map(reported).map(|trouble| format!(" {}.", trouble.says)).collect::<Vec<_>>().concat()
     }
 
     fn summary(self, sessions: usize) -> String {

@@ -16,6 +16,8 @@ pub struct Habits {
     /// An international number has no `+`, but its `typeOfNumber`.
     pub has_types_of_numbers: bool,
     pub monitors_per_phone_max: Option<usize>,
+    /// For all phones and links together, as a licence allows.
+    pub monitors_max: Option<usize>,
     /// Links whose server refuses every monitor, as an AES does that has returned without its licences.
     pub links_without_licences: Vec<String>,
     /// Links whose server reports every phone as out of service, as a CTIManager does for the phones of another version.

@@ -204,7 +204,7 @@ impl Switch {
         let Some(device) = self.model.device_named(device).map(|device| device.name.clone()) else {
             return failed("invalidDeviceID");
         };
-        if self.stats.monitors >= self.options.monitors_max {
+        if self.stats.monitors >= self.habits.monitors_max.unwrap_or(self.options.monitors_max) {
             return Outcome::Failed(Failure::SystemResource("overallMonitorLimitExceeded".to_owned()));
         }
         let monitors = self.monitors.get(&device).map_or(0, Vec::len);

@@ -65,6 +65,11 @@ pub(crate) struct Follow {
     pub pending: Option<mpsc::Sender<!>>,
 }
 
+/// Node → link: stop the standby monitors, because the phone system has no further monitor.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct EndStandby;
+
 /// Node → link: the state of each of these devices. `None`: the link has no monitor for it, and needs none.
 #[derive(Message)]
 #[rtype(result = "Vec<Option<PhoneState>>")]

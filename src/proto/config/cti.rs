@@ -113,9 +113,9 @@ settings! {
         /// below the default is a fixed upper limit. Otherwise this limit grows with the phone system's distance.
         recovery_window: usize = 64, 1 to 1000;
         /// Each node also monitors the phones of the other node's users, so that a call is shown at once after a
-        /// failover. The phone system must allow two monitors for each phone (csta and dmcc only). With ami this is
-        /// always done, because Asterisk sends all events to both nodes anyway.
-        standby_monitors: bool = false;
+        /// failover (csta and dmcc only). That takes two monitors for each phone, and ends by itself if the phone system
+        /// reaches a limit of monitors. With ami it is always done, because Asterisk sends all events to both nodes anyway.
+        standby_monitors: bool = true;
         /// auto: log in. If the phone system does not answer but reports its status on its own, it is used
         /// without an application session. none: do not log in (csta only).
         application_session: ApplicationSession = ApplicationSession::Auto;
@@ -186,9 +186,9 @@ impl Cti {
     }
 
     /// Whether a node also monitors the phones of the other node's users. A driver that follows all calls needs no
-    /// monitor at the phone system for that, so the site need not allow it.
+    /// monitor at the phone system for that, so the site need not allow it. At a contact centre, it would log the user on.
     pub fn has_standby_monitors(&self) -> bool {
-        self.standby_monitors || self.has_whole_calls()
+        (self.standby_monitors && !self.address.system.facts().is_contact_centre) || self.has_whole_calls()
     }
 
     /// The address with the user, for status and logs.

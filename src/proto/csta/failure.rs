@@ -64,6 +64,11 @@ impl Failure {
         busy.contains(self)
     }
 
+    /// Whether the switch has no further monitor, for this phone or at all.
+    pub fn means_monitor_limit(&self) -> bool {
+        [Self::object_monitor_limit_exceeded(), Self::overall_monitor_limit_exceeded()].contains(self)
+    }
+
     /// Whether the switch names no reason, so that it may have carried the service out all the same.
     pub fn is_uncertain(&self) -> bool {
         *self == Self::Unspecified || *self == Self::generic()

@@ -55,15 +55,6 @@ export const KINDS = {
   },
 };
 
-/** The kinds that are known to allow a monitor from each node. A new link to them gets standby monitors. */
-const WITH_STANDBY_MONITORS = ["csta+unix", "dmcc"];
-
-/**
- * The links that were added on this page and are not stored yet.
- * @type {WeakSet<Table>}
- */
-const added = new WeakSet();
-
 /** @typedef {{ kind: string, has_tls: boolean, user: string, host: string, port: string }} Address */
 
 /**
@@ -122,17 +113,12 @@ export function address_fields(setting, address) {
   const [kind, host, port, tls] = ["kind", "host", "port", "tls"].map((part) =>
     form.id_of(key.replace(/address$/, part)),
   );
-  if (table.address === undefined) added.add(table);
   const usual_port = `${ports[Number(address.has_tls)]}`;
   /** @param {Partial<Address>} parts */
   const change = (parts) => (table.address = written(Object.assign(address, parts)));
   /** @param {Partial<Address>} parts */
   const change_fields = (parts) => {
     change({ ...parts, port: address.port === usual_port ? "" : address.port });
-    if (parts.kind && added.has(table)) {
-      if (WITH_STANDBY_MONITORS.includes(parts.kind)) table.standby_monitors = true;
-      else delete table.standby_monitors;
-    }
     for (const name of Object.keys(table)) if (!link_uses(table, name)) delete table[name];
     form.redraw();
   };

@@ -4,6 +4,7 @@ use futures_util::future::join_all;
 use lyncpin_lab::pbx::{Occurrence, Request};
 use lyncpin_node::client::{FrontEnd, Phase, RccUser};
 use lyncpin_proto::csta::Service;
+use serde_json::{Value, json};
 
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, account, device, run};
@@ -11,10 +12,14 @@ use crate::support::wait::WAIT;
 
 const USERS: usize = 12;
 
-/// A pair whose node 1 serves all users, and whose last link has these keys.
+/// A pair whose node 1 serves all users, without standby monitors, and whose last link has these keys.
 async fn pair_with(keys: &str) -> (Pair, FrontEnd, Vec<RccUser>) {
     let links = [1, 2].map(|id| (id, keys.to_owned())).into();
-    let pair = Pair::start_beside("wan", USERS, false, None, Beside { links, ..Beside::default() }).await;
+    let beside = Beside { links, has_no_standby: true, ..Beside::default() };
+    sign_in_at(Pair::start_beside("wan", USERS, false, None, beside).await).await
+}
+
+async fn sign_in_at(pair: Pair) -> (Pair, FrontEnd, Vec<RccUser>) {
     for id in [1, 2] {
         pair.until_ctl(id, &["links"], |links| links[0]["state"] == "up" && links[1]["state"] == "up").await;
     }
@@ -64,19 +69,54 @@ fn each_phone_gets_one_monitor_after_a_takeover() {
     });
 }
 
+/// Waits until a node has this many monitors at its two links.
+async fn until_monitors(pair: &Pair, id: u32, count: usize) {
+    let of_link = |links: &Value, at: usize| links[at]["monitors"].as_u64().unwrap_or_default();
+    pair.until_ctl(id, &["links"], |links| of_link(links, 0) + of_link(links, 1) == count as u64).await;
+}
+
+async fn until_standby_has_ended(pair: &Pair) {
+    for id in [1, 2] {
+        pair.until_status(id, |status| status["node"]["troubles"].to_string().contains("standby_ended")).await;
+    }
+    let is_only_noted = |verdict: &Value| {
+        verdict["level"] == "ok" && verdict["says"].to_string().contains("ended the standby monitors")
+    };
+    pair.until_ctl(1, &["check"], is_only_noted).await;
+    until_monitors(pair, 2, 0).await;
+}
+
 #[test]
-fn a_standby_with_monitors_starts_none_at_its_takeover() {
+fn by_default_a_standby_has_its_monitors_and_starts_none_at_its_takeover() {
     run(async {
-        let (pair, _front_end, users) = pair_with("standby_monitors = true\n").await;
-        let monitors = |links: &serde_json::Value| links[1]["monitors"].as_u64();
-        let at_link = monitors(&pair.ctl(1, &["links"]).await.1).expect("a count");
-        assert!(at_link > 0);
-        pair.until_ctl(2, &["links"], |links| monitors(links) == Some(at_link)).await;
-        assert_eq!(
-            monitors_for_takeover(&pair, &users).await,
-            USERS - at_link as usize,
-            "only those of the first link"
-        );
+        let (pair, _front_end, users) = sign_in_at(Pair::start(USERS).await).await;
+        until_monitors(&pair, 2, USERS).await;
+        assert_eq!(monitors_for_takeover(&pair, &users).await, 0);
+        pair.stop();
+    });
+}
+
+#[test]
+fn standby_monitors_end_where_a_phone_may_have_only_one() {
+    run(async {
+        let pair = Pair::start(USERS).await;
+        pair.phones.control_line(json!({ "op": "habits", "monitors_per_phone_max": 1 })).await;
+        let (pair, _front_end, users) = sign_in_at(pair).await;
+        until_standby_has_ended(&pair).await;
+        assert!(monitors_for_takeover(&pair, &users).await >= USERS);
+        pair.stop();
+    });
+}
+
+#[test]
+fn a_standby_gives_up_the_last_monitors_for_a_user_of_the_other_node() {
+    run(async {
+        let (pair, front_end, _users) = sign_in_at(Pair::start(USERS + 1).await).await;
+        until_monitors(&pair, 2, USERS).await;
+        pair.phones.control_line(json!({ "op": "habits", "monitors_max": 2 * USERS })).await;
+        let latecomer = front_end.user(account(USERS));
+        latecomer.sign_in().await.expect("the first attempt gets a monitor");
+        until_standby_has_ended(&pair).await;
         pair.stop();
     });
 }

@@ -9,8 +9,6 @@ use lyncpin_lab::pbx::{Occurrence, Request};
 use lyncpin_node::client::{FrontEnd, Phase, RccUser};
 use lyncpin_proto::csta::Service;
 use serde_json::{Value, json};
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::TcpStream;
 
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, account, device, run, until};
@@ -25,7 +23,7 @@ struct Site {
 
 impl Site {
     async fn start(users: usize) -> Self {
-        Self::sign_in(Pair::start(users).await, users).await
+        Self::sign_in(Pair::without_standby(users).await, users).await
     }
 
     async fn sign_in(pair: Pair, users: usize) -> Self {
@@ -39,13 +37,6 @@ impl Site {
         }
         pair.until_status(1, |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
         Self { pair, users, _front_end: front_end }
-    }
-
-    /// Sends a line to the phone system's control port.
-    async fn control(&self, line: Value) {
-        let mut port = TcpStream::connect(self.pair.phones.pbx.control_address().unwrap()).await.unwrap();
-        port.write_all(format!("{line}\n").as_bytes()).await.unwrap();
-        BufReader::new(port).read_line(&mut String::new()).await.unwrap();
     }
 
     async fn history_end(&self) -> u64 {
@@ -107,7 +98,7 @@ fn a_drain_moves_each_session_after_its_phone_and_shows_its_progress() {
 #[test]
 fn a_stop_moves_each_session_after_its_phone_and_asks_systemd_for_time() {
     run(async {
-        let pair = Pair::start(60).await;
+        let pair = Pair::without_standby(60).await;
         let socket = pair.folder().join("notify");
         let systemd = UnixDatagram::bind(&socket).unwrap();
         let extended = std::thread::spawn(move || {
@@ -134,7 +125,9 @@ fn with_one_monitor_for_each_phone_its_sessions_move_together_and_the_pause_incl
     const USERS: usize = 40;
     run(async {
         let links = [1, 2].map(|id| (id, "[calls]\nwatch = true\n".to_owned())).into();
-        let pair = Pair::start_beside("wan", USERS, false, None, Beside { links, ..Beside::default() }).await;
+        let pair =
+            Pair::start_beside("wan", USERS, false, None, Beside { links, has_no_standby: true, ..Beside::default() })
+                .await;
         until("all are watched", || {
             pair.metric(1, "lyncpin_sessions") + pair.metric(2, "lyncpin_sessions") == USERS as f64
         })
@@ -142,7 +135,7 @@ fn with_one_monitor_for_each_phone_its_sessions_move_together_and_the_pause_incl
         pair.until_ctl(2, &["switchover"], |reply| reply["stayed"] == 0).await;
         let site = Site::sign_in(pair, USERS).await;
         site.pair.until_ctl(2, &["links"], |links| links[0]["monitors"] == 0 && links[1]["monitors"] == 0).await;
-        site.control(json!({ "op": "habits", "monitors_per_phone_max": 1 })).await;
+        site.pair.phones.control_line(json!({ "op": "habits", "monitors_per_phone_max": 1 })).await;
         site.pair.delay(100).await;
         let before = site.history_end().await;
         let (is_done, reply) = site.pair.ctl(1, &["drain"]).await;
@@ -157,7 +150,7 @@ fn with_one_monitor_for_each_phone_its_sessions_move_together_and_the_pause_incl
 fn a_drain_ends_early_if_the_other_node_is_refused_every_monitor() {
     run(async {
         let site = Site::start(60).await;
-        site.control(json!({ "op": "habits", "forbidden": ["MonitorStart"] })).await;
+        site.pair.phones.control_line(json!({ "op": "habits", "forbidden": ["MonitorStart"] })).await;
         let (_, reply) = site.pair.ctl(1, &["drain"]).await;
         assert!(reply["stayed"].as_u64() > Some(0) && reply["drained"].is_null(), "{reply:#}");
         assert!(reply["done"].as_str().unwrap().contains("refuses its monitors"), "{reply:#}");
@@ -174,7 +167,8 @@ fn a_drain_ends_and_its_users_return_if_the_other_node_loses_the_phone_system() 
         let phones = Phones::start(USERS).await;
         let [first, second] = [0, 1].map(|at| format!("{}\"", phones.pbx.addresses()[at]));
         let links = |id| {
-            if id == 1 { phones.links().replace(&second, &first) } else { phones.links().replace(&first, &second) }
+            let both = phones.links_without_standby();
+            if id == 1 { both.replace(&second, &first) } else { both.replace(&first, &second) }
         };
         let mut pair = Pair::start_with("wan", USERS, false, Some((&links, &|number| number.to_string()))).await;
         pair.phones = phones;

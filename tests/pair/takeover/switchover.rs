@@ -58,7 +58,9 @@ async fn all_ask<T>(users: &[RccUser], moving: impl Future<Output = T>) -> T {
 fn a_switchover_prepares_the_monitors_and_takes_many_records_with_one_entry() {
     const USERS: usize = 64;
     run(async {
-        let (pair, users) = Pair::with_users(USERS, 4).await;
+        let mut pair = Pair::without_standby(USERS).await;
+        let users = pair.users(USERS, 4).await;
+        super::all_sign_in(&users).await;
         is_ready_for_switchover(&pair).await;
         assert!(pair.ctl(2, &["switchover"]).await.0);
         is_ready_for_switchover(&pair).await;

@@ -144,9 +144,6 @@ impl OwnPhones {
             let is_plain = value.parse::<u64>().is_ok() || value.parse::<bool>().is_ok() || value.starts_with('[');
             lines += &if is_plain { format!("{key} = {value}\n") } else { format!("{key} = {}\n", toml_text(value)) };
         }
-        if allows_standby_monitors(address) && !self.keys.iter().any(|(key, _)| key == "standby_monitors") {
-            lines += "standby_monitors = true\n";
-        }
         if !address.system.facts().needs.iter().any(|(key, _)| *key == "password_file") {
             return Ok(lines);
         }
@@ -166,11 +163,6 @@ impl OwnPhones {
         };
         Ok(lines + &format!("password_file = {}\n", toml_text(&file.display().to_string())))
     }
-}
-
-/// Cisco and Avaya are known to allow a monitor from each node. Only Cisco's address is a socket.
-fn allows_standby_monitors(address: &CtiAddress) -> bool {
-    address.socket.is_some() || address.system.facts().scheme == "dmcc"
 }
 
 /// Quotes a text as a TOML string.
@@ -222,18 +214,6 @@ impl OwnSite {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_link_to_cisco_or_avaya_gets_standby_monitors_unless_a_key_decides() {
-        let mut own = OwnPhones { cti: None, phones: Vec::new(), password_file: Some(".".into()), keys: Vec::new() };
-        for (address, is_on) in [("csta+unix:///run/cm1.sock", true), ("dmccs://me@aes", true), ("csta://pbx:1", false)]
-        {
-            let keys = own.link_keys(&address.parse().unwrap()).unwrap();
-            assert_eq!(keys.contains("standby_monitors = true"), is_on, "{address}");
-        }
-        own.keys.push(("standby_monitors".into(), "false".into()));
-        assert_eq!(own.link_keys(&"csta+unix:///run/cm1.sock".parse().unwrap()).unwrap(), "standby_monitors = false\n");
-    }
 
     #[test]
     fn a_phone_has_a_number_and_perhaps_another_name() {

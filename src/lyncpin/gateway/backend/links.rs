@@ -8,7 +8,9 @@ use lyncpin_admin::{LinkView, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::link_status::{AskStatus, LinkCheck, LinkStatus};
 use lyncpin_node::actor::node::links::LinkEntry;
+use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::text::plural::listed;
 use tokio::time::{sleep, timeout};
 
 use super::NodeBackend;
@@ -97,5 +99,19 @@ pub(super) fn centre_alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
         what: fault.name.to_owned(),
         says: format!("CTI link {link}: {}", fault.text),
         remedy: fault.remedy.to_owned(),
+    })
+}
+
+/// Names the links whose standby monitors have ended. The verdict only mentions that.
+pub(super) fn standby_note(node: &Node) -> Option<TroubleView> {
+    let ended = node.links.iter().filter(|link| link.has_standby_ended());
+    let names: Vec<&str> = ended.map(|link| link.name.as_str()).collect();
+    (!names.is_empty()).then(|| TroubleView {
+        what: AlertName::StandbyEnded.into(),
+        says: format!(
+            "A limit of monitors at {} has ended the standby monitors, so a failover shows calls later",
+            listed(&names)
+        ),
+        remedy: "allow two monitors for each phone and restart both nodes, or turn `standby_monitors` off".to_owned(),
     })
 }

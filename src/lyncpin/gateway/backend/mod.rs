@@ -55,7 +55,7 @@ use tokio::time::timeout;
 use self::cluster_status::{cluster_view, ms, takeover_view};
 use self::drain::DrainState;
 pub(super) use self::drain::set_drained;
-use self::links::{LinkReport, centre_alerts};
+use self::links::{LinkReport, centre_alerts, standby_note};
 use self::peer_requests::execute_at;
 use self::refusals::NearestEntries;
 use self::trace_target::follow;
@@ -194,6 +194,7 @@ impl Backend for NodeBackend {
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(node.pair.iter().flat_map(clocks::troubles));
         alerts.extend(node.pair.iter().flat_map(version_troubles::version_troubles));
+        alerts.extend(standby_note(node));
         alerts.extend(centre_alerts(node).chain(attempts::alerts(node)).chain(attempts::undelivered_events(node)));
         alerts.extend(published.alerts);
         NodeView {

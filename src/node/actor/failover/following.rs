@@ -33,6 +33,15 @@ pub(super) struct Question {
     /// The successor must start no monitor, for example because the sessions have moved and do that themselves.
     #[serde(rename = "have_moved")]
     pub only_reports: bool,
+    /// The links whose phone systems have no further monitor, so that their standby monitors must end.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub at_limit: Vec<String>,
+}
+
+impl Question {
+    pub fn new(follow: Vec<SessionId>, only_reports: bool) -> Self {
+        Self { follow, only_reports, at_limit: Vec::new() }
+    }
 }
 
 /// The successor's answer.
@@ -119,7 +128,10 @@ pub(super) async fn ask(node: &Arc<Node>, successor: &str, question: &Question) 
 }
 
 pub(crate) async fn answer(node: &Node, question: &[u8]) -> serde_json::Result<Vec<u8>> {
-    let Question { follow, only_reports } = serde_json::from_slice(question)?;
+    let Question { follow, only_reports, at_limit } = serde_json::from_slice(question)?;
+    for link in at_limit.iter().filter_map(|name| node.links.by_name(name)) {
+        super::standby::end(node, link);
+    }
     let mut with_calls = Vec::new();
     let phones = if only_reports {
         let found = join_all(follow.iter().map(|session| look_up(node, session))).await;
@@ -215,7 +227,7 @@ mod tests {
 
     #[test]
     fn a_question_is_told_apart_from_the_messages_of_sessions() {
-        let question = Question { follow: vec![SessionId::new("1")], only_reports: false };
+        let question = Question::new(vec![SessionId::new("1")], false);
         let message = serde_json::to_string(&question).unwrap() + "\n";
         assert!(message.as_bytes().starts_with(BEGIN));
         assert!(is_unknown_request(&PeerMessage::read(message.as_bytes()).unwrap_err()));

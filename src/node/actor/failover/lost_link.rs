@@ -117,7 +117,7 @@ pub(super) async fn move_followed(node: &Arc<Node>, successor: &str, sessions: &
     let mut followed = Vec::new();
     let mut with_calls = BTreeSet::new();
     for group in sessions.chunks(ASKED_MAX) {
-        let question = Question { follow: group.to_vec(), only_reports: true };
+        let question = Question::new(group.to_vec(), true);
         let Ok(Ok(answer)) = timeout(RESPONSE_TIMEOUT, following::ask(node, successor, &question)).await else { break };
         for (session, state) in question.follow.into_iter().zip(answer.phones.unwrap_or_default()) {
             if state == Following::Followed {

@@ -8,7 +8,7 @@ mod offers;
 pub(crate) mod phone_moves;
 pub(crate) mod reports;
 mod separate_server;
-mod standby;
+pub(crate) mod standby;
 pub mod successor;
 mod summaries;
 pub mod switchover;

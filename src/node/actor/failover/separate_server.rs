@@ -56,7 +56,7 @@ async fn standby_with_links(node: &Node) -> Option<(String, Vec<String>)> {
 }
 
 async fn ask_for_links(node: &Node, other: &str) -> Option<Answer> {
-    let mut question = serde_json::to_vec(&Question { follow: Vec::new(), only_reports: true }).ok()?;
+    let mut question = serde_json::to_vec(&Question::new(Vec::new(), true)).ok()?;
     question.push(b'\n');
     let answer = timeout(RESPONSE_TIMEOUT, node.peers.as_ref()?.send(other, question)).await.ok()?.ok()?;
     serde_json::from_slice(&answer).ok()

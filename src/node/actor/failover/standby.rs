@@ -5,6 +5,9 @@
 //! the loss of a node or of a server. To change its server, a standby monitor is no longer renewed, and starts again
 //! when it has stopped. So no phone needs a third monitor. If sessions of both nodes use a phone at the same server, they
 //! first gather at one node, which leaves the other one with a standby monitor.
+//!
+//! A standby must not take the monitor that a user needs. So if a phone system reaches a limit of monitors at either
+//! node, both end their standby monitors there. They do not try again, because each attempt could refuse a user.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,18 +16,23 @@ use std::time::Duration;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::server_choice::{Presence, Seeker, Topology};
 use tokio::sync::mpsc;
+use tracing::warn;
 
+use super::following::{self, Question};
 use super::lost_link;
 use super::summaries::SharedSummaries;
 use super::switchover::ASKED_MAX;
 use crate::actor::messages::{Follow, Phone, PhoneState, Purpose};
 use crate::actor::node::Node;
+use crate::actor::node::links::LinkEntry;
 use crate::runtime;
 
 /// Interval at which the subscriptions are repeated. A link keeps them three times as long.
 pub(super) const RENEWAL: Duration = Duration::from_secs(3);
 /// The phones are counted this long after a renewal, so that a few new sign-ins do not show in the status.
 const COUNT_DELAY: Duration = Duration::from_millis(500);
+/// The shortest interval between two reports of a limit to the other node.
+const LIMIT_REPORT_GAP: Duration = Duration::from_millis(250);
 
 /// Subscribes to these phones. `pending` is dropped when the phone systems have answered.
 pub(super) fn follow<'a>(
@@ -39,15 +47,55 @@ pub(super) fn follow<'a>(
     }
     for (link, phones) in node.links.iter().zip(by_link) {
         let Some(mail) = link.table() else { continue };
-        if !phones.is_empty() && (purpose != Purpose::Standby || mail.has_standby_monitors) {
+        if !phones.is_empty() && (purpose != Purpose::Standby || link.has_standby_monitors()) {
             // Err: the link's mailbox is full. The next renewal tries again.
             let _ = mail.follow.try_send(Follow { purpose, phones, pending: pending.clone() });
         }
     }
 }
 
+/// The phone system has refused a monitor to this link because of a limit.
+pub(crate) fn reach_limit(node: &Node, link: &LinkEntry) {
+    end(node, link);
+    if link.has_standby_ended() {
+        node.links.limit_reached.notify_one();
+    }
+}
+
+/// Ends the standby monitors at all servers of this link's phone system, which may share their licences.
+pub(super) fn end(node: &Node, link: &LinkEntry) {
+    for link in node.links.of_system(&link.system) {
+        if link.end_standby() {
+            warn!(link = %link.name, "standby monitors end: the phone system has reached a limit of monitors");
+        }
+    }
+}
+
 /// Follows the phone of each session of the other node, at the links that allow it.
 pub(super) async fn follow_other_node(node: &Arc<Node>, summaries: &SharedSummaries) -> ! {
+    tokio::select! {
+        biased;
+        never = renew_always(node, summaries) => never,
+        never = report_limits(node) => never,
+    }
+}
+
+/// The other node's standby may hold the last monitors without ever being refused one.
+async fn report_limits(node: &Arc<Node>) -> ! {
+    loop {
+        node.links.limit_reached.notified().await;
+        let ended = node.links.iter().filter(|link| link.has_standby_ended());
+        let at_limit = ended.map(|link| link.name.clone()).collect();
+        let question = Question { follow: Vec::new(), only_reports: true, at_limit };
+        for other in node.peers.as_ref().map(|peers| peers.other_data_nodes()).unwrap_or_default() {
+            // Err: the next refusal repeats the report.
+            let _ = tokio::time::timeout(RENEWAL, following::ask(node, &other, &question)).await;
+        }
+        tokio::time::sleep(LIMIT_REPORT_GAP).await;
+    }
+}
+
+async fn renew_always(node: &Arc<Node>, summaries: &SharedSummaries) -> ! {
     loop {
         tokio::time::sleep(RENEWAL).await;
         let is_allowed = node.links.iter().any(|link| link.has_standby_monitors());

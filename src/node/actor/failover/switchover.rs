@@ -246,7 +246,7 @@ impl Switchover {
     ) -> Result<(), Obstacle> {
         while remaining.count() > 0 && is_wanted() {
             let count_before = remaining.count();
-            let question = Question { follow: remaining.next_question(), only_reports: false };
+            let question = Question::new(remaining.next_question(), false);
             let states = match following::ask(&self.node, &self.successor, &question).await {
                 // A fenced node may still answer, but its records are outdated.
                 _ if !self.node.is_member(&self.successor) => return Err(Obstacle::NoAnswer),
@@ -335,7 +335,7 @@ impl Switchover {
         let started_at = Instant::now();
         while !moved.is_empty() && started_at.elapsed() < time_max && self.node.is_member(&self.successor) {
             let follow = moved.iter().take(PREPARING_MAX).map(|paused| paused.session.clone()).collect();
-            let question = Question { follow, only_reports: true };
+            let question = Question::new(follow, true);
             let states = match following::ask(&self.node, &self.successor, &question).await {
                 Ok(Answer { phones, unmonitored, .. }) => {
                     self.note_backlog(unmonitored);

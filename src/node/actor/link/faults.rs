@@ -10,7 +10,7 @@ use lyncpin_proto::machine::session::SILENCE_RETRY_MS;
 use super::LinkActor;
 use super::phones::{REFUSED_MS, RETENTION_MS};
 
-const STANDBY_REMEDY: &str = "allow two monitors for each phone at the phone system, or turn `standby_monitors` off; \
+const STANDBY_REMEDY: &str = "let the phone system grant a monitor to each node, or turn `standby_monitors` off; \
     the node tries again every five minutes";
 const UNANSWERED_REMEDY: &str = "check the load of the phone system, or raise the link's `request_timeout_ms`";
 const SNAPSHOT_REMEDY: &str = "allow the link's user the service SnapshotDevice, or check the load of the phone system";
@@ -38,8 +38,12 @@ impl LinkActor {
         if self.config.has_whole_calls() {
             return;
         }
-        // An unplugged phone has no calls that could be shown late.
-        if *result == Ok(Outcome::Failed(Failure::device_out_of_service())) {
+        // An unplugged or unknown phone has no calls that could be shown late. A limit ends all standby monitors.
+        if let Ok(Outcome::Failed(failure)) = result
+            && (*failure == Failure::device_out_of_service()
+                || failure.means_no_such_device()
+                || failure.means_monitor_limit())
+        {
             return;
         }
         // By then the monitor has been requested again.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use actix::prelude::*;
 use lyncpin_cti::centre::CentreAsk;
 use lyncpin_cti::{LinkFailed, Output, ServiceId};
+use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::csta::{Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::link::{Input, LinkState, Ticket, Trouble};
@@ -13,8 +14,8 @@ use super::LinkActor;
 use super::connection::{Arrived, Ended, Opened};
 use super::phones::Occasion;
 use crate::actor::messages::{
-    Announce, AskCentre, AskPhones, AskSessions, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, Lease, PHONE_TEST,
-    Phone, Prepare, Purpose, Recovered, Release, Synchronise, Unbind,
+    Announce, AskCentre, AskPhones, AskSessions, Bind, EndStandby, Follow, FromLink, HasCalls, Hurry, Invoke, Lease,
+    PHONE_TEST, Phone, Prepare, Purpose, Recovered, Release, Synchronise, Unbind,
 };
 use crate::actor::node::link_status::{AskStatus, DrainLink, LinkStatus, StartLink};
 use crate::actor::node::links::LinkMail;
@@ -222,6 +223,16 @@ impl Handler<Release> for LinkActor {
 
     fn handle(&mut self, Release { device }: Release, _: &mut Self::Context) -> Self::Result {
         MessageResult(self.phones.release(&device))
+    }
+}
+
+impl Handler<EndStandby> for LinkActor {
+    type Result = ();
+
+    fn handle(&mut self, _: EndStandby, ctx: &mut Self::Context) {
+        self.phones.end_standby(self.clock.now());
+        self.end_faults(|fault, _| fault.name == AlertName::StandbyMonitors.as_str());
+        self.after_step(ctx);
     }
 }
 

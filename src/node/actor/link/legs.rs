@@ -43,7 +43,6 @@ pub(super) struct Legs {
     link: Arc<LinkEntry>,
     /// It follows the settings, because a call may ring before the watch of its phone has reached this link.
     is_watched: bool,
-    has_standby: bool,
     /// The journals rely on this link until it is dropped.
     observer: Arc<Observer>,
     serial: u64,
@@ -57,10 +56,9 @@ impl Legs {
     pub fn new(node: Arc<Node>, link: Arc<LinkEntry>, config: &Cti) -> Self {
         Self {
             observer: node.call_feed.new_observer(),
-            is_watched: node.call_feed.settings.is_watched(config),
+            is_watched: node.call_feed.watches_all && node.call_feed.settings.may_watch(config),
             node,
             link,
-            has_standby: config.has_standby_monitors(),
             serial: 0,
             trackers: BTreeMap::new(),
             requests: BTreeMap::new(),
@@ -131,7 +129,7 @@ impl Legs {
             if !in_phone_book.is_empty() {
                 leg.party.name = in_phone_book;
             }
-            if !self.node.call_feed.report(LegReport { leg, ..of_phone.clone() }, self.has_standby) {
+            if !self.node.call_feed.report(LegReport { leg, ..of_phone.clone() }, self.link.has_standby_monitors()) {
                 warn!(link = %self.link.name, "a call may be missing in its phone's journal: the store is too slow");
                 // Otherwise a call would wait for its lost end permanently.
                 self.observer = self.node.call_feed.new_observer();
@@ -174,6 +172,7 @@ impl Legs {
             line: phone.line,
             users,
             monitored_since: phones.monitored_since(device).unwrap_or(now),
+            has_snapshot: phones.has_snapshot(device),
             at: now,
             ..LegReport::default()
         }

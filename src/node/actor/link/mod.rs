@@ -123,6 +123,8 @@ pub struct LinkActor {
     /// Called if the calls of a session that does not run here have changed.
     wake_session: Box<dyn Fn(&SessionId) + Send>,
     on_presence: OnPresence,
+    /// Called if the phone system refuses a monitor because of a limit.
+    on_monitor_limit: Box<dyn Fn() + Send>,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,
     /// The link's entry in the registry, if its sessions could move to another node or link.
@@ -174,6 +176,7 @@ impl LinkActor {
             on_status_ids: Box::new(drop),
             wake_session: Box::new(|_| {}),
             on_presence: Box::new(|_, _| {}),
+            on_monitor_limit: Box::new(|| {}),
             advice: None,
             entry: None,
         }

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use super::LinkActor;
 use super::features::FeatureProbe;
-use crate::actor::failover::{lost_link, phone_moves};
+use crate::actor::failover::{lost_link, phone_moves, standby};
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::AskStatus;
@@ -109,6 +109,11 @@ impl LinkActor {
             self.on_presence =
                 Box::new(move |device, presence| node.links.system_of(&entry).report(device, entry.position, presence));
         }
+        if node.peers.is_some() && self.config.has_standby_monitors() {
+            self.phones.expect_room_from_standby();
+            let (node, entry) = (node.clone(), entry.clone());
+            self.on_monitor_limit = Box::new(move || standby::reach_limit(&node, &entry));
+        }
         self.may_act = {
             let node = node.clone();
             Arc::new(move || node.may_act())
@@ -136,9 +141,10 @@ fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, config: 
         phones: addr.clone().recipient(),
         sessions: addr.clone().recipient(),
         release: addr.clone().recipient(),
+        end_standby: addr.clone().recipient(),
         has_standby_monitors: config.has_standby_monitors(),
         is_separate_server: config.has_whole_calls(),
-        spreads_standby: config.standby_monitors && !config.has_whole_calls() && config.leave_after_s > 0,
+        spreads_standby: config.has_standby_monitors() && !config.has_whole_calls() && config.leave_after_s > 0,
         leave_after_ms: (config.leave_after_s > 0).then_some(u64::from(config.leave_after_s) * 1_000),
         follows_switchover: config.address.system.facts().is_contact_centre,
     });

@@ -166,6 +166,7 @@ impl LinkActor {
                 Notice::Wake(session) if session.as_str() == TRIAL => {}
                 Notice::Wake(session) => (self.wake_session)(&session),
                 Notice::Served { xref, is_served } => self.driver.set_lookout(&xref, !is_served),
+                Notice::MonitorLimit => (self.on_monitor_limit)(),
                 Notice::StandbyRefused(result) => self.report_standby_refusal(&result),
             }
         }

@@ -14,14 +14,15 @@ use lyncpin_proto::machine::link::Contact;
 use lyncpin_proto::machine::server_choice::LinkHealth;
 use lyncpin_proto::machine::whole_call::FrontDesk;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 
 use super::link_status::{AskStatus, LinkCheck};
 use super::phone_links::PhoneLinks;
 use super::recent_callers::RecentCallers;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
-    Announce, AskCentre, AskPhones, AskSessions, Bind, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState, Prepare,
-    Recovered, Release, Synchronise, Unbind,
+    Announce, AskCentre, AskPhones, AskSessions, Bind, EndStandby, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState,
+    Prepare, Recovered, Release, Synchronise, Unbind,
 };
 
 /// After a link to a contact centre is lost, its commands wait for the backup server during this time.
@@ -49,6 +50,7 @@ pub(crate) struct TableMail {
     pub phones: Recipient<AskPhones>,
     pub sessions: Recipient<AskSessions>,
     pub release: Recipient<Release>,
+    pub end_standby: Recipient<EndStandby>,
     pub has_standby_monitors: bool,
     /// Its server reports only its own registrations and calls, as each Asterisk does.
     pub is_separate_server: bool,
@@ -82,6 +84,7 @@ pub struct LinkEntry {
     is_held_down: AtomicBool,
     /// It is lost, and its sessions move to another link.
     is_given_up: AtomicBool,
+    has_standby_ended: AtomicBool,
     features: ArcSwapOption<Features>,
     has_features_by_phone: AtomicBool,
     times_up: Arc<AtomicU64>,
@@ -117,7 +120,23 @@ impl LinkEntry {
     }
 
     pub(crate) fn has_standby_monitors(&self) -> bool {
-        self.table().is_some_and(|table| table.has_standby_monitors)
+        !self.has_standby_ended() && self.table.load().as_ref().is_some_and(|table| table.has_standby_monitors)
+    }
+
+    /// Whether the phone system's limit of monitors has ended the standby monitors. That lasts as long as this gateway.
+    pub fn has_standby_ended(&self) -> bool {
+        self.has_standby_ended.load(Ordering::Relaxed)
+    }
+
+    /// False: the link had no standby monitors, or they have ended before.
+    pub(crate) fn end_standby(&self) -> bool {
+        let Some(table) = self.table().filter(|table| table.has_standby_monitors) else { return false };
+        let is_first = !self.has_standby_ended.swap(true, Ordering::Relaxed);
+        if is_first {
+            // Ignores the mailbox's bound: sent once.
+            table.end_standby.do_send(EndStandby);
+        }
+        is_first
     }
 
     pub(crate) fn is_separate_server(&self) -> bool {
@@ -125,7 +144,7 @@ impl LinkEntry {
     }
 
     pub(crate) fn spreads_standby(&self) -> bool {
-        self.table.load().as_ref().is_some_and(|table| table.spreads_standby)
+        !self.has_standby_ended() && self.table.load().as_ref().is_some_and(|table| table.spreads_standby)
     }
 
     pub(crate) fn leave_after_ms(&self) -> Option<u64> {
@@ -275,6 +294,8 @@ pub struct Links {
     systems: Vec<PhoneLinks>,
     /// See [`Links::phones_without_standby`].
     pub(crate) without_standby: Mutex<Option<usize>>,
+    /// A phone system has refused a monitor because of a limit, which the other node must learn.
+    pub(crate) limit_reached: Notify,
     /// `None`: the node has no peers.
     handover: Mutex<Option<Handover>>,
 }
@@ -299,6 +320,7 @@ impl Links {
                 is_silent: AtomicBool::new(false),
                 is_held_down: AtomicBool::new(false),
                 is_given_up: AtomicBool::new(false),
+                has_standby_ended: AtomicBool::new(false),
                 features: ArcSwapOption::empty(),
                 has_features_by_phone: AtomicBool::new(false),
                 times_up: Arc::default(),
@@ -316,7 +338,13 @@ impl Links {
         }
 
         let systems = grouped.into_iter().map(|(system, links)| PhoneLinks::new(system, links)).collect();
-        Ok(Self { entries, systems, without_standby: Mutex::default(), handover: Mutex::default() })
+        Ok(Self {
+            entries,
+            systems,
+            without_standby: Mutex::default(),
+            limit_reached: Notify::new(),
+            handover: Mutex::default(),
+        })
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Arc<LinkEntry>> {

@@ -49,6 +49,8 @@ pub struct LegReport {
     pub users: Vec<String>,
     /// The link cannot have seen a call that has left the phone before this time.
     pub monitored_since: Moment,
+    /// A snapshot has shown the link all earlier calls of the phone, so it cannot have missed the ringing of a new one.
+    pub has_snapshot: bool,
     /// The node's former gateway could not write the report, so it may be very late.
     pub is_inherited: bool,
     pub at: Moment,
@@ -60,7 +62,7 @@ impl LegReport {
     /// have an earlier id of the call, so they could not be matched with this one afterwards.
     pub fn yields_until(&self) -> Option<Moment> {
         let leg = &self.leg;
-        let is_monitor_new = leg.started_at < self.monitored_since.after_ms(YIELD_MS);
+        let is_monitor_new = !self.has_snapshot && leg.started_at < self.monitored_since.after_ms(YIELD_MS);
         let has_missed_ringing = is_monitor_new && leg.answered_at == Some(leg.started_at);
         if !leg.is_partial && !has_missed_ringing {
             return None;

@@ -30,7 +30,7 @@ use lyncpin_proto::machine::server_choice::Presence;
 
 use self::audit::Audit;
 use self::phone::{Phone, Trust};
-use self::picture::Part;
+use self::picture::{Part, Validity};
 pub use self::queue::Priority;
 use self::queue::{Job, Queue};
 use self::subscriber::{Stage, Subscriber};
@@ -44,6 +44,8 @@ pub const SWITCHOVER_RETENTION_MS: u64 = 60_000;
 pub const REFUSED_MS: u64 = 300_000;
 /// The same if the phone system was only busy, or has ended the monitor.
 const RETRY_MS: u64 = 2_000;
+/// At a limit of monitors, a sign-in repeats its request at this interval, while the standby monitors stop.
+const ROOM_RETRY_MS: u64 = 500;
 /// Events may be this much later than a snapshot that shows their result.
 const EVENT_DELAY_MAX_MS: u64 = 2_000;
 /// Shortest interval between two searches for expired subscriptions.
@@ -78,6 +80,8 @@ pub enum Notice {
         is_served: bool,
     },
     StandbyRefused(Result<Outcome, LinkFailed>),
+    /// The phone system has refused a monitor because of a limit.
+    MonitorLimit,
     /// [`Phones::presence`] of this device has changed.
     Presence(Arc<str>),
 }
@@ -126,21 +130,14 @@ pub enum Receipt {
 pub struct Abilities {
     /// The driver derives all events from a picture of its own, so its monitors cost nothing and cannot get lost.
     has_monitors_in_driver: bool,
-    /// Cisco's connector grants a further monitor of an open line by itself.
-    has_monitors_in_connector: bool,
+    /// A standby of either node may hold monitors that it gives up at a limit.
+    has_standby: bool,
     /// No other server reports the calls of this one.
     has_own_calls: bool,
     /// Another server could serve a phone, so the node needs each [`Notice::Presence`].
     has_siblings: bool,
     /// The settings that can be read.
     settings: Vec<Part>,
-}
-
-impl Abilities {
-    /// Whether a probe of the audit would reach the phone system.
-    fn can_probe(&self) -> bool {
-        !self.has_monitors_in_driver && !self.has_monitors_in_connector
-    }
 }
 
 /// The phones of one link, with their indexes, their timers and the queue of their requests.
@@ -168,7 +165,6 @@ impl Phones {
     pub fn new(link: &Cti) -> Self {
         let abilities = Abilities {
             has_monitors_in_driver: link.has_whole_calls() || link.address.system.facts().is_contact_centre,
-            has_monitors_in_connector: link.address.socket.is_some(),
             has_own_calls: link.has_whole_calls(),
             ..Abilities::default()
         };
@@ -178,6 +174,11 @@ impl Phones {
     /// The phone system has further servers.
     pub fn report_presence(&mut self) {
         self.abilities.has_siblings = true;
+    }
+
+    /// The nodes have standby monitors, which end when the phone system reaches a limit.
+    pub fn expect_room_from_standby(&mut self) {
+        self.abilities.has_standby = true;
     }
 
     /// `None`: the phone system does not list its features.
@@ -220,6 +221,11 @@ impl Phones {
         self.all.get(device).map(|phone| phone.monitored_since)
     }
 
+    /// Whether a snapshot and the events since have shown all calls of the phone.
+    pub fn has_snapshot(&self, device: &str) -> bool {
+        self.all.get(device).is_some_and(|phone| phone.picture.validity(Part::Calls) == Validity::Current)
+    }
+
     pub fn sessions_of(&self, device: &str) -> Vec<SessionId> {
         let Some(phone) = self.all.get(device) else { return Vec::new() };
         let real = phone.subscribers.iter().filter(|subscriber| subscriber.purpose() != Some(Purpose::Trial));
@@ -248,7 +254,7 @@ impl Phones {
 impl Phones {
     /// When to call [`Phones::tick`].
     pub fn deadline(&self) -> Option<Moment> {
-        let audit_at = if self.abilities.can_probe() { self.audit.deadline() } else { None };
+        let audit_at = if self.abilities.has_monitors_in_driver { None } else { self.audit.deadline() };
         [self.timers.first().map(|(at, _)| *at), self.sweep_at, audit_at].into_iter().flatten().min()
     }
 
@@ -272,7 +278,7 @@ impl Phones {
         if self.sweep_at.is_some_and(|at| at <= now) {
             self.sweep(now);
         }
-        if self.abilities.can_probe()
+        if !self.abilities.has_monitors_in_driver
             && let Some((silent_since, device)) = self.audit.take_due(self.all.values().map(Box::as_ref), now)
             && let Some(phone) = self.all.get_mut(&device)
             && phone.silent_since == silent_since

@@ -16,6 +16,8 @@ use crate::actor::messages::{FromLink, Purpose};
 
 /// If the phone system ends this many monitors in quick succession, the phone counts as refused.
 const QUICK_ENDS_MAX: u8 = 3;
+/// A sign-in is refused if the phone system is still at its limit of monitors after this many further requests.
+pub const ROOM_RETRIES_MAX: u8 = 5;
 
 /// A request of the table for one phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +70,8 @@ pub struct Phone {
     pub is_released: bool,
     /// After a failure, only a session's own request starts a monitor before this time.
     pub retry_at: Option<Moment>,
+    /// How often a sign-in has met a limit of monitors. Unless this is 0, the sign-in waits for `retry_at` too.
+    pub room_retries: u8,
     /// The meaning of the last failed MonitorStart.
     pub without_monitor: Presence,
     /// When the phone system last ended the monitor, and how often it has done so in quick succession.
@@ -140,7 +144,7 @@ impl Phone {
     /// 5. A standby reads the settings in advance.
     pub fn next_step(&self, abilities: &Abilities) -> Option<(Priority, Step)> {
         let is_asked = self.subscribers.iter().any(|subscriber| matches!(subscriber.stage, Stage::Asking(_)));
-        if self.has_open_request || (self.retry_at.is_some() && !is_asked) {
+        if self.has_open_request || (self.retry_at.is_some() && (!is_asked || self.room_retries > 0)) {
             return None;
         }
 
@@ -301,12 +305,21 @@ impl Phone {
         running.any(|call| !self.picture.calls.contains(&call.connection.call))
     }
 
+    /// Whether the request is repeated after a limit of monitors. A client whose first monitor is refused does not ask again.
+    pub fn waits_for_room(&mut self) -> bool {
+        let has_sign_in = self.subscribers.iter().any(|one| one.is_new && matches!(one.stage, Stage::Asking(_)));
+        let waits = has_sign_in && self.room_retries < ROOM_RETRIES_MAX;
+        self.room_retries += u8::from(waits);
+        waits
+    }
+
     /// Passes on the failure of a MonitorStart. Returns when the table may try again by itself.
     pub fn refuse(&mut self, result: &Result<Outcome, LinkFailed>, now: Moment, notices: &mut Vec<Notice>) -> Moment {
         let is_lasting = is_lasting(result);
         let is_for_standby = self.subscribers.iter().all(|subscriber| subscriber.purpose() == Some(Purpose::Standby));
         self.trust = Trust::Trusted;
         self.is_hurried = false;
+        self.room_retries = 0;
         self.without_monitor = match result {
             Ok(Outcome::Failed(failure)) if *failure != Failure::device_out_of_service() => Presence::Refused,
             Ok(_) | Err(LinkFailed::TimedOut) => Presence::Absent,
@@ -396,8 +409,7 @@ impl Phone {
 /// Whether the phone system would refuse the monitor again, as long as the other monitors run.
 fn is_lasting(result: &Result<Outcome, LinkFailed>) -> bool {
     let Ok(Outcome::Failed(failure)) = result else { return result.is_ok() };
-    let limits = [Failure::object_monitor_limit_exceeded(), Failure::overall_monitor_limit_exceeded()];
-    !failure.means_busy() || limits.contains(failure)
+    !failure.means_busy() || failure.means_monitor_limit()
 }
 
 /// Whether a monitor was refused because the phone does not exist or is unplugged.

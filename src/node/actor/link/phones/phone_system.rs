@@ -12,7 +12,7 @@ use super::phone::{Step, Trust};
 use super::picture::{Part, Picture, Validity};
 use super::queue::{Job, Priority, Queue};
 use super::subscriber::{Expectation, Stage};
-use super::{Notice, Phones, RETENTION_MS, RETRY_MS, Receipt, Request};
+use super::{Notice, Phones, RETENTION_MS, RETRY_MS, ROOM_RETRY_MS, Receipt, Request};
 use crate::actor::messages::{FromLink, Purpose, TRIAL};
 
 impl Phones {
@@ -194,6 +194,7 @@ impl Phones {
         }
         phone.trust = Trust::Trusted;
         phone.retry_at = None;
+        phone.room_retries = 0;
         phone.without_monitor = Presence::Unknown;
         phone.is_served = None;
         phone.silent_since = now;
@@ -208,6 +209,13 @@ impl Phones {
 
     fn refused(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Moment) {
         let Some(phone) = self.all.get_mut(device) else { return };
+        if self.abilities.has_standby && matches!(result, Ok(Outcome::Failed(failure)) if failure.means_monitor_limit())
+        {
+            self.notices.push(Notice::MonitorLimit);
+            if phone.waits_for_room() {
+                return self.retry_at(device, now.after_ms(ROOM_RETRY_MS));
+            }
+        }
         if self.abilities.has_siblings && phone.requester().is_some() {
             // The refusal must outlast the session's subscription, or the session would return here from the next server.
             let until = now.after_ms(RETENTION_MS);

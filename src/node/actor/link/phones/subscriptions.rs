@@ -50,6 +50,16 @@ impl Phones {
         self.update(&wanted.device, now);
     }
 
+    /// See [`messages::EndStandby`].
+    pub fn end_standby(&mut self, now: Moment) {
+        for device in self.sorted_devices() {
+            if let Some(phone) = self.all.get_mut(&device) {
+                phone.subscribers.retain(|subscriber| subscriber.purpose() != Some(Purpose::Standby));
+            }
+            self.update(&device, now);
+        }
+    }
+
     /// See [`messages::Announce`]. A subscription that the table has already stays as it is.
     pub fn announce(&mut self, session: &SessionId, device: &str, has_calls: bool, now: Moment) {
         if self.subscriber(session, device).is_none() {

@@ -9,6 +9,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::audit::{FAST_SILENCE_MS, SEARCH_MS, SILENCE_MS};
+use super::phone::ROOM_RETRIES_MAX;
 use super::*;
 use crate::actor::messages;
 
@@ -40,6 +41,8 @@ struct Site {
     allows_second_monitor: bool,
     has_unique_ids: bool,
     refuses_stops: bool,
+    /// The other node has the last monitors.
+    is_at_limit: bool,
     granted: usize,
     now: Moment,
     clients: BTreeMap<usize, Client>,
@@ -149,6 +152,9 @@ impl Site {
         assert!(running <= usize::from(is_probe), "a needless monitor");
         if running > 0 && !self.allows_second_monitor {
             return Outcome::Failed(Failure::object_monitor_limit_exceeded());
+        }
+        if self.is_at_limit {
+            return Outcome::Failed(Failure::overall_monitor_limit_exceeded());
         }
         let first = if self.has_unique_ids { self.granted } else { 0 };
         let mut ids = (first..first + 2 * PHONES).map(|id| format!("m{id}"));
@@ -544,7 +550,7 @@ fn a_sign_in_shares_a_silent_monitor_and_needs_a_snapshot_only_during_a_call() {
 #[test]
 fn monitors_are_probed_only_where_the_probe_reaches_the_phone_system() {
     for (address, probes) in
-        [("csta://pbx:8800", 1), ("dmcc://lyncpin@aes", 1), ("csta+unix:///run/cm1.sock", 0), ("icws://lyncpin@ic1", 0)]
+        [("csta://pbx:8800", 1), ("dmcc://lyncpin@aes", 1), ("csta+unix:///run/cm1.sock", 1), ("icws://lyncpin@ic1", 0)]
     {
         let link = Cti { address: address.parse().unwrap(), ..Cti::default() };
         let mut site = Site { table: Phones::new(&link), ..Site::default() };
@@ -552,4 +558,35 @@ fn monitors_are_probed_only_where_the_probe_reaches_the_phone_system() {
         site.finish();
         assert_eq!(site.run(SILENCE_MS + SEARCH_MS, &[]).len(), probes, "{address}");
     }
+}
+
+#[test]
+fn a_sign_in_at_the_limit_of_monitors_waits_a_moment_for_the_standby_to_end() {
+    for gets_room in [true, false] {
+        let mut site = Site { is_at_limit: true, ..Site::default() };
+        site.table.expect_room_from_standby();
+        site.start(0, Occasion::SignIn);
+        site.send();
+        site.answer(false);
+        assert_eq!(site.table.take_notices(), [Notice::MonitorLimit]);
+        assert_eq!(site.finish(), ["MonitorStart 0"], "the next request waits");
+
+        site.is_at_limit = !gets_room;
+        let requests = site.run(RETENTION_MS, &[]);
+        if gets_room {
+            assert_eq!(requests, ["MonitorStart 0", "SnapshotDevice 0"]);
+        } else {
+            assert_eq!(requests, vec!["MonitorStart 0"; ROOM_RETRIES_MAX.into()]);
+        }
+        assert_eq!((site.clients[&0].open, site.clients[&0].xref.is_some()), (None, gets_room));
+    }
+}
+
+#[test]
+fn the_end_of_the_standby_stops_only_its_own_monitors() {
+    let mut site = Site::with_sessions(&[0]);
+    // Session 3 shares the phone of session 0.
+    site.run(100, &[1, 3]);
+    site.table.end_standby(site.now);
+    assert_eq!(site.finish(), ["MonitorStop 1"]);
 }

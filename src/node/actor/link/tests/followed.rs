@@ -323,7 +323,7 @@ fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
         follow(&rig, Purpose::Standby, &["alice", "bob"]).await;
         pbx.answer_monitor("7").await;
         let (invoke, _) = pbx.service().await;
-        pbx.outcome(invoke, Outcome::Failed(Failure::object_monitor_limit_exceeded())).await;
+        pbx.outcome(invoke, Outcome::Failed(Failure::generic())).await;
         for _snapshot_or_setting in 0..3 {
             let (invoke, _) = pbx.service().await;
             pbx.outcome(invoke, Outcome::Failed(Failure::service_not_supported())).await;
@@ -350,7 +350,7 @@ fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
 #[test]
 fn a_missing_standby_monitor_is_a_fault_until_it_is_granted() {
     in_stopped_time(async {
-        let (mut rig, mut pbx) = Rig::up(Cti { standby_monitors: true, heartbeat_s: 600, ..fast() }).await;
+        let (mut rig, mut pbx) = Rig::up(Cti { heartbeat_s: 600, ..fast() }).await;
         follow(&rig, Purpose::Standby, &["alice"]).await;
         let _unanswered = pbx.service().await;
         let faults = rig.faults.wait_for(|faults| !faults.is_empty()).await.unwrap().clone();
@@ -452,7 +452,7 @@ fn a_refused_snapshot_is_a_fault_unless_the_phone_is_unplugged() {
 #[test]
 fn an_unplugged_phone_needs_no_standby_monitor() {
     in_stopped_time(async {
-        let (rig, mut pbx) = Rig::up(Cti { standby_monitors: true, heartbeat_s: 600, ..fast() }).await;
+        let (rig, mut pbx) = Rig::up(Cti { heartbeat_s: 600, ..fast() }).await;
         follow(&rig, Purpose::Standby, &["alice"]).await;
         let (invoke, _) = pbx.service().await;
         pbx.outcome(invoke, Outcome::Failed(Failure::device_out_of_service())).await;
