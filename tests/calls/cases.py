@@ -216,7 +216,8 @@ def transfer_with_consultation(office: Office) -> None:
     answers_before_a_change(office, B)
     office.do(A, "connect", held=held, active=office.page_shows(A, "calls", state="talking", is_outgoing=True)["id"])
     office.phone_is(A)
-    changed = office.crm.gets("changed", B, number=ITS_NUMBER)
+    # The guides' screen pop opens the party of each incoming `ringing` and `changed`.
+    changed = office.crm.gets("changed", B, number=ITS_NUMBER, direction="incoming")
     office.hang_up(CUSTOMER)
     office.crm.gets("ended", A, number=ITS_NUMBER, key=changed["key"])
     office.crm.gets("ended", B, number=ITS_NUMBER, key=changed["key"], id=changed["id"])
@@ -658,6 +659,48 @@ def states_of_colleagues(office: Office) -> None:
     office.page_shows(A, "colleagues", name=f"Person {B}", state="idle")
 
 
+def events_name_people_as_a_crm_knows_them(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial *1{B}")
+    for phone in (B, C):
+        office.crm.gets("ringing", phone)
+    office.hang_up(CUSTOMER)
+    with_mail = {"user": office.page(C)["user"], "name": f"Person {C}", "mail": f"{C}@contoso.com", "extension": C}
+    without_mail = {"user": office.page(B)["user"], "name": f"Person {B}", "mail": None, "extension": B}
+    office.crm.gets("ringing", C, people=[with_mail])
+    people = office.crm.gets("completed", number=ITS_NUMBER)["people"]
+    assert sorted(people, key=lambda person: person["extension"]) == [without_mail, with_mail], people
+    office.presses_done(B, ITS_NUMBER)
+
+
+def front_desk_sees_a_second_caller(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial {B}")
+    office.picks_up(B)
+    office.page_shows(F, "colleagues", name=f"Person {B}", state="in_call", ringing_call=None)
+    office.ask(f"outside:040555012 dial {B}")
+
+    def caller() -> object:
+        return (office.page_shows(F, "colleagues", name=f"Person {B}", state="in_call")["caller"] or {}).get("name")
+
+    until("the front desk sees who waits", lambda: caller() == "Hafen GmbH")
+    office.ask(f"{F} dial **{B}")
+    office.page_shows(F, "calls", state="talking", name="Hafen GmbH")
+    office.page_shows(F, "colleagues", name=f"Person {B}", state="in_call", ringing_call=None)
+    office.hang_up(CUSTOMER, "outside:040555012")
+
+
+def status_names_a_misspelt_queue(office: Office) -> None:
+    def problems() -> list[str]:
+        return [one["says"] for one in office.pair.admin("GET", "health")["problems"] if "queue" in one["says"]]
+
+    for queues, wanted in [(["600", "6OO"], ['Asterisk lists no queue "6OO",']), (["600"], [])]:
+        office.queues = queues
+        office.pair.stop(NODES[1], signal.SIGTERM)
+        office.start(NODES[1])
+        office.pair.until_ready()
+        until(f"the status has {wanted}", lambda wanted=wanted: len(problems()) == len(wanted))
+        assert all(words in problem for words, problem in zip(wanted, problems(), strict=True)), problems()
+
+
 def slash_in_a_number(office: Office) -> None:
     office.ask(f"outside:040555012 dial {A}")
     office.page_shows(A, "calls", name="Hafen GmbH")
@@ -806,6 +849,9 @@ CASES: list[Callable[[Office], None]] = [
     delayed_group,
     both_nodes_monitor_each_phone,
     states_of_colleagues,
+    events_name_people_as_a_crm_knows_them,
+    front_desk_sees_a_second_caller,
+    status_names_a_misspelt_queue,
     slash_in_a_number,
     dial_by_token,
     reasons_of_failures,

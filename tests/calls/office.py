@@ -39,12 +39,11 @@ password_file = "secret"
 astdb = "freepbx"
 read_names = false
 park_number = "700"
-queues = ["600"]
+queues = {queues}
 queue_log_in_code = "*45"
 queue_pause_code = "*46"
 
 [calls]
-watch = true
 list = "full"
 
 [phone_page]
@@ -67,6 +66,7 @@ class Office(Asterisk):
         self.program, self.pair, self.crm = PROGRAM, Gateway(work, has_tls=True), Crm()
         self.tokens: dict[str, str] = {}
         self.rights, self.further_tables = RIGHTS, ""
+        self.queues = ["600"]
         self.ask(f"phones {A} {len(PHONES) + 1}")
         for name, text in FILES.items():
             (work / name).write_text(text)
@@ -86,7 +86,7 @@ class Office(Asterisk):
         self.crm.forget_ended()
 
     def start(self, voter: int, without_quorum: str = "stop") -> None:
-        tables = NODE.format(voter=voter, port=PORT, rights=self.rights) + self.further_tables
+        tables = NODE.format(voter=voter, port=PORT, rights=self.rights, queues=self.queues) + self.further_tables
         self.pair.write(voter, tables, cluster=f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"')
         self.pair.start(voter, program=self.program)
 

@@ -37,7 +37,7 @@ async fn simulated() -> Receiver {
 async fn pair_with(folder: &TempDir, receivers: &[(&str, &str, &str)]) -> Pair {
     let secret = write(folder, "secret", SECRET);
     let mut text = format!(
-        "[calls]\nwatch = true\n[[user]]\nsip = 'sip:eve@contoso.com'\nline = 'tel:{CALLER}'\ndevice = 'eve'\n\
+        "[[user]]\nsip = 'sip:eve@contoso.com'\nline = 'tel:{CALLER}'\ndevice = 'eve'\n\
          licensed = false\nname = '{NAME}'\n"
     );
     for (name, url, keys) in receivers {

@@ -6,6 +6,7 @@ SEED and STEPS shape the random cases. An upgrade runs only if it is named: it b
 from collections.abc import Callable
 from contextlib import closing
 
+import absent
 import access
 import answers
 import bad_rows
@@ -41,7 +42,7 @@ CASES: list[Callable[[Site], None]] = [
 ]
 CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
 CASES += [*endings.CASES, *ended_pages.CASES]
-CASES += [*missed_calls.CASES, *shared_phones.CASES]
+CASES += [*missed_calls.CASES, *shared_phones.CASES, *absent.CASES]
 CASES += [*mail_addresses.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
 IF_NAMED = [cost.sign_in_cost, contacts.contacts_and_week_cost, *upgrades.CASES]
 BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}

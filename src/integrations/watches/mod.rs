@@ -11,13 +11,13 @@ use lyncpin_admin::feature::{Alerts, Context, Feature};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::supervision::spec::ChildSpec;
 
-use self::scheduler::{WatchScheduler, watched_systems};
+use self::scheduler::{Scope, WatchScheduler};
 
 /// The feature that runs this node's scheduler of watches.
 pub struct WatchedCalls {
     node: Arc<Node>,
     alerts: Arc<Alerts>,
-    systems: Vec<Option<String>>,
+    scope: Scope,
 }
 
 impl Feature for WatchedCalls {
@@ -28,13 +28,13 @@ impl Feature for WatchedCalls {
 
 impl WatchedCalls {
     pub fn new(context: &Context<'_>) -> Self {
-        Self { node: context.node.clone(), alerts: context.alerts.clone(), systems: watched_systems(context.config) }
+        Self { node: context.node.clone(), alerts: context.alerts.clone(), scope: Scope::from_config(context.config) }
     }
 
     async fn run(self: Arc<Self>) {
         let feed = &self.node.call_feed;
         tokio::select! {
-            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
+            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.scope.clone()) => {}
             never = feed.enforce_budget() => match never {},
             () = feed.follow() => {}
             never = feed.check_calls(&self.node.links) => match never {},

@@ -16,7 +16,7 @@ use lyncpin_node::runtime;
 use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::{Record, job, part_of};
 use lyncpin_proto::alert_name::AlertName;
-use lyncpin_proto::config::Config;
+use lyncpin_proto::config::{Config, WatchedPhones};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::input::Retire;
@@ -37,10 +37,24 @@ const SECOND_CHOICE_MS: u64 = 2_000;
 /// Shortest time between two readings of all users.
 const USERS_EVERY_MS: u64 = 1_000;
 
-/// The phone systems whose phones are watched.
-pub(super) fn watched_systems(config: &Config) -> Vec<Option<String>> {
-    let watched = config.cti.iter().filter(|link| config.calls.is_watched(link));
-    watched.map(|link| config.system_of(link)).collect()
+/// The phones that the settings let a node watch.
+#[derive(Clone)]
+pub(super) struct Scope {
+    /// Empty: no phone is watched.
+    systems: Vec<Option<String>>,
+    /// Only phones whose calls have a reader are watched.
+    needs_reader: bool,
+}
+
+impl Scope {
+    pub fn from_config(config: &Config) -> Self {
+        let watched = config.watched_phones();
+        let links = config.cti.iter().filter(|link| watched != WatchedPhones::Nobody && config.calls.may_watch(link));
+        Self {
+            systems: links.map(|link| config.system_of(link)).collect(),
+            needs_reader: watched == WatchedPhones::WithReader,
+        }
+    }
 }
 
 /// The members of a session's record that are read.
@@ -61,30 +75,33 @@ struct Client {
 pub(super) struct WatchScheduler {
     node: Arc<Node>,
     alerts: Arc<Alerts>,
-    systems: Vec<Option<String>>,
+    scope: Scope,
     watches: Watches,
     /// The sessions that were read, and whether each is one of the phone page. Only those are read again.
     is_page: HashMap<SessionId, bool>,
     /// The list from which the wanted phones were taken. `None`: a choice has changed since.
     users: Option<Arc<Directory>>,
     users_read_at: Moment,
+    /// The readers of calls at that time.
+    readers: Option<Arc<BTreeSet<String>>>,
     /// The chosen phones at that time, by the key of the person's record.
     choices: HashMap<String, Choice>,
 }
 
 impl WatchScheduler {
     /// Runs until the store is closed.
-    pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, systems: Vec<Option<String>>) {
+    pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, scope: Scope) {
         // Both sessions and the phones that people choose.
         let mut changes = node.records.follow("");
         let scheduler = Self {
             node,
             alerts,
-            systems,
+            scope,
             watches: Watches::default(),
             is_page: HashMap::new(),
             users: None,
             users_read_at: Moment(0),
+            readers: None,
             choices: HashMap::new(),
         };
         let mut scheduler = scheduler.run_blocking(Self::read_sessions).await;
@@ -102,7 +119,9 @@ impl WatchScheduler {
                     if scheduler.are_users_outdated() {
                         scheduler = scheduler.run_blocking(Self::read_users).await;
                     }
-                    scheduler.act().await;
+                    if !scheduler.awaits_readers() {
+                        scheduler.act().await;
+                    }
                     rounds.reset();
                 }
             }
@@ -120,7 +139,12 @@ impl WatchScheduler {
 
     /// Whether no phone needs a watch. Then the sessions of clients are not read.
     fn is_idle(&self) -> bool {
-        self.systems.is_empty()
+        self.scope.systems.is_empty()
+    }
+
+    /// Until the phone page has listed the readers, the watches that this node has taken over must not end.
+    fn awaits_readers(&self) -> bool {
+        !self.is_idle() && self.scope.needs_reader && self.readers.is_none()
     }
 
     fn read_sessions(&mut self) {
@@ -166,14 +190,19 @@ impl WatchScheduler {
 
     fn are_users_outdated(&self) -> bool {
         let is_current = self.users.as_ref().is_some_and(|users| Arc::ptr_eq(users, &self.node.rules.load().directory));
+        let readers = self.node.call_feed.readers.load();
+        let is_current = is_current && self.readers.as_ref().map(Arc::as_ptr) == readers.as_ref().map(Arc::as_ptr);
         !self.is_idle() && !is_current && self.node.clock.now().ms_from(self.users_read_at) >= USERS_EVERY_MS
     }
 
     fn read_users(&mut self) {
         let users = self.node.rules.load().directory.clone();
         self.choices = personal_phone::choices(&self.node.records).collect();
+        self.readers = self.node.call_feed.readers.load_full();
+        let has_reader = |user: &str| self.readers.as_ref().is_some_and(|all| all.contains(&personal_phone::key(user)));
         // In the same order on every node, so that all want the same user for a shared phone.
-        let names: BTreeSet<&str> = users.iter().map(|entry| entry.sip).collect();
+        let mut names: BTreeSet<&str> = users.iter().map(|entry| entry.sip).collect();
+        names.retain(|user| !self.scope.needs_reader || has_reader(user));
         let phones =
             names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
 
@@ -181,7 +210,7 @@ impl WatchScheduler {
         // Half of `sessions_max` is reserved for clients.
         let max = self.node.sessions_max / 2;
         let mut left_out = 0;
-        for phone in phones.filter(|phone| self.systems.contains(&phone.system)) {
+        for phone in phones.filter(|phone| self.scope.systems.contains(&phone.system)) {
             if wanted.len() < max || wanted.contains_key(&phone.phone_hash()) {
                 wanted.entry(phone.phone_hash()).or_insert(phone);
             } else {

@@ -149,7 +149,7 @@ impl<'a> Sender<'a> {
             // The previous sender has delivered it.
             return queue.borrow_mut().settle(&event);
         };
-        let attempt = self.network.post(receiver, queued.event.id(), payload(&queued.event)).await;
+        let attempt = self.network.post(receiver, queued.event.id(), payload(&queued.event, &queued.people)).await;
         queue.borrow_mut().finish(&event, &attempt, self.clock.now());
     }
 

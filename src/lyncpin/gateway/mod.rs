@@ -42,7 +42,7 @@ use lyncpin_node::actor::peers::PeerReceiver;
 use lyncpin_node::actor::session;
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 pub use lyncpin_node::actor::worker_threads::block_on;
-use lyncpin_node::calls::CallFeed;
+use lyncpin_node::calls::{CallFeed, EventPerson};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::spawn_local;
 use lyncpin_node::store::peers::Peers;
@@ -158,6 +158,12 @@ impl Gateway {
         let rules = Arc::new(rules(&config, users.in_use().directory.clone(), plan, bound_port));
         let links = Links::new(config.cti.iter().map(|link| (link.name.clone(), config.system_of(link))))?;
         let call_feed = CallFeed::new(records.clone(), Clock::start(), &config);
+        call_feed.describe.get_or_init(|| {
+            let users = users.clone();
+            Box::new(move |user: &str, line: &str| {
+                EventPerson::new(user, line, &users.in_use().directory, &users.phone_book_at_hand())
+            })
+        });
         call_feed.continue_queue(&mut membership.unwritten_calls);
         call_feed.read_all().await;
         let node = Arc::new(Node {

@@ -66,9 +66,9 @@ pub fn users_of_phone(node: &Node, phone: &Appearance) -> Vec<String> {
 ///
 /// 1. Of the users at the phone page, those with the latest shift get them. If the phone is not watched, a token for
 ///    events counts like a sign-in.
-/// 2. All users get the calls of a watched phone, and no user gets those of another phone.
+/// 2. If all phones are watched, all users get the calls. Otherwise those get them whose calls have a reader.
 pub(crate) fn credited_users(node: &Node, phone: &Appearance, is_watched: bool) -> Vec<String> {
-    let all = users_of_phone(node, phone);
+    let mut all = users_of_phone(node, phone);
     if is_watched && all.len() == 1 {
         return all;
     }
@@ -83,7 +83,9 @@ pub(crate) fn credited_users(node: &Node, phone: &Appearance, is_watched: bool) 
         }
     }
     let Some(latest_shift) = at_page.iter().map(|(_, shift)| *shift).max() else {
-        return if is_watched { all } else { Vec::new() };
+        let readers = node.call_feed.readers.load();
+        all.retain(|user| is_watched || readers.as_ref().is_some_and(|readers| readers.contains(&key(user))));
+        return all;
     };
     at_page.retain(|(_, shift)| *shift == latest_shift);
     at_page.into_iter().map(|(user, _)| user).collect()

@@ -50,7 +50,7 @@ impl FrontDeskScope {
         if config.phone_page.callers_shown_to.iter().all(|user| user == EVERYONE) {
             return Self::default();
         }
-        Self { has_groups: config.calls.watch, numbers: config.phone_page.front_desk_numbers.clone() }
+        Self { has_groups: config.watches_all_phones(), numbers: config.phone_page.front_desk_numbers.clone() }
     }
 
     fn includes(&self, call: &PhoneCall) -> bool {

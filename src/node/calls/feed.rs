@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
+use arc_swap::ArcSwapOption;
 use lyncpin_proto::config::{CallRecords, Calls, Config};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
@@ -17,6 +18,7 @@ use super::budget::Budget;
 use super::call_backs::FrontDeskScope;
 use super::links::Links;
 use super::monitored::MonitoredCalls;
+use super::payload::EventPerson;
 use super::privacy::Privacy;
 use super::writer::{Queue, journal_key};
 use super::{CallEvent, JOURNALS, PhoneCall};
@@ -31,6 +33,9 @@ const UNREAD_MAX: usize = 4_096;
 /// Returns the person who has an address now.
 pub(crate) type PersonAt = Box<dyn Fn(&Address) -> Option<PersonId> + Send + Sync>;
 
+/// Returns the facts of the user with this address, for a call at this line.
+type Describe = Box<dyn Fn(&str, &str) -> EventPerson + Send + Sync>;
+
 /// A node's access to the calls of all phones.
 pub struct CallFeed {
     pub(super) records: Records,
@@ -43,10 +48,16 @@ pub struct CallFeed {
     pub(super) links: Links,
     pub(super) monitored: MonitoredCalls,
     pub(crate) settings: Calls,
+    pub(crate) watches_all: bool,
+    /// The people whose calls are read through the phone page, by the keys of their records. `None`: the page has not
+    /// listed them, or the site does not watch phones for them.
+    pub readers: ArcSwapOption<BTreeSet<String>>,
     /// The phone page is on.
     pub(crate) has_page: bool,
     /// Set by the register of people, before the first call is written.
     pub person_at: OnceLock<PersonAt>,
+    /// Set by the gateway, which has the phone book.
+    pub describe: OnceLock<Describe>,
     index: Mutex<Index>,
     events: broadcast::Sender<Arc<CallEvent>>,
     details: broadcast::Sender<Arc<PhoneCall>>,
@@ -157,8 +168,11 @@ impl CallFeed {
             links,
             monitored: MonitoredCalls::default(),
             settings: config.calls.clone(),
+            watches_all: config.watches_all_phones(),
+            readers: ArcSwapOption::empty(),
             has_page: config.phone_page.is_on(),
             person_at: OnceLock::new(),
+            describe: OnceLock::new(),
             index: Mutex::default(),
             events,
             details: broadcast::Sender::new(UNREAD_MAX),
@@ -173,6 +187,12 @@ impl CallFeed {
     /// The running calls whose entries change without an event, as when a name or a group becomes known.
     pub fn subscribe_to_details(&self) -> broadcast::Receiver<Arc<PhoneCall>> {
         self.details.subscribe()
+    }
+
+    /// The users of a call, as other programs know them.
+    pub fn people_of(&self, call: &PhoneCall) -> Vec<EventPerson> {
+        let Some(describe) = self.describe.get() else { return Vec::new() };
+        super::payload::users_of(call).iter().map(|user| describe(user, &call.line)).collect()
     }
 
     /// Whether this user has an answered call.

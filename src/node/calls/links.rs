@@ -30,7 +30,7 @@ struct LinkCalls {
 
 impl Links {
     pub fn new(config: &Config) -> Self {
-        let is_needed = config.calls.watch || config.phone_page.is_on();
+        let is_needed = config.watches_all_phones() || config.phone_page.is_on();
         let following = config.cti.iter().filter(|link| is_needed && link.has_whole_calls());
         let systems = following.map(|link| config.system_of(link)).collect();
         Self { systems, by_name: Mutex::default() }
@@ -71,7 +71,7 @@ impl Links {
 impl CallFeed {
     /// Whether the site records calls at all.
     pub(crate) fn is_recording(&self) -> bool {
-        self.settings.watch || self.has_page
+        self.watches_all || self.has_page
     }
 
     pub(crate) fn link_has_listed(&self, link: &str, system: &Option<String>) {

@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) use self::call_backs::LostCall;
 pub use self::call_backs::{call_back_key, keep_call_back, keeps_call_backs};
 pub use self::feed::CallFeed;
-pub use self::payload::{CallEventBody, payload};
+pub use self::payload::{CallEventBody, EventPerson, payload};
 pub(crate) use self::privacy::anonymous;
 pub use self::writer::Queue as UnwrittenCalls;
 use crate::store::RecordBody;
@@ -54,6 +54,9 @@ impl RecordBody for CallBack {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct QueuedEvent {
     pub event: CallEvent,
+    /// As they were at the event, because an address can pass to a successor while the receiver is down.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub people: Vec<EventPerson>,
     /// The receivers that no longer need it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub done: Vec<String>,

@@ -2,8 +2,10 @@
 
 use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
 use lyncpin_proto::machine::dial_plan::is_uncertain;
+use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::phone_book::PhoneBook;
 use lyncpin_proto::machine::tel::Tel;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
@@ -28,6 +30,8 @@ struct CallEventData<'a> {
     key: Option<&'a str>,
     pbx_id: Option<&'a str>,
     users: Vec<String>,
+    /// One for each of `users`.
+    people: &'a [EventPerson],
     line: &'a str,
     /// `incoming` or `outgoing`.
     direction: &'a str,
@@ -61,13 +65,53 @@ struct OutsideParty<'a> {
     name: &'a str,
 }
 
-pub fn payload(event: &CallEvent) -> Value {
+/// A user of a call, as a CRM knows the person. A member is null if the user list lacks it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct EventPerson {
+    /// The SIP address, as in `users`.
+    user: String,
+    #[schema(required)]
+    name: Option<String>,
+    #[schema(required)]
+    mail: Option<String>,
+    #[schema(required)]
+    extension: Option<String>,
+}
+
+impl EventPerson {
+    /// `line`: that of the call. If it is none of the user's, the extension is that of the user's first line.
+    pub fn new(user: &str, line: &str, users: &Directory, book: &PhoneBook) -> Self {
+        let person = book.contact_of(user).unwrap_or_default().person;
+        let entry = users.appearances_of(user).min_by_key(|entry| entry.line != line);
+        Self {
+            user: user.to_owned(),
+            name: given(&person.name).map(str::to_owned),
+            mail: given(&person.mail).map(str::to_owned),
+            extension: entry.and_then(|entry| extension(entry.line, entry.device)),
+        }
+    }
+}
+
+/// The extension that the line states, or else the phone's name if that is a number.
+fn extension(line: &str, device: &str) -> Option<String> {
+    let of_line =
+        Tel::parse(line).ok().and_then(|tel| tel.ext.or((!tel.number.starts_with('+')).then_some(tel.number)));
+    of_line.or_else(|| given(device).filter(|name| name.bytes().all(|byte| byte.is_ascii_digit())).map(str::to_owned))
+}
+
+/// The users of one phone, or of all phones in a whole call.
+pub(super) fn users_of(call: &PhoneCall) -> Vec<String> {
+    call.whole.as_ref().map_or_else(|| call.users.clone(), |whole| whole.users.iter().cloned().collect())
+}
+
+pub fn payload(event: &CallEvent, people: &[EventPerson]) -> Value {
     let (call, whole) = (&event.call, event.call.whole.as_ref());
     let data = CallEventData {
         id: &call.id,
         key: given(&call.key),
         pbx_id: given(&call.pbx_id),
-        users: whole.map_or_else(|| call.users.clone(), |whole| whole.users.iter().cloned().collect()),
+        users: users_of(call),
+        people,
         line: &call.line,
         direction: if call.is_outgoing { "outgoing" } else { "incoming" },
         number: plain(&call.number),
@@ -116,8 +160,24 @@ fn timestamp(at_ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::machine::directory::Appearance;
+    use lyncpin_proto::machine::phone_book::Contact;
+    use lyncpin_proto::machine::user_list::Person;
+
     use super::*;
     use crate::calls::Stage;
+
+    const ALICE: &str = "sip:alice@contoso.com";
+
+    #[test]
+    fn a_person_has_the_extension_of_the_line_with_the_call() {
+        let lines = [("tel:+14255550101;ext=5101", "SEP1"), ("tel:+14255550109", "5109"), ("tel:+14255550108", "desk")];
+        let users = Directory::new(lines.map(|(line, device)| Appearance::new(ALICE, line, device))).unwrap();
+        for (line, wanted) in [("", Some("5101")), (lines[1].0, Some("5109")), (lines[2].0, None)] {
+            let person = EventPerson::new(ALICE, line, &users, &PhoneBook::default());
+            assert_eq!(json!(person), json!({ "user": ALICE, "name": null, "mail": null, "extension": wanted }));
+        }
+    }
 
     #[test]
     fn the_example_in_the_guide_is_true() {
@@ -141,6 +201,11 @@ mod tests {
                 .unwrap();
         let example = guide.split("```").find_map(|part| part.strip_prefix("json"));
         let example: Value = serde_json::from_str(example.unwrap()).unwrap();
-        assert_eq!(payload(&CallEvent::of(Stage::Ended, &call)), example);
+        let users = Directory::new([Appearance::new(ALICE, call.line.as_str(), "5101")]).unwrap();
+        let person =
+            Person { name: "Alice Beck".to_owned(), mail: "alice@contoso.com".to_owned(), ..Person::default() };
+        let book = PhoneBook::new([Contact { person, sip: ALICE.to_owned(), ..Contact::default() }]);
+        let people = [EventPerson::new(ALICE, &call.line, &users, &book)];
+        assert_eq!(payload(&CallEvent::of(Stage::Ended, &call), &people), example);
     }
 }

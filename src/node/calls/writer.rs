@@ -259,7 +259,7 @@ impl CallFeed {
         }
         if self.has_outbox {
             for event in events {
-                let queued = QueuedEvent { event, done: Vec::new() };
+                let queued = QueuedEvent { people: self.people_of(&event.call), event, done: Vec::new() };
                 outbox.extend(self.records.creation(&queued.key(), &queued)?);
             }
         }

@@ -7,8 +7,10 @@ use super::{Config, Cti};
 settings! {
     /// The calls behind recent calls, webhooks and Teams. docs/features/recent-calls.md describes them.
     pub struct Calls {
-        /// Watch the phones of all users. false: only the phones of people who are signed in to the phone page.
-        watch: bool = false;
+        /// Watch the phones of all users. false: follow only those of people who are signed in to the phone page.
+        /// Default: all phones if a webhook receiver, Teams or a site token for events reads their calls, and else those of
+        /// people who have used the phone page within `days_max`.
+        watch: Option<bool> = None;
         /// Also watch the phones at a PureConnect. This logs their users in, so they need a licence and may get ACD calls.
         watch_contact_centre: bool = false;
         /// What each person's list of recent calls stores. off: nothing; masked: the last two digits of the other number;
@@ -20,14 +22,37 @@ settings! {
     }
 }
 
+/// The phones that are followed even while no client uses them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WatchedPhones {
+    All,
+    /// Those whose calls are read through the phone page.
+    WithReader,
+    Nobody,
+}
+
 impl Calls {
-    /// Whether the calls of all phones at this link are recorded.
-    pub fn is_watched(&self, link: &Cti) -> bool {
-        self.watch && (self.watch_contact_centre || !link.address.system.facts().is_contact_centre)
+    /// Whether a phone at this link may get a watch.
+    pub fn may_watch(&self, link: &Cti) -> bool {
+        self.watch_contact_centre || !link.address.system.facts().is_contact_centre
     }
 }
 
 impl Config {
+    /// `[calls] watch`, or its default.
+    pub fn watched_phones(&self) -> WatchedPhones {
+        match self.calls.watch {
+            Some(true) => WatchedPhones::All,
+            None if self.has_webhooks() || self.teams.is_on() => WatchedPhones::All,
+            None if self.phone_page.is_on() => WatchedPhones::WithReader,
+            Some(false) | None => WatchedPhones::Nobody,
+        }
+    }
+
+    pub fn watches_all_phones(&self) -> bool {
+        self.watched_phones() == WatchedPhones::All
+    }
+
     /// `[calls] list`, or its default.
     pub fn call_list(&self) -> CallRecords {
         self.calls.list.unwrap_or(if self.history.days_max == 0 { CallRecords::Off } else { self.history.calls })
@@ -36,5 +61,29 @@ impl Config {
     /// Whether call events are queued for delivery.
     pub fn has_webhooks(&self) -> bool {
         !self.webhooks.receivers.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::examine;
+
+    #[test]
+    fn phones_are_watched_for_their_readers_unless_the_site_decides() {
+        let page = "[phone_page]\nlisten = ['tcp://127.0.0.1:8081']";
+        let receiver = "[[webhooks.receivers]]\nname = 'crm'\nurl = 'https://crm'\npassword_file = 'secret'";
+        for (calls, section, wanted) in [
+            ("", "", WatchedPhones::Nobody),
+            ("", page, WatchedPhones::WithReader),
+            ("", receiver, WatchedPhones::All),
+            ("", "[teams]\ntenant = 'contoso.onmicrosoft.com'", WatchedPhones::All),
+            ("watch = true", "", WatchedPhones::All),
+            ("watch = false", page, WatchedPhones::Nobody),
+            ("watch = false", receiver, WatchedPhones::Nobody),
+        ] {
+            let text = format!("[calls]\n{calls}\n{section}");
+            assert_eq!(examine(&text).config.watched_phones(), wanted, "{text}");
+        }
     }
 }

@@ -54,7 +54,7 @@ pub use address::{CtiAddress, HepAddress, Host, Invalid, ListenAddress, Network,
 pub use admin::Admin;
 pub use astdb::AstDb;
 pub use backup::Backup;
-pub use calls::Calls;
+pub use calls::{Calls, WatchedPhones};
 pub use cluster::{Cluster, ClusterTls, Pace, Voter, VoterRole, WithoutQuorum};
 pub use cti::{ApplicationSession, Cti, DialChannel, LINKS_MAX, SideEffect, TalkEvents};
 pub use dial_plan::{CalledNumbers, CallerNumbers, DIAL_RULES_MAX, DialPlan, DialRule, Direction, ProgramNumbers};

@@ -75,10 +75,10 @@ pub(super) fn check(Config { teams, calls, .. }: &Config, found: &mut Vec<Proble
         return;
     }
     teams.application().check("teams", found);
-    if !calls.watch {
+    if calls.watch == Some(false) {
         let problem = Problem::fault("phones_not_watched", "teams.tenant")
             .allowed("Teams shows calls only if all phones are watched");
-        found.push(problem.remedy("first set watch = true in [calls]"));
+        found.push(problem.remedy("remove watch = false from [calls]"));
     }
     found.extend(service_url_problem(&teams.graph_url, "teams.graph_url".to_owned()));
     teams.proxy_keys().check("teams", found);

@@ -30,7 +30,7 @@ settings! {
         /// Most ended calls that wait for one receiver. Beyond that, the oldest are dropped.
         events_max: usize = 100_000, 1 to 500000;
         /// The end of a call is dropped if it cannot be delivered for this long.
-        keep_hours: u32 = 72, 1 to 720;
+        keep_hours: u32 = 720, 1 to 720;
         receivers: Vec<WebhookReceiver> = Vec::new();
     }
 }
@@ -91,11 +91,6 @@ impl WebhookReceiver {
 
 pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     let receivers = &config.webhooks.receivers;
-    if !receivers.is_empty() && !config.calls.watch {
-        let problem = Problem::warning("phones_not_watched", "webhooks.receivers")
-            .allowed("only the calls of people who are signed in to the phone page are sent");
-        found.push(problem.remedy("to send all calls, set watch = true in [calls]"));
-    }
     for (n, receiver) in receivers.iter().enumerate().take(RECEIVERS_MAX + 1) {
         let WebhookReceiver { name, url, events, .. } = receiver;
         let key = |name: &str| format!("webhooks.receivers[{n}].{name}");
@@ -149,6 +144,6 @@ mod tests {
         config.webhooks.receivers = vec![good, twin, odd];
         check(&config, &mut found);
         let keys: Vec<&str> = found.iter().map(|one| one.key.trim_start_matches("webhooks.receivers")).collect();
-        assert_eq!(keys, ["", "[1].name", "[1].events", "[1].url", "[2].name", "[2].proxy"]);
+        assert_eq!(keys, ["[1].name", "[1].events", "[1].url", "[2].name", "[2].proxy"]);
     }
 }

@@ -113,7 +113,7 @@ fn merged(
     let Some(present) = present else {
         let mut phone = saved.clone();
         phone.admit(saved);
-        phone.end(|_| true);
+        phone.sign_out(|_| true);
         phone.tokens.all.retain(|token| !is_revoked(&token.right()));
         return Ok(phone);
     };

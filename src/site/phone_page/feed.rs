@@ -52,11 +52,12 @@ impl PhonePage {
     pub(super) fn events_of(&self, user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
         let wanted = user.map(user_hash);
         let mut is_closed = self.is_closed.subscribe();
-        let events = unfold(self.node.call_feed.subscribe(), move |mut events| async move {
+        let feed = self.node.call_feed.clone();
+        let events = unfold((feed.subscribe(), feed), move |(mut events, feed)| async move {
             loop {
                 let event = events.recv().await.ok()?;
                 if wanted.is_none_or(|wanted| event.call.users.iter().any(|user| user_hash(user) == wanted)) {
-                    return Some(((event.id(), payload(&event)), events));
+                    return Some(((event.id(), payload(&event, &feed.people_of(&event.call))), (events, feed)));
                 }
             }
         });

@@ -119,6 +119,7 @@ impl PhonePage {
                     self.follow_accounts(user, phone, &review).await?;
                     self.pass_call_backs_on(user, &call_backs, &review).await?;
                     self.pass_belongings_on(user, &ids, &review).await?;
+                    self.forget_disabled_reader(user, phone, &review).await?;
                 }
                 self.end_sign_ins(user, phone, &review).await?;
                 self.review_tokens(user, phone, &review).await

@@ -19,6 +19,7 @@ mod own_contacts;
 pub mod peer;
 mod people;
 mod provided;
+mod readers;
 mod recent;
 pub mod routes;
 pub mod server;
@@ -70,6 +71,7 @@ use self::front_desk::CallerRights;
 use self::home::ClientOwner;
 pub use self::inner::InnerFrontEnd;
 use self::mirror::Mirror;
+use self::readers::ReaderRule;
 use crate::accounts::Accounts;
 use crate::accounts::domain_sign_ins::DomainSignIns;
 use crate::accounts::names::Names;
@@ -133,6 +135,7 @@ impl PhoneChoices {
                 phones.follow_mail_addresses(),
                 phones.follow_queue_members(),
                 phones.follow_states(),
+                phones.follow_readers(self.review_interval),
                 phones.keep_watch(self.review_interval)
             )
         };
@@ -167,6 +170,8 @@ pub struct PhonePage {
     crm_url: Option<CrmUrl>,
     /// Every phone has call events, also without a client here.
     watches_all: bool,
+    /// `None`: the settings alone decide which phones are watched.
+    reader_rule: Option<ReaderRule>,
     has_mail_server: bool,
     /// The first link of each phone system, for the dial plan and the codes of the front desk. `None`: the default one.
     systems: HashMap<Option<String>, Cti>,
@@ -243,7 +248,8 @@ impl PhonePage {
             itself: itself.clone(),
             states: users.states.clone(),
             crm_url: config.phone_page.crm_url.as_deref().and_then(|text| CrmUrl::parse(text).ok()),
-            watches_all: config.calls.watch,
+            watches_all: config.watches_all_phones(),
+            reader_rule: ReaderRule::from_config(config),
             has_mail_server: config.mail.server.is_some(),
             systems: systems.collect(),
             caller_rights: CallerRights::from_config(&config.phone_page),

@@ -255,7 +255,7 @@ const USUAL = {
   "mail.client_id": ["Application (client) ID", "Only for Microsoft 365."],
   "calls.watch": [
     "Watch all phones",
-    "Otherwise only those of people who are signed in to the phone page. The front desk needs it for the call-backs of groups, and to settle a message when any colleague calls back.",
+    "By default, a phone is watched if a webhook, Teams, a CRM's token or its own person reads its calls. No: only people who are signed in have calls. The front desk needs Yes for the call-backs of groups, and to settle a message when any colleague calls back.",
   ],
   "calls.watch_contact_centre": ["Also at PureConnect", "This logs its users in, so they may get ACD calls."],
   "calls.list": [

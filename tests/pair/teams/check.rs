@@ -11,7 +11,7 @@ async fn each_fault_of_the_set_up_has_its_remedy() {
     let mut tenant = Tenant::start().await;
     let good = tenant.settings.clone();
     for (right, wrong, remedy) in [
-        ("watch = true", "watch = false", "set watch = true"),
+        ("[calls]", "[calls]\nwatch = false", "remove watch = false"),
         ("password_file", "key", "set password_file, or cert and key"),
         ("contoso.on", "../contoso.on", "a GUID or a domain"),
         ("contoso.on", "fabrikam.on", "directory (tenant) ID"),

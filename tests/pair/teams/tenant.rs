@@ -19,7 +19,7 @@ impl Tenant {
     pub async fn start() -> Self {
         let graph = Graph::start(([127, 0, 0, 1], 0).into()).await.unwrap();
         let folder = tempfile::tempdir().unwrap();
-        let settings = format!("[calls]\nwatch = true\n{}", graph.settings(folder.path()).unwrap());
+        let settings = format!("[calls]\n{}", graph.settings(folder.path()).unwrap());
         graph.add_user("alice@contoso.com");
         Self { graph, folder, settings }
     }

@@ -1,6 +1,7 @@
 //! `lyncpin check-config`: reports every fault of a configuration, its users and the files it names.
 
 mod access;
+mod costly_defaults;
 pub(super) mod named_files;
 
 use std::io::{self, Write};
@@ -39,6 +40,9 @@ pub struct Report {
     pub links: Option<usize>,
     pub users: Option<usize>,
     pub problems: Vec<Problem>,
+    /// The defaults in effect that a site may want to turn off. They are no problems.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
 }
 
 impl CheckConfig {
@@ -81,6 +85,7 @@ impl Report {
     fn strict(path: &Path) -> Self {
         let checked = load(path);
         let of_access = if checked.has_faults() { Vec::new() } else { access::check(&checked.config, &checked.lines) };
+        let notes = costly_defaults::notes(&checked);
         let changed_default = unstated_without_quorum(&checked);
         let (Self { file, links, users, mut problems, .. }, config, users_file) = Self::from_checked(path, checked);
         problems.extend(changed_default);
@@ -90,7 +95,7 @@ impl Report {
         }
         problems.extend(users_file.and_then(|users_file| users_file.loss_fault(&LastGood::of(&config))));
         let report = Self::new(file, problems);
-        if report.is_good() { Self { links, users, ..report } } else { report }
+        if report.is_good() { Self { links, users, notes, ..report } } else { report }
     }
 
     /// Like `of_file`, but also returns what was read, because many users take long to load. The user list is
@@ -157,7 +162,7 @@ impl Report {
         sort(&mut problems);
         let faults = problems.iter().filter(|problem| problem.is_fault()).count();
         let warnings = problems.len() - faults;
-        Self { file: file.into(), faults, warnings, links: None, users: None, problems }
+        Self { file: file.into(), faults, warnings, links: None, users: None, problems, notes: Vec::new() }
     }
 
     pub(crate) fn is_good(&self) -> bool {
@@ -183,6 +188,9 @@ impl std::fmt::Display for Report {
         }
         for problem in &self.problems {
             writeln!(f, "\n{problem}")?;
+        }
+        for note in &self.notes {
+            writeln!(f, "\nnote: {note}")?;
         }
         Ok(())
     }

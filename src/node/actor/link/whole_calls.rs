@@ -142,7 +142,7 @@ impl Entries<'_> {
         }
 
         let joined = if self.call.joined.is_empty() { String::new() } else { self.hash("key", &self.call.joined) };
-        let is_recorded = self.node.call_feed.settings.watch || !users.is_empty();
+        let is_recorded = self.node.call_feed.watches_all || !users.is_empty();
         let call_back = if self.call.end.is_none() && is_recorded {
             self.call_back_for_unseen_end()
         } else {
@@ -347,7 +347,7 @@ impl Entries<'_> {
     }
 
     fn owners(&self, device: &str) -> Option<(Appearance, Vec<String>)> {
-        owners(self.node, self.numbers, device, self.node.call_feed.settings.watch)
+        owners(self.node, self.numbers, device, self.node.call_feed.watches_all)
     }
 
     fn of_part(&self, part: &Part) -> PhoneCall {

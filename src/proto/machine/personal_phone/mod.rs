@@ -46,6 +46,9 @@ pub struct PersonalPhone {
     pub chosen: Option<Choice>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     sign_ins: Vec<PhoneSignIn>,
+    /// The last used of the sign-ins that have ended while the person kept the right to sign in. It gives no access.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    former_sign_in: Option<PhoneSignIn>,
     /// Ids of the last commands that dial, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     dialled: Vec<String>,
@@ -197,9 +200,22 @@ impl PersonalPhone {
         }
     }
 
-    /// Ends the sign-ins for which this is true.
+    /// Withdraws the sign-ins for which this is true. They no longer count as a use of the page.
     pub fn end(&mut self, is_meant: impl Fn(&PhoneSignIn) -> bool) {
         self.sign_ins.retain(|sign_in| !is_meant(sign_in));
+        self.former_sign_in.take_if(|former| is_meant(former));
+    }
+
+    /// Ends these sign-ins of a person who may sign in again, and then expects the calls of the time between.
+    pub fn sign_out(&mut self, is_meant: impl Fn(&PhoneSignIn) -> bool) {
+        let ended = self.sign_ins.extract_if(.., |sign_in| is_meant(sign_in));
+        self.former_sign_in = ended.chain(self.former_sign_in.take()).max_by_key(|sign_in| sign_in.used_ms);
+    }
+
+    /// The accounts with which the person may have used the page since this time, whether or not they are still signed in.
+    pub fn accounts_used_since(&self, since_ms: u64) -> impl Iterator<Item = &PhoneAccount> {
+        let all = self.sign_ins.iter().chain(&self.former_sign_in);
+        all.filter(move |one| one.used_ms.saturating_add(USE_STORED_EVERY_MS) > since_ms).map(|one| &one.account)
     }
 
     pub fn add_consultation(&mut self, consultation: Consultation) {
@@ -298,6 +314,21 @@ mod tests {
             assert!(phone.sign_in("1", day * DAY).is_some(), "{day}");
         }
         assert!(phone.sign_in("1", 31 * DAY).is_none());
+    }
+
+    #[test]
+    fn a_use_of_the_page_outlasts_its_sign_in_unless_that_is_withdrawn() {
+        let is_used = |phone: &PersonalPhone, since_ms| phone.accounts_used_since(since_ms).next().is_some();
+        let mut phone = PersonalPhone::default();
+        begin(&mut phone, "1", DAY);
+        begin(&mut phone, "2", 2 * DAY);
+        assert!(is_used(&phone, 2 * DAY) && !is_used(&phone, 3 * DAY));
+        for id in ["2", "1"] {
+            phone.sign_out(|sign_in| sign_in.id == id);
+            assert!(phone.sign_in(id, 2 * DAY).is_none() && is_used(&phone, 2 * DAY), "{id}");
+        }
+        phone.end(|sign_in| sign_in.account.domain() == Some("a"));
+        assert_eq!(phone, PersonalPhone::default());
     }
 
     #[test]

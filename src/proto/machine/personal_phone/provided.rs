@@ -38,7 +38,7 @@ impl PersonalPhone {
     }
 
     pub fn suspend_provided(&mut self) {
-        self.end(|sign_in| sign_in.account == PhoneAccount::Provider);
+        self.sign_out(|sign_in| sign_in.account == PhoneAccount::Provider);
         self.provided = Some(Provided { registration: String::new(), confirmed_ms: 0, domain: None });
     }
 }

@@ -282,6 +282,6 @@ async fn me(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Re
 )]
 async fn sign_out(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
     let Owner { user, sign_in } = (*owner).clone();
-    let ended = async { state.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await };
+    let ended = async { state.change(user, Box::new(move |phone| phone.sign_out(|one| one.id == sign_in))).await };
     answer(ended.await.map(|()| Done::new("signed out")))
 }
