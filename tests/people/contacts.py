@@ -74,14 +74,20 @@ def contacts_as_people_save_them(site: Site) -> None:
         "add",
         "--name",
         '=1+1; "<x>"',
-        *(f"--number={number}" for number in ("0305550", "+49 69 5550,,77#", "600", "040 555 x12")),
+        *(f"--number={number}" for number in ("0305550", "+49 69 5550", "600", "040 555 x12")),
     )
     exported = command(site, "export")
-    assert "77#" not in exported and '"=' not in exported, exported
+    assert '"=' not in exported, exported
     command(site, "export", "--workbook", str(site.folder / "export.xlsx"))
     for file in (exported.encode(), (site.folder / "export.xlsx").read_bytes()):
         assert "0 new, 0 changed, 1 as before" in imports(site, file, "--replace")
     assert "cannot be dialled" in command(site, "add", "--name", "x", "--number", "see intranet", status=1)
+    assert "cannot have a PIN" in command(site, "add", "--name", "x", "--number", "+49 69 5558,,77#", status=1)
+    report = imports(site, b"name;phone\nBridge;+49 69 5558,,77#\n")
+    assert "the keys after this number are left out" in " ".join(report.split()), report
+    assert "77#" not in report + command(site, "export")
+    [bridge] = [one for one in listed(site) if one["contact"]["name"] == "Bridge"]
+    command(site, "remove", bridge["id"])
     imports(site, many(30))
     assert "`phone` is missing" in imports(site, b"name,town\nAnna,Ulm\n", "--replace", status=1)
     assert "would leave 2 of 31" in imports(site, many(2), "--replace", status=1)

@@ -56,6 +56,8 @@ enum ContactRefused {
     TooLong,
     #[error("{number:?} cannot be dialled; write one number, such as +49 89 1234-5130")]
     NoNumber { number: String },
+    #[error("a contact cannot have a PIN, because everybody can read the phone book; remove the keys after {number}")]
+    HasPin { number: String },
     #[error("{says}; {remedy}")]
     File { says: String, remedy: String },
 }

@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 
 use super::ContactRefused;
 use crate::contacts::ListedContact;
-use crate::files::{NUMBERS_MAX, visible, without_pin};
+use crate::files::{NUMBERS_MAX, before_pin, visible};
 use crate::view::version_of;
 
 /// The fields of a contact that an operator can edit.
@@ -65,7 +65,10 @@ impl ContactFields {
             if uri_of_number(plan, &number).is_none() {
                 return Err(ContactRefused::NoNumber { number });
             }
-            numbers.push(without_pin(&number));
+            if let Some(number) = before_pin(&number) {
+                return Err(ContactRefused::HasPin { number });
+            }
+            numbers.push(number.trim().to_owned());
         }
         Ok(Contact { person: Person { name, department, title, mail }, numbers, ..Contact::default() })
     }

@@ -46,8 +46,8 @@ pub mod workbook;
 pub use columns::{LINE_COLUMN, SIP_COLUMN};
 pub use completion::{complete_line, is_generated, unused_address};
 pub(crate) use contacts::{
-    ContactColumns, FileContact, FileContacts, NATIONAL_DIGITS_MIN, NUMBERS_MAX, Purpose, complete_person,
-    import_contacts, without_pin,
+    ContactColumns, FileContact, FileContacts, NATIONAL_DIGITS_MIN, NUMBERS_MAX, Purpose, before_pin, complete_person,
+    import_contacts,
 };
 pub use contacts::{ContactsFile, LoadedContacts, NewContacts, contacts};
 pub use copy::digest;

@@ -17,7 +17,7 @@ use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::Contact;
 
-pub(crate) use self::number::{NATIONAL_DIGITS_MIN, without_pin};
+pub(crate) use self::number::{NATIONAL_DIGITS_MIN, before_pin};
 pub(crate) use self::reader::{FileContact, FileContacts, Purpose, complete_person};
 pub(crate) use self::table::ContactColumns;
 use super::decoding::Decoding;

@@ -10,12 +10,9 @@ use lyncpin_proto::machine::written_number::WrittenNumber;
 pub(crate) const NATIONAL_DIGITS_MIN: usize = 7;
 const AREA_CODE_DIGITS_MAX: usize = 5;
 
-/// The text that is stored for a number. A PIN is left out, because everybody can read the phone book.
-pub(crate) fn without_pin(number: &str) -> String {
-    match WrittenNumber::read(number) {
-        Ok(written) if written.pin.is_some() => written.text,
-        _ => number.trim().to_owned(),
-    }
+/// The number before a PIN. `None`: the text has no PIN. No contact has one, because everybody can read the phone book.
+pub(crate) fn before_pin(text: &str) -> Option<String> {
+    WrittenNumber::read(text).ok().filter(|written| written.pin.is_some()).map(|written| written.text)
 }
 
 /// Whether a cell may have held another number than `uri` before a spreadsheet saved it.

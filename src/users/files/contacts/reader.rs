@@ -10,7 +10,7 @@ use lyncpin_proto::machine::phone_book::{Contact, Namesakes, contact_uri, name_k
 use lyncpin_proto::machine::user_list::Person;
 
 use super::NUMBERS_MAX;
-use super::number::{is_italian_mobile, may_lack_zero, without_pin};
+use super::number::{before_pin, is_italian_mobile, may_lack_zero};
 use super::table::{ContactColumns, ContactTable};
 use crate::files::decoding::Decoding;
 use crate::files::load::PROBLEMS_MAX;
@@ -156,9 +156,10 @@ impl Reader<'_> {
                 is_incomplete = true;
                 continue;
             };
+            let text = self.without_pin(number, &person.name);
             if !keys.contains(&uri) && keys.len() <= NUMBERS_MAX {
                 let is_import = matches!(self.purpose, Purpose::Import { .. });
-                kept.push(if is_import { without_pin(&number.text) } else { uri.clone() });
+                kept.push(if is_import { text } else { uri.clone() });
                 keys.push(uri);
             }
         }
@@ -224,6 +225,16 @@ impl Reader<'_> {
         }
         warn("contact_zero", "this number is left out, because it may have lost a zero or a plus", remedy);
         None
+    }
+
+    /// The text that is stored for a number of the contact with this name. It warns if a PIN is left out.
+    fn without_pin(&mut self, number: &Number, name: &str) -> String {
+        let Some(kept) = before_pin(&number.text) else { return number.text.trim().to_owned() };
+        let problem = Problem::warning("contact_pin", "phone").value(format!("{kept:?}")).at(Some(number.line));
+        let reason = "the keys after this number are left out, because everybody can read the phone book";
+        let problem = problem.allowed(format!("{reason} (contact {name:?})")).remedy("dial a PIN with the keypad");
+        self.file.warnings.push(Problem { column: number.column, ..problem });
+        kept
     }
 
     fn warn_of_left_out(&mut self, kind: &str, place: &str, remedy: &str) {

@@ -179,3 +179,9 @@ fn a_file_is_read_again_when_it_has_changed_and_is_at_rest() {
     config.users.file_bytes_max = 10;
     assert_eq!(contacts(&config, &DialPlan::default()).unwrap_err()[0].rule, "too_long");
 }
+
+#[test]
+fn a_pin_is_left_out_with_a_warning() {
+    let expected = (vec!["Bridge, , , : tel:+49695550".to_owned()], vec!["2 contact_pin".to_owned()]);
+    assert_eq!(read_text(b"name;phone\nBridge;+49 69 5550,,820445#\n"), expected);
+}
