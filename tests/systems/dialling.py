@@ -14,7 +14,7 @@ from cases import answers
 from countries import COUNTRIES, CUSTOMER, Desk
 from office import Office, served, shows
 from phone_systems import A, B, RealAsterisk
-from rig import PASSWORD, until
+from rig import PASSWORD, exchange, until
 from suite import chosen, run_cases
 
 ENTER = "\ue007"
@@ -234,8 +234,12 @@ def uncertain_caller(person: Person) -> None:
 
 def programs(person: Person) -> None:
     token = person.desk.office.admin("POST", "tokens", {"name": "crm", "scope": "dial"})["token"]
+    for number in (AMBIGUOUS, "0041 44 5550123", "030 555012 10115 Berlin"):
+        request = {"number": number, "user": f"sip:{A}@contoso.com"}
+        status, refusal = exchange("POST", f"{PAGE}/api/v1/phone/dial", request, token)
+        assert status == 409 and "dial_plan.program_numbers" in refusal, refusal
     for form, calls in {
-        "": {AMBIGUOUS: "30555012", "030 555012": "030555012"},
+        "": {"030 555012": "030555012", "112": "112"},
         "as_dialled": {"030 555012": "30555012", "0040 3344556-12": "040334455612"},
         "without_outside_line": {AMBIGUOUS: "030555012", "0041445550123": "0041445550123", "112": "112"},
     }.items():
@@ -244,8 +248,6 @@ def programs(person: Person) -> None:
         for number, digits in calls.items():
             served("POST", f"{PAGE}/api/v1/phone/dial", {"number": number, "user": f"sip:{A}@contoso.com"}, token)
             person.has_called(digits)
-    log = (person.desk.office.services.folder / "voter1.log").read_text()
-    assert log.count("set dial_plan.program_numbers") == 1, "only the first number was a guess"
     # A script may also use the route of the guide's first call.
     person.desk.office.admin("POST", "links/pbx/call", {"phone": A, "number": AMBIGUOUS})
     person.has_called("030555012")

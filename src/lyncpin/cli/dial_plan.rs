@@ -218,6 +218,11 @@ mod tests {
                 vec![choice, "00015123456789", "tel:+15123456789"],
                 vec![choice, "0015123456789", "tel:+4915123456789"],
                 vec![linked, "00015123456789", "international_prefix: a call to another country"],
+                vec![
+                    "sent by a program",
+                    "refused",
+                    "it is ambiguous; write it with + and its country code, or set dial_plan.program_numbers"
+                ],
                 vec![displayed, "tel:+15123456789", "international_prefix: a call to another country"],
                 vec![
                     "dialled at a desk phone, Lync shows",

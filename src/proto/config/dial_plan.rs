@@ -17,7 +17,7 @@ settings! {
     pub struct DialPlan {
         /// Country code of the site, without +: "49", "1".
         country_code: Option<String> = None;
-        /// Area code of the site, as written after the country code: "89". For calls that the phone system
+        /// Area code of the site: "89" or "089". For calls that the phone system
         /// reports without an area code.
         area_code: Option<String> = None;
         /// Whether numbers of the own area are dialled without the area code.
@@ -28,8 +28,8 @@ settings! {
         callers_have_outside_line: bool = false;
         /// Prefix for another area of the country, or "none". By default that of the country: 0, in North America 1.
         national_prefix: Option<String> = None;
-        /// Prefix for another country. By default that of the country: 00, in North America 011. State it if each carrier
-        /// has its own, as in Brazil, Korea or Singapore.
+        /// Prefix for another country. By default that of the country: 00, in North America 011. If each carrier has its
+        /// own, as in Brazil, Korea or Singapore, calls abroad are refused until it is stated.
         international_prefix: Option<String> = None;
         /// The company's number without extension: "+4989123". The digits after it are dialled as an extension.
         company_number: Option<String> = None;
@@ -45,7 +45,7 @@ settings! {
         /// unknown, the national form applies if the digits are valid in it, and otherwise the other forms are tried.
         caller_numbers: CallerNumbers = CallerNumbers::Unknown;
         /// How a CRM or a script writes a number that has no plus: as it is dialled at a phone, or without the outside
-        /// line. While that is unknown, the number's length and blanks decide.
+        /// line. While that is unknown, a number with two readings is refused.
         program_numbers: ProgramNumbers = ProgramNumbers::Unknown;
         /// Whether phones reach national and international numbers also without the outside line.
         outside_line_is_optional: bool = false;

@@ -6,6 +6,7 @@ use super::directory::Directory;
 use super::party::{Party, UNCERTAIN, split_external_host, uncertain};
 pub use super::tel::NumberError;
 use super::tel::Tel;
+use crate::config::ProgramNumbers;
 
 /// The `phone-context` of digits that the phone system gets as they are.
 const VERBATIM: &str = "verbatim.invalid";
@@ -102,6 +103,9 @@ impl Numbers<'_> {
         if targets.is_empty() {
             return Err(NumberError::NotANumber);
         }
+        if writer == Writer::Program(ProgramNumbers::Unknown) {
+            self.check_only_reading(text, &targets[0])?;
+        }
         if source != Source::Program && self.has_foreign_scope(text) {
             for target in &mut targets {
                 target.number = verbatim(&target.digits);
@@ -111,6 +115,18 @@ impl Numbers<'_> {
         let is_uncertain = Tel::parse(text).is_ok_and(|tel| tel.phone_context.as_deref() == Some(UNCERTAIN));
         let is_guessed = source != Source::Program && self.assumes_plus(text, &targets[0]);
         Ok(Readings { needs_choice: is_uncertain || is_guessed || targets.len() > 1, targets })
+    }
+
+    /// Refuses the target of a program without a stated form if a person would be asked, be refused, or reach another
+    /// party. Digits without the outside line reach no stranger, and may be a number of another office.
+    fn check_only_reading(&self, text: &str, target: &Target) -> Result<(), NumberError> {
+        let by_person = match self.readings(text, Source::Person) {
+            Err(NumberError::NotANumber) => return Err(NumberError::Ambiguous),
+            readings => readings?,
+        };
+        let reaches_another =
+            by_person.targets[0].shown != target.shown && target.digits.starts_with(self.plan.outside_line());
+        if by_person.needs_choice || reaches_another { Err(NumberError::Ambiguous) } else { Ok(()) }
     }
 
     /// Whether the target is abroad only because a plus is assumed before the text. Many mistyped national numbers have
@@ -165,18 +181,25 @@ impl Numbers<'_> {
         let readings = match tel.phone_context.as_deref() {
             Some(VERBATIM) => return Ok(vec![Route { digits: tel.number.clone(), tel, by: Some(By::Unchanged) }]),
             Some(UNCERTAIN) if matches!(writer, Writer::Program(_)) => Vec::new(),
-            Some(UNCERTAIN) => self.plan.uncertain_readings(&tel),
+            Some(UNCERTAIN) => {
+                // The person chooses in any case, so a reading that cannot be dialled does not hide the others.
+                let readings = self.plan.uncertain_readings(&tel).into_iter();
+                return Ok(readings.filter_map(|tel| self.route(tel, writer).ok()).collect());
+            }
             _ if self.station(&tel).is_some() => vec![tel],
             _ => self.plan.typed_readings(&tel, text, writer, self.link),
         };
-        readings.into_iter().map(|tel| self.route(tel)).collect()
+        readings.into_iter().map(|tel| self.route(tel, writer)).collect()
     }
 
-    fn route(&self, tel: Tel) -> Result<Route, NumberError> {
+    fn route(&self, tel: Tel, writer: Writer) -> Result<Route, NumberError> {
         if let Some(digits) = self.station(&tel) {
             return Ok(Route { tel, digits, by: None });
         }
         let translated = self.plan.digits_for(&tel, self.link);
+        if self.plan.assumes_international_prefix(&tel, &translated, writer) {
+            return Err(NumberError::NoInternationalPrefix);
+        }
         // The plan avoids an extension that begins like an emergency number. A listed phone is known to exist.
         if !matches!(translated.by, By::Rule(_))
             && let Some(extension) = self.plan.extension_of(&tel.number)
@@ -381,7 +404,9 @@ mod tests {
                     assert_eq!(readings.needs_choice, is_foreign, "{text}");
                     assert!(!numbers.readings(&readings.targets[0].number, source).expect("a number").needs_choice);
                 }
-                assert!(!numbers.readings(text, Source::Program).expect("a number").needs_choice, "{text}");
+                let refusal = numbers.readings(text, Source::Program).err();
+                assert_eq!(refusal, is_foreign.then_some(NumberError::Ambiguous), "{text}");
+                assert!(numbers.dialled(text).is_ok(), "Lync cannot be asked: {text}");
             }
         }
     }

@@ -27,6 +27,11 @@ pub enum NumberError {
     TooLong { bytes: usize },
     #[error("is a SIP address that holds no number")]
     NotANumber,
+    /// A program cannot choose among the readings.
+    #[error("is ambiguous; write it with + and its country code, or set dial_plan.program_numbers")]
+    Ambiguous,
+    #[error("is abroad, and each carrier of this country has its own prefix; set dial_plan.international_prefix")]
+    NoInternationalPrefix,
 }
 
 /// A number and the parameters that distinguish lines. Separators are removed; the rest is as written.

@@ -69,18 +69,13 @@ impl PhoneCheck {
         })
     }
 
-    /// `None`: the link's callers fit the dial plan.
+    /// `None`: the callers of this link's phone system fit the dial plan.
     pub(super) fn caller_form_alert(&self, link: &LinkEntry) -> Option<TroubleView> {
-        let Misfits { count, total, suggested } = link.recent_callers.misfits()?;
+        let Misfits { count, total, suggested } = self.node.recent_callers.misfits(link.system.as_deref())?;
         let stated = self.node.rules.load().numbers(&link.name).plan.caller_numbers();
         let problem = match stated {
-            // No answer would help this site.
-            CallerNumbers::Unknown if suggested.is_empty() => return None,
-            CallerNumbers::Unknown => {
-                "are not in national format, so a call-back may reach a stranger until the dial plan states their form"
-                    .to_owned()
-            }
-            _ => format!("are not {}, as the dial plan states, so a call-back may reach a stranger", describe(stated)),
+            CallerNumbers::Unknown => "are not in national format, and the dial plan states no other form".to_owned(),
+            _ => format!("are not {}, as the dial plan states", describe(stated)),
         };
         let suggestion = if suggested.is_empty() {
             "no other form fits them, so check the country and the outside line".to_owned()
@@ -90,7 +85,11 @@ impl PhoneCheck {
         };
         Some(TroubleView {
             what: AlertName::CallerNumbers.into(),
-            says: format!("{count} of the last {total} callers at {} {problem}", link.name),
+            says: format!(
+                "{count} of the last {total} callers at {} {problem}. So callers with several readings are uncertain: \
+                 the phone page asks before a call-back, and Lync cannot call them",
+                link.name
+            ),
             remedy: format!(
                 "{suggestion}. Find the form with a test call (docs/phone-systems/dial-plan.md#callers), or set \
                  caller_numbers in [dial_plan]"

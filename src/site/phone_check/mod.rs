@@ -21,8 +21,10 @@ use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{self as admin, LinkTestView, PhoneTestView, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
+use lyncpin_node::actor::node::recent_callers::RecentCallers;
 use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::config::{Config, Cti, PhoneSystem};
 use lyncpin_proto::machine::number::NumberError;
 use lyncpin_users::UserList;
@@ -42,8 +44,13 @@ pub struct PhoneCheck {
 }
 
 impl Feature for PhoneCheck {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("recent_callers", self.node.clone(), RecentCallers::follow)]
+    }
+
     fn alerts(&self) -> Vec<TroubleView> {
-        self.node.links.iter().filter_map(|link| self.caller_form_alert(link)).collect()
+        let links = &self.node.links;
+        links.systems().filter_map(|system| self.caller_form_alert(links.of_system(system).next()?)).collect()
     }
 }
 

@@ -4,14 +4,12 @@
 //! without waiting for its preview, and the called party does not depend on the speed of typing.
 
 use lyncpin_admin::{PhoneCommand, PhoneError, PhoneProblem};
-use lyncpin_proto::config::ProgramNumbers;
 use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::number::{NumberError, Numbers, Readings, Source, Target};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::written_number::{Pin, ReadError, WrittenNumber};
 use serde::Serialize;
-use tracing::warn;
 use utoipa::ToSchema;
 
 use super::PhonePage;
@@ -27,6 +25,9 @@ pub(super) struct ReadingView {
     choices: Vec<TargetView>,
     /// It cannot be called because it has more than one number.
     has_several: bool,
+    /// Why the dial plan refuses its number. Null: it does not, or the text has none.
+    #[schema(required)]
+    problem_code: Option<PhoneProblem>,
     /// The text as keys of a keypad, with a comma for each pause. Null: it has none.
     #[schema(required)]
     keys: Option<String>,
@@ -75,8 +76,7 @@ impl TypedNumber {
 
     pub fn readings(&self, numbers: Numbers<'_>, source: Source) -> Result<Readings, NumberError> {
         let mut readings = numbers.readings(&self.text, source)?;
-        let dials_as_before = source == Source::Program && numbers.plan.program_numbers() == ProgramNumbers::Unknown;
-        if !dials_as_before && let Some(shorter_text) = &self.shorter_text {
+        if let Some(shorter_text) = &self.shorter_text {
             // The longer number stays in doubt even if the shorter one is refused.
             readings.needs_choice = true;
             if let Ok(shorter) = numbers.readings(shorter_text, source) {
@@ -121,22 +121,21 @@ fn only_target(numbers: Numbers<'_>, text: &str, source: Source) -> Option<Targe
     readings.targets.pop()
 }
 
+fn problem_of(error: &NumberError) -> PhoneProblem {
+    match error {
+        NumberError::Ambiguous => PhoneProblem::AmbiguousNumber,
+        NumberError::NoInternationalPrefix => PhoneProblem::NoInternationalPrefix,
+        _ => PhoneProblem::InvalidNumber,
+    }
+}
+
 /// A text with which the home node and the session reach the party that `source` means.
 fn unambiguous(numbers: Numbers<'_>, typed: &TypedNumber, source: Source) -> Result<String, PhoneError> {
-    let mut readings = typed.readings(numbers, source).map_err(|_| PhoneProblem::InvalidNumber.refused())?;
+    let mut readings = typed.readings(numbers, source).map_err(|error| problem_of(&error).refused())?;
     if readings.needs_choice {
         return Err(PhoneProblem::AmbiguousNumber.refused());
     }
     let target = readings.targets.pop().ok_or_else(|| PhoneProblem::InvalidNumber.refused())?;
-    if source == Source::Program
-        && numbers.plan.program_numbers() == ProgramNumbers::Unknown
-        && typed.readings(numbers, Source::Person).is_ok_and(|readings| readings.needs_choice)
-    {
-        warn!(
-            link = numbers.link,
-            "a program's number has two readings, and may reach a wrong party: set dial_plan.program_numbers"
-        );
-    }
     // The text is kept if possible, because a failed call shows it.
     let is_read_alike = numbers.dialled(&typed.text).is_ok_and(|digits| digits == target.digits)
         && only_target(numbers, &typed.text, Source::Program).is_some_and(|other| other.digits == target.digits);
@@ -237,10 +236,14 @@ impl PhonePage {
             target: None,
             choices: Vec::new(),
             has_several: written == Err(ReadError::SeveralNumbers),
+            problem_code: None,
             keys: Pin::read(text).map(|keys| keys.as_str().to_owned()),
         };
         let (Some(numbers), Ok(typed)) = (numbers, written) else { return view };
-        let Ok(readings) = typed.readings(numbers, source) else { return view };
+        let readings = match typed.readings(numbers, source) {
+            Ok(readings) => readings,
+            Err(error) => return ReadingView { problem_code: Some(problem_of(&error)), ..view },
+        };
         let targets: Vec<TargetView> =
             readings.targets.into_iter().map(|target| self.target_view(numbers, target, typed.pin.as_ref())).collect();
         if !is_uncertain(&typed.text) {

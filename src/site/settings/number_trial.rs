@@ -2,7 +2,7 @@
 
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::dial_plan::{self, Example, Origin};
-use lyncpin_proto::machine::number::{Numbers, Source};
+use lyncpin_proto::machine::number::{NumberError, Numbers, Source};
 use lyncpin_proto::machine::rules::Rules;
 use lyncpin_proto::machine::tel::Tel;
 use serde::Serialize;
@@ -50,6 +50,9 @@ struct CalledNumberView {
     digits: Option<String>,
     /// All valid readings.
     readings: Vec<NumberReadingView>,
+    /// The setting that must be stated before it can be called. `None`: none is missing.
+    #[schema(required)]
+    missing_setting: Option<&'static str>,
 }
 
 /// A number that the phone system reports.
@@ -118,9 +121,17 @@ pub(super) fn run(config: &Config, in_use: &Rules, number: &str) -> Result<Numbe
 }
 
 fn called(numbers: Numbers<'_>, number: &str, source: Source) -> CalledNumberView {
-    let mut view = CalledNumberView { number: number.to_owned(), digits: None, readings: Vec::new() };
+    let mut view =
+        CalledNumberView { number: number.to_owned(), digits: None, readings: Vec::new(), missing_setting: None };
     let Ok(typed) = target::read(Some(numbers), number) else { return view };
-    let Ok(readings) = typed.readings(numbers, source) else { return view };
+    let readings = match typed.readings(numbers, source) {
+        Ok(readings) => readings,
+        Err(NumberError::Ambiguous) => return CalledNumberView { missing_setting: Some("program_numbers"), ..view },
+        Err(NumberError::NoInternationalPrefix) => {
+            return CalledNumberView { missing_setting: Some("international_prefix"), ..view };
+        }
+        Err(_) => return view,
+    };
     if !readings.needs_choice {
         view.digits = readings.targets.first().map(|target| target.digits.clone());
     }

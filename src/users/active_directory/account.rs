@@ -148,8 +148,6 @@ pub(super) struct Mapping {
     line: Option<String>,
     /// The attribute that names the phone; `None`: the Line URI does.
     device: Option<String>,
-    /// The company's number without extension.
-    company_number: Option<String>,
     system: Option<String>,
     has_licensed_group: bool,
     /// The attribute that gives a license.
@@ -165,7 +163,6 @@ impl Mapping {
             plan: Arc::new(DialPlan::from_config(config, Vec::new(), Vec::new())),
             line: settings.line.clone(),
             device: Some(settings.device.clone()).filter(|name| !name.eq_ignore_ascii_case(EXTENSION)),
-            company_number: config.dial_plan.company_number.clone(),
             system: config.system_named(settings.system.as_deref()),
             has_licensed_group: settings.licensed_group.is_some(),
             licensed_attribute: settings.licensed_attribute.clone(),
@@ -311,7 +308,7 @@ impl Mapping {
 
     /// The extension of a line: `;ext=`, else the digits after the company's number, else all digits.
     fn extension(&self, tel: &Tel) -> String {
-        extension_of(tel, self.company_number.as_deref())
+        extension_of(tel, self.plan.settings().company_number.as_deref())
             .unwrap_or_else(|| tel.number.trim_start_matches('+'))
             .to_owned()
     }

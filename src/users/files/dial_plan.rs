@@ -96,7 +96,7 @@ pub fn unstated_prefix(config: &Config) -> Option<Problem> {
         return None;
     }
     let problem = Problem::warning("dial_prefix", "dial_plan.international_prefix")
-        .allowed("each carrier of this country has its own prefix, so the default 00 can reach wrong numbers")
+        .allowed("each carrier of this country has its own prefix, so calls abroad are refused")
         .remedy("state the prefix that your phones dial before a country code, e.g. \"001\"");
     Some(problem)
 }
@@ -144,7 +144,7 @@ fn digits(config: &Config) -> Vec<Problem> {
     let is_global = |text: &str| text.strip_prefix('+').is_some_and(is_digits);
     let checks: [(&str, &Option<String>, Check<'_>, &str); 6] = [
         ("country_code", &settings.country_code, &is_country, "one to three digits without + or 00, e.g. \"49\""),
-        ("area_code", &settings.area_code, &is_digits, "digits without the national prefix, e.g. \"89\""),
+        ("area_code", &settings.area_code, &is_digits, "digits, e.g. \"89\""),
         ("outside_line", &settings.outside_line, &is_code, "digits, * and #, e.g. \"0\""),
         ("national_prefix", &settings.national_prefix, &is_prefix, "digits, or \"none\""),
         ("international_prefix", &settings.international_prefix, &is_prefix, "digits, or \"none\""),

@@ -5,17 +5,21 @@ import { comparison, note } from "./controls.js";
 import { el, fill } from "./dom.js";
 import { error_text } from "./labels.js";
 import { labelled, setting_field, text_control } from "./setting_fields.js";
+import { label_of } from "./setting_labels.js";
 import { problem_text } from "./setting_problems.js";
 import { post, problems_of, with_retries } from "./site_settings.js";
 
 /** @import { Setting } from "./setting_fields.js" */
 /** @import { TestedForm } from "./setting_tests.js" */
+/** @import { Problem } from "./site_settings.js" */
 /** @import { Table } from "./setting_values.js" */
 
 /** The pause in typing after which the examples are translated again. */
 const TYPING_PAUSE_MS = 250;
 const PREFIX_NEEDED =
-  'Enter the "International prefix" of your carrier, under Advanced. In this country, the default 00 can reach wrong numbers.';
+  'Enter the "International prefix" of your carrier, under Advanced. Without it, calls abroad are refused.';
+/** The other codes have so few countries that all are named. */
+const NORTH_AMERICA = "United States, Canada or the Caribbean";
 
 /** @type {Array<Api.CountryView & { name: string }>} */
 let countries = [];
@@ -30,11 +34,20 @@ async function read_countries() {
     .sort((one, other) => one.name.localeCompare(other.name, "en"));
 }
 
-/** @param {unknown} code */
-function region_of(code) {
+/**
+ * The country to show for a code. If several share it and none was just chosen, they are shown together.
+ * @param {unknown} code
+ * @returns {{ region: string, name: string } | undefined}
+ */
+function country_of(code) {
   const with_code = countries.filter(({ country_code }) => country_code === code);
-  const country = with_code.find(({ region }) => region === chosen_region) ?? with_code.find(({ is_main }) => is_main);
-  return country?.region ?? "";
+  const chosen = with_code.find(({ region }) => region === chosen_region);
+  if (chosen || with_code.length < 2) return chosen ?? with_code[0];
+  const names = with_code.toSorted((one, other) => Number(other.is_main) - Number(one.is_main)).map(({ name }) => name);
+  return {
+    region: "shared",
+    name: code === "1" ? NORTH_AMERICA : new Intl.ListFormat("en", { type: "disjunction" }).format(names),
+  };
 }
 
 /**
@@ -50,10 +63,15 @@ export function country_fields(setting) {
     const code = /** @type {HTMLInputElement} */ (document.getElementById(form.id_of(key)));
     code.value = `${table[field.name] ?? ""}`;
   });
-  const show_country = () => (list.value = region_of(table[field.name]));
+  const shared = el("option", { value: "shared", hidden: true });
+  const show_country = () => {
+    const country = country_of(table[field.name]);
+    shared.textContent = country?.region === "shared" ? country.name : "";
+    list.value = country?.region ?? "";
+  };
   const show_list = () => {
     const options = countries.map(({ region, name }) => el("option", { value: region }, name));
-    list.replaceChildren(el("option", { value: "" }, "Choose …"), ...options);
+    list.replaceChildren(el("option", { value: "" }, "Choose …"), ...options, shared);
     show_country();
   };
   // Without the list, the code can still be typed.
@@ -73,8 +91,9 @@ const choices_text = (readings) =>
   readings.map(({ shown, digits }) => `${plain_number(shown)} (dials ${digits})`).join(" or ");
 
 /** @param {Api.CalledNumberView} called */
-function called_text({ digits, readings }) {
+function called_text({ digits, readings, missing_setting }) {
   if (digits !== null) return `The phone system gets ${digits}.`;
+  if (missing_setting) return `It is refused until you set "${label_of(`dial_plan.${missing_setting}`)}".`;
   return readings.length ? `The page offers ${choices_text(readings)}.` : "It cannot be called.";
 }
 
@@ -87,11 +106,25 @@ function reported_text({ shown, called_back, readings }) {
 /** @param {Api.ReportedNumberView} dialled */
 const dialled_text = ({ shown }) => `It is shown as ${plain_number(shown)}.`;
 
-/** @param {TestedForm} form */
+/** @param {Pick<TestedForm, "change">} form */
 function lacks_international_prefix(form) {
   const plan = /** @type {Table | null | undefined} */ (form.change().sections.dial_plan);
   const country = countries.find(({ country_code }) => country_code === plan?.country_code);
   return Boolean(country?.needs_international_prefix) && !plan?.international_prefix;
+}
+
+/**
+ * The form demands the prefix. The node only warns, because a site without it must still start, and change other settings.
+ * @param {Pick<TestedForm, "change">} form
+ * @returns {Problem[]}
+ */
+export function missing_settings(form) {
+  if (!lacks_international_prefix(form)) return [];
+  const reason = {
+    allowed: "each carrier of this country has its own",
+    remedy: "enter the one that your phones dial before a country code, such as 001",
+  };
+  return [{ severity: "fault", rule: "dial_prefix", key: "dial_plan.international_prefix", ...reason }];
 }
 
 /** @type {(form: TestedForm, number: string) => Promise<HTMLElement>} */

@@ -53,7 +53,7 @@ const system = new SectionForm("cti", { prefix: "guide", preset: [new_link([])],
 const directory = new SectionForm("active_directory", { prefix: "guide", next: () => leave("people") });
 const numbers = new SectionForm("dial_plan", {
   prefix: "guide",
-  // The default guesses, so that older scripts dial as before. A new dial plan has no such scripts.
+  // A CRM has numbers without the outside line. The default would refuse those with two readings.
   preset: { program_numbers: "without_outside_line" },
   only: [
     "country_code",

@@ -2,6 +2,7 @@
 
 import { operator, set_operator } from "./api.js";
 import { button, copyable, note } from "./controls.js";
+import { missing_settings } from "./dial_plan.js";
 import { el, fill } from "./dom.js";
 import { error_text } from "./labels.js";
 import { text_control } from "./setting_fields.js";
@@ -249,6 +250,11 @@ export class SectionForm {
   async #save(force) {
     if (this.#author.trim()) set_operator(this.#author.trim());
     clear_problems(this.element);
+    const missing = missing_settings(this);
+    if (missing.length)
+      return this.#report(
+        note("bad", "Not saved. Correct the marked fields.", ...show_problems(this.element, missing)),
+      );
     this.#report(note("busy", "Saving …"));
     this.#outcome.focus({ preventScroll: true });
     this.#lock(true);

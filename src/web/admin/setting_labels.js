@@ -141,7 +141,7 @@ const USUAL = {
     "Asterisk needs no answer. Elsewhere, some recent calls are uncertain without it.",
   ],
   "dial_plan.program_numbers": ["Programs write numbers", "For scripts and CRMs. A number with + needs no answer."],
-  "dial_plan.area_code": ["Area code", "As written after the country code, such as 89. For local numbers without one."],
+  "dial_plan.area_code": ["Area code", "Such as 89 or 089. For local numbers without one."],
   "dial_plan.company_number": ["Company number", "Without an extension, such as +4989123."],
   "dial_plan.extension_digits": ["Digits of an extension", ""],
   "dial_plan.rule": ["Rules", "For numbers that the settings above do not cover. The first rule that matches applies."],

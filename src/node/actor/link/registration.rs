@@ -67,7 +67,7 @@ impl LinkActor {
         }
         self.on_caller = {
             let (node, entry) = (node.clone(), entry.clone());
-            Box::new(move |caller: Party<'_>| entry.recent_callers.note(&node, &entry.name, caller))
+            Box::new(move |caller: Party<'_>| node.recent_callers.note(&node, &entry.name, caller))
         };
         self.on_calls = {
             let (node, entry) = (node.clone(), entry.clone());

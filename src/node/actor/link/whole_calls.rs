@@ -44,7 +44,7 @@ pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
             let called = numbers.shown_from(&call.called, origin);
             Entries { node, numbers, link, call, calling_phone, called }.enter(&change);
             feed.link_has_call(&link.name, &change.call.id, change.call.end.is_none().then_some(change.legs));
-            link.recent_callers.note_parts(node, &link.name, &change.parts);
+            node.recent_callers.note_parts(node, &link.name, &change.parts);
         }
     }
 }

@@ -18,7 +18,6 @@ use tokio::sync::Notify;
 
 use super::link_status::{AskStatus, LinkCheck};
 use super::phone_links::PhoneLinks;
-use super::recent_callers::RecentCallers;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
     Announce, AskCentre, AskPhones, AskSessions, Bind, EndStandby, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState,
@@ -91,7 +90,6 @@ pub struct LinkEntry {
     /// Outdated while the link is down.
     pub front_desk: ArcSwap<FrontDesk>,
     pub services: ServiceResults,
-    pub recent_callers: RecentCallers,
     /// Phones of this node's sessions whose calls the link does not follow now. Refused ones have a list of their own.
     pub unmonitored_phones: Arc<AtomicUsize>,
 }
@@ -326,7 +324,6 @@ impl Links {
                 times_up: Arc::default(),
                 front_desk: ArcSwap::default(),
                 services: ServiceResults::default(),
-                recent_callers: RecentCallers::default(),
                 unmonitored_phones: Arc::default(),
             });
             entries.push(entry.clone());

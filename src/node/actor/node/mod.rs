@@ -38,6 +38,7 @@ use self::hops::Hops;
 use self::last_takeover::LastTakeover;
 use self::links::Links;
 use self::live_calls::LiveCalls;
+use self::recent_callers::RecentCallers;
 use self::refusals::Refusals;
 use self::refused_phones::RefusedPhones;
 use self::routes::Routes;
@@ -96,6 +97,7 @@ pub struct Node {
     pub refusals: Refusals,
     pub refused_phones: RefusedPhones,
     pub calls: LiveCalls,
+    pub recent_callers: RecentCallers,
     pub call_feed: Arc<CallFeed>,
     pub last_takeover: LastTakeover,
     pub takeovers: Takeovers,
@@ -134,6 +136,7 @@ impl Node {
             refusals: Refusals::default(),
             refused_phones: RefusedPhones::default(),
             calls: LiveCalls::default(),
+            recent_callers: RecentCallers::default(),
             last_takeover: LastTakeover::default(),
             takeovers: Takeovers::default(),
             history: History::open(&config::History { days_max: 0, ..config::History::default() }, None),

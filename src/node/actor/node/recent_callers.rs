@@ -1,47 +1,77 @@
-//! Whether the latest outside callers of a link fit the callers' form of the dial plan.
+//! Whether the latest outside callers of a phone system fit the callers' form of the dial plan. While they do not, each
+//! node [doubts](DialPlan::with_doubted_callers) that form, so a call-back asks which number is meant.
 //!
 //! One misfit proves nothing, because a caller ID can be cut off or forged. So each number counts once, and only several
-//! misfits are reported. No number is kept, so the privacy settings of the call lists need not apply.
+//! misfits count. They are in one record, so both nodes agree, also after a failover. A site without misfits writes nothing.
+//! No number is kept, so the privacy settings of the call lists need not apply.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
 
 use lyncpin_proto::config::CallerNumbers;
 use lyncpin_proto::csta::{EventBody, LocalState};
-use lyncpin_proto::machine::dial_plan::{CallerFit, Origin};
+use lyncpin_proto::machine::dial_plan::{CALLER_FORMS, CallerFit, DialPlan, Origin};
 use lyncpin_proto::machine::party::Party;
+use lyncpin_proto::machine::rules::Rules;
 use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::whole_call::Part;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
+use tracing::debug;
 
 use super::Node;
+use crate::store::RecordBody;
+use crate::store::kinds::RecordType;
+use crate::store::site::Edit;
 
+const KEY: &str = RecordType::RecentCallers.prefix();
 const CALLERS_MAX: usize = 20;
+/// Callers that wait for the record. Further ones are not counted.
+const UNSTORED_MAX: usize = 256;
 /// A form is suggested if it fits this many misfits. In a wrong form, about half of the callers can be valid by chance.
 const SUGGESTION_MISFITS_MIN: usize = 5;
 /// Without a suggestion, this many misfits are reported.
 const UNEXPLAINED_MISFITS_MIN: usize = 10;
 
-/// The latest different callers of one link.
+/// This node's part in the check.
 #[derive(Default)]
 pub struct RecentCallers {
-    hasher: RandomState,
-    /// The newest first.
-    callers: Mutex<VecDeque<Caller>>,
+    /// Each with its phone system, oldest first.
+    unstored: Mutex<Vec<(String, Caller)>>,
+    has_unstored: Notify,
+    /// By phone system. The node's rules already doubt these callers.
+    misfits: Mutex<BTreeMap<String, Misfits>>,
+}
+
+/// The record with the latest different callers.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Samples {
+    /// [`DialPlan::caller_settings_hash`] of the plan that has judged them.
+    settings_hash: u64,
+    /// The default phone system has an empty name. The newest caller is first, and the last one is a misfit.
+    by_system: BTreeMap<String, VecDeque<Caller>>,
+}
+
+impl RecordBody for Samples {
+    const KIND: u8 = RecordType::RecentCallers as u8;
 }
 
 /// One caller, as judged when the phone rang.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Caller {
-    /// Recognises a repeated caller, and is too short to identify a number.
-    hash: u16,
-    fit: CallerFit,
+    /// Recognises a repeated caller, and is too short to confirm a guessed number.
+    hash: u8,
+    /// The values of `caller_numbers` that fit it instead. `None`: it fits the dial plan.
+    other_forms: Option<Vec<String>>,
 }
 
 /// Callers keep failing to fit the dial plan.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misfits {
     pub count: usize,
-    /// All callers that were judged, with those that fit.
+    /// All callers since the oldest misfit, with those that fit.
     pub total: usize,
     /// The forms that fit the most misfits. Empty: no form fits enough of them.
     pub suggested: Vec<CallerNumbers>,
@@ -77,41 +107,125 @@ impl RecentCallers {
         if origin != Origin::Caller || numbers.directory.line_of_device(device, numbers.system).is_some() {
             return;
         }
-        if let Ok(tel) = Tel::of_device(device) {
-            // An E.164 number fits every form. It counts, so that the report ends if the provider changes to E.164.
-            let fit = if tel.is_global() { CallerFit::Fits } else { numbers.plan.caller_fit(&tel, numbers.link) };
-            self.add(Caller { hash: self.hasher.hash_one(&tel.number) as u16, fit });
+        let Ok(tel) = Tel::of_device(device) else { return };
+        // An E.164 number fits every form. It counts, so that the doubt ends if the provider changes to E.164.
+        let fit = if tel.is_global() { CallerFit::Fits } else { numbers.plan.caller_fit(&tel, numbers.link) };
+        let other_forms = match fit {
+            CallerFit::NoEvidence => return,
+            CallerFit::Fits => None,
+            CallerFit::Misfits(forms) => Some(forms.into_iter().map(|form| form.keyword().to_owned()).collect()),
+        };
+        let caller = Caller { hash: fingerprint(tel.number.as_bytes()) as u8, other_forms };
+        let mut unstored = self.unstored.lock();
+        if unstored.len() < UNSTORED_MAX {
+            unstored.push((numbers.system.unwrap_or_default().to_owned(), caller));
+            self.has_unstored.notify_one();
         }
     }
 
-    fn add(&self, caller: Caller) {
-        if matches!(caller.fit, CallerFit::NoEvidence) {
-            return;
-        }
-        let mut callers = self.callers.lock();
-        callers.retain(|earlier| earlier.hash != caller.hash);
-        callers.push_front(caller);
-        callers.truncate(CALLERS_MAX);
+    /// `None`: too few callers of this phone system misfit to blame the dial plan.
+    pub fn misfits(&self, system: Option<&str>) -> Option<Misfits> {
+        self.misfits.lock().get(system.unwrap_or_default()).cloned()
     }
 
-    /// `None`: too few callers misfit to blame the dial plan.
-    pub fn misfits(&self) -> Option<Misfits> {
-        let callers = self.callers.lock();
-        let mut count = 0;
-        let mut fits_by_form = BTreeMap::<CallerNumbers, usize>::new();
-        for caller in callers.iter() {
-            let CallerFit::Misfits(forms) = &caller.fit else { continue };
-            count += 1;
-            for form in forms {
-                *fits_by_form.entry(*form).or_default() += 1;
+    /// Stores this node's callers, and applies the record to its rules. Returns when the store is closed.
+    pub async fn follow(node: Arc<Node>) {
+        let callers = &node.recent_callers;
+        let mut changes = node.records.follow(KEY);
+        callers.apply(&node);
+        loop {
+            tokio::select! {
+                biased;
+                change = changes.next() => match change {
+                    Some(_) => callers.apply(&node),
+                    None => return,
+                },
+                () = callers.has_unstored.notified() => callers.store(&node).await,
             }
         }
-        let best = fits_by_form.values().copied().max().unwrap_or_default();
-        fits_by_form.retain(|_, fits| *fits == best && best >= SUGGESTION_MISFITS_MIN);
-        if fits_by_form.is_empty() && count < UNEXPLAINED_MISFITS_MIN {
+    }
+
+    async fn store(&self, node: &Node) {
+        let callers = std::mem::take(&mut *self.unstored.lock());
+        let plan = node.rules.load().dial_plan.clone();
+        let with_callers = |stored: Option<&Samples>| {
+            let mut samples = Samples::judged_by(&plan, stored);
+            callers.iter().for_each(|(system, caller)| samples.add(system, caller));
+            Some(samples).filter(|samples| !samples.by_system.is_empty())
+        };
+        // An edit would cost a round trip to the leader for each call.
+        let stored = Samples::load(node);
+        if with_callers(stored.as_ref()) == stored {
+            return;
+        }
+        let decide = |stored: Option<&Samples>| Ok::<_, !>(with_callers(stored).map_or(Edit::Remove, Edit::Put));
+        if let Err(error) = node.records.edit(KEY, decide).await {
+            debug!(reason = %error, "some callers are not counted in the check of their form");
+        }
+    }
+
+    fn apply(&self, node: &Node) {
+        let plan = node.rules.load().dial_plan.clone();
+        let misfits = Samples::judged_by(&plan, Samples::load(node).as_ref()).misfits(plan.caller_numbers());
+        let mut doubted = BTreeMap::new();
+        for link in node.links.iter() {
+            if let Some(found) = misfits.get(link.system.as_deref().unwrap_or_default()) {
+                doubted.insert(link.name.clone(), found.suggested.clone());
+            }
+        }
+        if *plan.doubted_callers() != doubted {
+            let dial_plan = Arc::new(plan.with_doubted_callers(doubted));
+            node.rules.rcu(|rules| Arc::new(Rules { dial_plan: dial_plan.clone(), ..(**rules).clone() }));
+        }
+        *self.misfits.lock() = misfits;
+    }
+}
+
+impl Samples {
+    fn load(node: &Node) -> Option<Self> {
+        Some(node.records.load::<Self>(KEY).ok()??.value)
+    }
+
+    /// Callers that other settings have judged prove nothing about this plan.
+    fn judged_by(plan: &DialPlan, stored: Option<&Self>) -> Self {
+        let settings_hash = plan.caller_settings_hash();
+        match stored {
+            Some(stored) if stored.settings_hash == settings_hash => stored.clone(),
+            _ => Self { settings_hash, by_system: BTreeMap::new() },
+        }
+    }
+
+    /// A repeated caller changes nothing, because both nodes may report a call, and each several times.
+    fn add(&mut self, system: &str, caller: &Caller) {
+        let callers = self.by_system.entry(system.to_owned()).or_default();
+        if !callers.contains(caller) {
+            callers.push_front(caller.clone());
+            callers.truncate(CALLERS_MAX);
+        }
+        while callers.pop_back_if(|oldest| oldest.other_forms.is_none()).is_some() {}
+        self.by_system.retain(|_, callers| !callers.is_empty());
+    }
+
+    fn misfits(&self, stated: CallerNumbers) -> BTreeMap<String, Misfits> {
+        let found = |(system, callers): (&String, _)| Some((system.clone(), Misfits::among(callers, stated)?));
+        self.by_system.iter().filter_map(found).collect()
+    }
+}
+
+impl Misfits {
+    fn among(callers: &VecDeque<Caller>, stated: CallerNumbers) -> Option<Self> {
+        let misfits = Vec::from_iter(callers.iter().filter_map(|caller| caller.other_forms.as_ref()));
+        let fits = |form: CallerNumbers| {
+            misfits.iter().filter(|keywords| keywords.iter().any(|keyword| keyword == form.keyword())).count()
+        };
+        let best = CALLER_FORMS.into_iter().map(fits).fold(SUGGESTION_MISFITS_MIN, usize::max);
+        let suggested = Vec::from_iter(CALLER_FORMS.into_iter().filter(|form| fits(*form) == best));
+        // If no form is stated and none fits, no answer would help the site.
+        let is_unexplained = misfits.len() >= UNEXPLAINED_MISFITS_MIN && stated != CallerNumbers::Unknown;
+        if suggested.is_empty() && !is_unexplained {
             return None;
         }
-        Some(Misfits { count, total: callers.len(), suggested: fits_by_form.into_keys().collect() })
+        Some(Self { count: misfits.len(), total: callers.len(), suggested })
     }
 }
 
@@ -119,35 +233,49 @@ impl RecentCallers {
 mod tests {
     use super::*;
 
-    fn misfit(hash: u16, forms: &[CallerNumbers]) -> Caller {
-        Caller { hash, fit: CallerFit::Misfits(forms.to_vec()) }
+    fn misfit(hash: u8, forms: &[&str]) -> Caller {
+        Caller { hash, other_forms: Some(forms.iter().map(|form| (*form).to_owned()).collect()) }
+    }
+
+    fn fitting(hash: u8) -> Caller {
+        Caller { hash, other_forms: None }
     }
 
     #[test]
     fn five_different_misfits_suggest_their_common_form_until_callers_fit_again() {
-        let callers = RecentCallers::default();
+        let mut samples = Samples::default();
         for hash in [1, 2, 3, 4, 4, 4] {
-            callers.add(misfit(hash, &[CallerNumbers::WithOutsideLine, CallerNumbers::WithoutPlus]));
+            samples.add("", &misfit(hash, &["with_outside_line", "without_plus"]));
         }
-        assert_eq!(callers.misfits(), None);
-        callers.add(misfit(5, &[CallerNumbers::WithoutPlus]));
-        for hash in 6..=20 {
-            callers.add(Caller { hash, fit: CallerFit::Fits });
-        }
-        callers.add(Caller { hash: 21, fit: CallerFit::NoEvidence });
-        let suggested = vec![CallerNumbers::WithoutPlus];
-        assert_eq!(callers.misfits(), Some(Misfits { count: 5, total: 20, suggested }));
-        callers.add(Caller { hash: 22, fit: CallerFit::Fits });
-        assert_eq!(callers.misfits(), None);
+        samples.add("plant", &misfit(5, &["without_plus"]));
+        assert_eq!(samples.misfits(CallerNumbers::Unknown), BTreeMap::new());
+        samples.add("", &misfit(5, &["without_plus"]));
+        (6..=20).for_each(|hash| samples.add("", &fitting(hash)));
+        let misfits = Misfits { count: 5, total: 20, suggested: vec![CallerNumbers::WithoutPlus] };
+        assert_eq!(samples.misfits(CallerNumbers::Unknown), BTreeMap::from([(String::new(), misfits)]));
+        samples.add("", &fitting(21));
+        assert_eq!(samples.misfits(CallerNumbers::Unknown), BTreeMap::new());
     }
 
     #[test]
-    fn callers_that_fit_no_form_are_reported_from_the_tenth() {
-        let callers = RecentCallers::default();
+    fn callers_that_fit_no_form_count_from_the_tenth_if_a_form_is_stated() {
+        let mut samples = Samples::default();
         for hash in 1..=10 {
-            assert_eq!(callers.misfits(), None);
-            callers.add(misfit(hash, &[]));
+            assert_eq!(samples.misfits(CallerNumbers::National), BTreeMap::new());
+            samples.add("", &misfit(hash, &[]));
         }
-        assert_eq!(callers.misfits(), Some(Misfits { count: 10, total: 10, suggested: Vec::new() }));
+        let misfits = Misfits { count: 10, total: 10, suggested: Vec::new() };
+        assert_eq!(samples.misfits(CallerNumbers::National), BTreeMap::from([(String::new(), misfits)]));
+        assert_eq!(samples.misfits(CallerNumbers::Unknown), BTreeMap::new());
+    }
+
+    #[test]
+    fn nothing_is_stored_without_a_misfit_among_the_last_callers() {
+        let mut samples = Samples::default();
+        samples.add("", &fitting(0));
+        assert_eq!(samples, Samples::default());
+        samples.add("", &misfit(0, &[]));
+        (1..=20).for_each(|hash| samples.add("", &fitting(hash)));
+        assert_eq!(samples, Samples::default());
     }
 }

@@ -10,6 +10,9 @@
 //! | caller | it has two readings, or does not fit the stated form, or its digits would reach another party |
 //! | called | it is valid with and without the outside line, and `called_numbers` does not decide |
 //! | unknown | it is one party if it was dialled, and another one as a caller; otherwise as for the origin that fits |
+//!
+//! While the callers of a link [are in doubt](DialPlan::with_doubted_callers), a caller is also uncertain if it is another
+//! party in another form.
 
 use std::collections::BTreeSet;
 
@@ -37,9 +40,30 @@ impl DialPlan {
             Origin::Unknown if site.caller_readings(&tel.number).is_empty() && site.as_called(tel, form).is_some() => {
                 self.if_certain(tel, Origin::Called, link)
             }
+            Origin::Caller | Origin::Unknown if self.has_rival_in_doubt(site, &tel.number, link) => None,
             Origin::Caller | Origin::Unknown if site.is_certain_caller(tel) => Some((tel.clone(), Origin::Caller)),
             Origin::Caller | Origin::Unknown => None,
         }
+    }
+
+    /// Whether the callers of this link are in doubt, and another form reads this one as another party.
+    fn has_rival_in_doubt(&self, site: Site<'_>, digits: &str, link: &str) -> bool {
+        let Some(suggested) = self.doubted_callers.get(link) else { return false };
+        let readings = site.caller_readings(digits);
+        let [assumed] = readings.as_slice() else { return false };
+        // In a form that many callers have shown, a reading is no coincidence.
+        let in_suggested = suggested.iter().filter_map(|form| site.in_form(digits, *form));
+        let mut rivals = in_suggested.chain(site.readings_in_any_form(digits));
+        rivals.any(|rival| site.is_plausible(&rival) && rival.global != assumed.global)
+    }
+
+    /// A listed caller as it would be shown now, if that is uncertain: it has called before the doubt about this link's
+    /// callers arose. Both are URIs.
+    pub fn caller_in_doubt(&self, party: &str, link: &str) -> Option<String> {
+        let listed = Tel::parse(party).ok()?;
+        let reported = Tel { number: self.reported_as_caller(&listed.number)?, ..listed };
+        let site = self.site_that_reads(&reported, link)?;
+        self.has_rival_in_doubt(site, &reported.number, link).then(|| uncertain(reported))
     }
 
     /// The digits of a number to which a trunk has added a plus but no country code, such as `+4155550123` in New York.

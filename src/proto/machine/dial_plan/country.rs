@@ -167,6 +167,13 @@ impl Country {
         self.prefix_is_wrong.contains(national)
     }
 
+    /// The beginning of a national number, without a national prefix before it. An 8 stays, because area codes begin
+    /// with it too, as Saint Petersburg's 812 does.
+    pub fn without_national_prefix<'d>(&self, digits: &'d str) -> &'d str {
+        let is_never_area_code = self.national_prefix.starts_with('0') || self.code == "1";
+        if is_never_area_code { digits.trim_prefix(self.national_prefix) } else { digits }
+    }
+
     /// Whether this is a short number such as 116117. Emergency numbers are among them.
     pub fn is_service(&self, digits: &str) -> bool {
         self.services.contains(digits)

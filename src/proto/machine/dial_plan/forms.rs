@@ -1,10 +1,13 @@
 //! The forms of numbers that a site has stated, and whether real callers fit them.
 
+use std::collections::BTreeMap;
+
 use super::network::SHORT_DIGITS_MAX;
 use super::reading::CALLER_FORMS;
 use super::{DialPlan, NATIONAL, Origin, Rule, SUBSCRIBER};
-use crate::config::{CallerNumbers, Config, ProgramNumbers};
+use crate::config::{CallerNumbers, Config, Direction, ProgramNumbers};
 use crate::machine::tel::Tel;
+use crate::sip::transaction::fingerprint;
 
 /// What one caller shows about `caller_numbers`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +25,34 @@ impl DialPlan {
     pub fn from_config(config: &Config, rules: Vec<Rule>, address_book: Vec<Rule>) -> Self {
         let called = config.cti.iter().filter_map(|link| Some((link.name.clone(), config.called_numbers(link)?)));
         Self { called_numbers: called.collect(), ..Self::new(config.dial_plan.clone(), rules, address_book) }
+    }
+
+    /// The same plan, for a site at which the callers of these links keep failing to fit. Each link has the forms that
+    /// its callers seem to have, of which there may be none.
+    pub fn with_doubted_callers(&self, doubted_callers: BTreeMap<String, Vec<CallerNumbers>>) -> Self {
+        Self { doubted_callers, ..self.clone() }
+    }
+
+    pub fn doubted_callers(&self) -> &BTreeMap<String, Vec<CallerNumbers>> {
+        &self.doubted_callers
+    }
+
+    /// Changes with the settings on which [`Self::caller_fit`] depends. It is stored, so each node computes the same one.
+    pub fn caller_settings_hash(&self) -> u64 {
+        let settings = &self.settings;
+        let extension_digits = settings.extension_digits.to_string();
+        let mut texts = vec![
+            settings.country_code.as_deref().unwrap_or_default(),
+            settings.area_code.as_deref().unwrap_or_default(),
+            self.outside_line(),
+            self.national_prefix.as_str(),
+            self.international_prefix.as_str(),
+            extension_digits.as_str(),
+            self.caller_numbers().keyword(),
+        ];
+        let for_callers = self.rules.iter().filter(|rule| rule.direction == Some(Direction::Shown));
+        texts.extend(for_callers.chain(&self.address_book).map(|rule| rule.pattern.as_str()));
+        fingerprint(texts.join("\n").as_bytes())
     }
 
     /// The form in which callers are read.

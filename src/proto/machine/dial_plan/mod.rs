@@ -26,7 +26,8 @@ pub use self::country::{countries, has_possible_length, has_prefix_for_each_carr
 pub(super) use self::country::{needs_leading_zero, region_of};
 pub use self::forms::CallerFit;
 pub(super) use self::italy::{is_only_italian_mobile, mobile_reading as italian_mobile_reading};
-use self::network::Site;
+use self::network::{Site, after};
+pub use self::reading::CALLER_FORMS;
 use self::translation::Translation;
 pub(super) use self::typed::Writer;
 pub use super::party::is_uncertain;
@@ -83,6 +84,8 @@ pub struct DialPlan {
     address_book: Vec<Rule>,
     /// For each link whose driver does not see the dialled digits itself.
     called_numbers: BTreeMap<String, config::CalledNumbers>,
+    /// The links whose callers keep failing to fit `caller_numbers`, each with the forms that they seem to have.
+    doubted_callers: BTreeMap<String, Vec<CallerNumbers>>,
 }
 
 /// A regular expression for the whole number, and what the number becomes.
@@ -171,8 +174,11 @@ impl Rule {
 }
 
 impl DialPlan {
-    pub fn new(settings: config::DialPlan, rules: Vec<Rule>, address_book: Vec<Rule>) -> Self {
+    pub fn new(mut settings: config::DialPlan, rules: Vec<Rule>, address_book: Vec<Rule>) -> Self {
         let country = settings.country_code.as_deref().and_then(Country::with_code);
+        if let Some(country) = country {
+            remove_national_prefixes(&mut settings, country);
+        }
         let (international, national) =
             country.map_or(("00", "0"), |country| (country.international_prefix, country.national_prefix));
         let chosen = |specific: &Option<String>, usual: &str| match specific.as_deref() {
@@ -187,6 +193,7 @@ impl DialPlan {
             rules,
             address_book,
             called_numbers: BTreeMap::new(),
+            doubted_callers: BTreeMap::new(),
         }
     }
 
@@ -229,6 +236,29 @@ impl DialPlan {
         match self.public_digits(tel) {
             Some((digits, by)) => Translated { number: self.with_outside_line(&digits), by },
             None => unchanged(tel),
+        }
+    }
+
+    /// Whether each carrier of the country has its own international prefix, and the site has not stated its one.
+    pub fn lacks_international_prefix(&self) -> bool {
+        self.settings.international_prefix.is_none()
+            && self.settings.country_code.as_deref().is_some_and(has_prefix_for_each_carrier)
+    }
+
+    /// Whether these digits are a call abroad only with the assumed prefix 00. In Singapore, `0081 3…` is meant for
+    /// Tokyo, and reaches North America. Unchanged digits of Lync pass, because its own rules may have made them.
+    pub(super) fn assumes_international_prefix(&self, tel: &Tel, dialled: &Translated, writer: Writer) -> bool {
+        if !self.lacks_international_prefix() {
+            return false;
+        }
+        match dialled.by {
+            // Lync's dial plans put a plus before an emergency number.
+            By::InternationalCall => !self.is_emergency(tel.number.trim_prefix('+')),
+            By::Unchanged if writer != Writer::LYNC => {
+                let reading = self.site().and_then(|site| site.at_phone(&dialled.number));
+                reading.is_some_and(|reading| reading.is_abroad && reading.is_assigned())
+            }
+            _ => false,
         }
     }
 
@@ -431,15 +461,24 @@ impl DialPlan {
     pub fn example(&self) -> Option<Example> {
         let country = self.country?;
         let global = format!("+{}{}", country.code, country.example);
-        let prefix = if country.may_lack_prefix(country.example) { "" } else { self.national_prefix.as_str() };
         let dialled = self.dialled(&Tel::parse(&global).ok()?, "").number;
-        let reported = match self.caller_numbers() {
-            CallerNumbers::Unknown | CallerNumbers::National => [prefix, country.example].concat(),
-            CallerNumbers::WithOutsideLine => [self.outside_line(), prefix, country.example].concat(),
-            CallerNumbers::WithoutPlus => [country.code, country.example].concat(),
-            CallerNumbers::WithoutNationalPrefix => country.example.to_owned(),
-        };
+        let reported = self.reported_as_caller(&global)?;
         Some(Example { global, dialled, reported })
+    }
+
+    /// The digits of an E.164 number in the callers' form. `None`: it is none, or the site has no country.
+    fn reported_as_caller(&self, global: &str) -> Option<String> {
+        let (country, digits) = (self.country?, global.strip_prefix('+')?);
+        let form = self.caller_numbers();
+        let public = match digits.strip_prefix(country.code) {
+            _ if form == CallerNumbers::WithoutPlus => digits.to_owned(),
+            Some(national) if form == CallerNumbers::WithoutNationalPrefix || country.may_lack_prefix(national) => {
+                national.to_owned()
+            }
+            Some(national) => [self.national_prefix.as_str(), national].concat(),
+            None => [self.international_prefix.as_str(), digits].concat(),
+        };
+        Some(if form == CallerNumbers::WithOutsideLine { self.with_outside_line(&public) } else { public })
     }
 
     fn site(&self) -> Option<Site<'_>> {
@@ -489,6 +528,19 @@ impl DialPlan {
             }
         }
         None
+    }
+}
+
+/// People write their area code as they dial it: `089`, or `+49089123` for the company.
+fn remove_national_prefixes(settings: &mut config::DialPlan, country: &Country) {
+    if let Some(area) = &mut settings.area_code {
+        *area = country.without_national_prefix(area).to_owned();
+    }
+    settings.area_code.take_if(|area| area.is_empty());
+    if let Some(company) = &mut settings.company_number
+        && let Some(national) = after(company, &[&format!("+{}", country.code)])
+    {
+        *company = ["+", country.code, country.without_national_prefix(national)].concat();
     }
 }
 

@@ -18,8 +18,8 @@
 //! A *reading* is a number that the digits may mean. It is *valid* if numbers with its first digits have its length
 //! ([`Reading::is_assigned`]).
 //!
-//! The same digits always have the same readings: earlier calls have no influence. A caller with several readings is
-//! uncertain, and `certainty.rs` decides about one without any. If every form is tried, these coincidences do not count:
+//! The same digits always have the same readings: earlier calls can only make them uncertain. A caller with several
+//! readings is uncertain, and `certainty.rs` decides about one without any. If every form is tried, these coincidences do not count:
 //!
 //! | digits | are not |
 //! |---|---|
@@ -38,7 +38,7 @@ use crate::machine::tel::Tel;
 const WHOLE_DIGITS_MIN: usize = 8;
 
 /// The forms that a site can state for its callers. The most common one is first.
-pub(super) const CALLER_FORMS: [CallerNumbers; 4] = [
+pub const CALLER_FORMS: [CallerNumbers; 4] = [
     CallerNumbers::National,
     CallerNumbers::WithOutsideLine,
     CallerNumbers::WithoutPlus,

@@ -3,7 +3,7 @@
 //! Digits have up to two readings: as at a phone, with the outside line, and as written on a letterhead, without it. In
 //! Munich, with the outside line 0:
 //!
-//! | text | person | hyperlink, or `"without_outside_line"` | `"as_dialled"` | `"unknown"`, and Lync |
+//! | text | person | hyperlink, or `"without_outside_line"` | `"as_dialled"` | Lync |
 //! |---|---|---|---|---|
 //! | `030555012` | chooses | Berlin | Munich | Munich |
 //! | `030 555012` | Berlin | Berlin | Munich | Berlin |
@@ -13,7 +13,8 @@
 //! | `765 4321` | Munich | Munich | unchanged | unchanged |
 //! | `89 7654321` | chooses | a person chooses; a program is refused | unchanged | unchanged |
 //!
-//! If a number abroad has neither a plus nor the international prefix, a person must confirm it: see `number.rs`.
+//! If a number abroad has neither a plus nor the international prefix, a person must confirm it. A program with `"unknown"`
+//! gets Lync's reading, and is refused if a person would be asked: see `number.rs`.
 //!
 //! The quoted words are those of `program_numbers`. An E.164 number, an extension, a code, a service number, and digits
 //! that match a rule of the site have one reading for all. `italy.rs` has the only exception.
@@ -110,7 +111,7 @@ impl DialPlan {
             Writer::Hyperlink => typed.without_false_emergency(typed.with_any_carrier(typed.in_hyperlink())),
             Writer::Program(ProgramNumbers::AsDialled) => typed.unchanged(),
             Writer::Program(ProgramNumbers::WithoutOutsideLine) => typed.by_program_without_line(),
-            Writer::Program(ProgramNumbers::Unknown) => typed.by_unknown_program(),
+            Writer::Program(ProgramNumbers::Unknown) => typed.by_lync(),
         }
     }
 }
@@ -230,8 +231,8 @@ impl Typed<'_> {
         }
     }
 
-    /// Such a program cannot be asked, and relies on this choice. So it must not change.
-    fn by_unknown_program(&self) -> Vec<Tel> {
+    /// Lync cannot be asked, and its users rely on this choice. So it must not change.
+    fn by_lync(&self) -> Vec<Tel> {
         let (site, digits) = (self.site, self.tel.number.as_str());
         if self.is_short() || site.plan.outside_line().is_empty() {
             return self.unchanged();

@@ -62,7 +62,11 @@ fn at_each_site(mut check: impl FnMut(&Office, &Examples, &mut Vec<String>)) {
             ["", &home.country.example[..2]].into_iter().flat_map(|area| ["0", "9", ""].map(|outside| (area, outside)))
         {
             let mut found = Vec::new();
-            check(&Office::new(site(home.country.code, area, outside)), home, &mut found);
+            let mut plan = site(home.country.code, area, outside);
+            if plan.lacks_international_prefix() {
+                plan.settings.international_prefix = Some(home.country.international_prefix.to_owned());
+            }
+            check(&Office::new(plan), home, &mut found);
             failures.extend(
                 found.iter().map(|text| format!("+{} {area}, outside line {outside:?}: {text}", home.country.code)),
             );

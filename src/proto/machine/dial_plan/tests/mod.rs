@@ -1,3 +1,4 @@
+mod doubts;
 mod every_country;
 mod model;
 
@@ -242,7 +243,7 @@ fn a_number_of_an_unknown_program_gets_the_outside_line_unless_it_has_one() {
         (&munich, "tel:01715550123;phone-context=dialstring", "01715550123", "01715550123"),
         (&seattle, "736-1234", "7361234", "7361234"),
     ] {
-        let target = office.numbers().readings(typed, Source::Program).expect("a number").targets.remove(0);
+        let target = office.numbers().target_for_lync(typed).expect("a number");
         assert_eq!(office.dialled(typed), digits, "{typed}");
         assert_eq!((target.digits.as_str(), tel(&target.shown).number.as_str()), (digits, shown), "{typed}");
     }
@@ -476,7 +477,7 @@ fn keys_carrier_codes_and_italian_zeros_do_not_hide_a_written_number() {
             assert_eq!(office.offered(text, source), offered, "{source:?}: {text}");
         }
     }
-    assert_eq!(munich.offered("030 555012#", Source::Program), "030555012#");
+    assert_eq!(munich.dialled("030 555012#"), "030555012#");
     for text in ["0039 (0)346 1234567", "0 0039 (0)346 1234567", "tel:0039%20(0)346%201234567"] {
         for source in [Source::Person, Source::Link] {
             assert!(munich.offered(text, source).ends_with(" 000393461234567?"), "{source:?}: {text}");
