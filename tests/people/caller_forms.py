@@ -4,7 +4,7 @@ from collections.abc import Callable
 from contextlib import closing
 from typing import Any
 
-from installation import ADMIN, Person, Site, new_browser
+from installation import ADMIN, PAGE, Person, Site, new_browser
 from rig import PASSWORD, Asterisk, exchange, until
 
 PHONE = "5101"
@@ -136,7 +136,21 @@ def callers_in_a_form_that_is_not_stated(office: Office) -> None:
         office.misses_call(f"00171555020{last}")
     until("the status suggests the form", lambda: "seem to be reported with the outside line." in office.status())
     office.misses_call("030555014")
-    until("the national form still wins", lambda: office.recent("+4930555014"))
+    until("a caller with one reading is still certain", lambda: office.recent("+4930555014"))
+
+    # These digits are a German mobile with the outside line, or Texas.
+    office.misses_call("0015125550128")
+    before = office.lab.ask("dialled")
+    page = new_browser()
+    page.open(PAGE)
+    page.type("#phone-account", PHONE)
+    page.type("#phone-password", PASSWORD + "\n")
+    page.click("#call-backs [data-key*='15125550128'] button.person")
+    page.sees("#readings", "+1 512 555 0128")
+    page.click("#readings [data-number='tel:+4915125550128']")
+    until("the provider gets a call", lambda: office.lab.ask("dialled") != before)
+    assert set(office.lab.ask("dialled")) - set(before) == {"0015125550128"}
+    office.hang_up(PHONE)
 
 
 def all_readings_in_the_form(office: Office) -> None:

@@ -14,6 +14,7 @@ import caller_forms
 import contacts
 import cost
 import domain
+import doubtful_numbers
 import edits
 import ended_pages
 import endings
@@ -43,6 +44,7 @@ CASES: list[Callable[[Site], None]] = [
 CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
 CASES += [*endings.CASES, *ended_pages.CASES]
 CASES += [*missed_calls.CASES, *shared_phones.CASES, *absent.CASES]
+CASES += doubtful_numbers.CASES
 CASES += [*mail_addresses.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
 IF_NAMED = [cost.sign_in_cost, contacts.contacts_and_week_cost, *upgrades.CASES]
 BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}

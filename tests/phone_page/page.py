@@ -37,8 +37,9 @@ FINDINGS = """
             if (range.getBoundingClientRect().right > box.getBoundingClientRect().right + 1) return true;
             else if (box.matches("li")) return false;
     };
-    const cut = [...document.querySelectorAll(".number")].filter(is_cut).map((one) => ["cut off", one.innerText]);
-    return [...cut, ...violations.map(({ id, nodes }) => [id, nodes[0].html, nodes[0].failureSummary]), ...wide.map(({ id }) => ["too wide", id])];
+    const cut = [...document.querySelectorAll(".number, .switches b")].filter(is_cut).map((one) => ["cut off", one.innerText]);
+    const narrow = [...document.querySelectorAll(".message")].filter((one) => one.checkVisibility() && one.offsetWidth < 150);
+    return [...cut, ...narrow.map((one) => ["too narrow", one.innerText]), ...violations.map(({ id, nodes }) => [id, nodes[0].html, nodes[0].failureSummary]), ...wide.map(({ id }) => ["too wide", id])];
 """
 IS_COVERED = """(one) => {
     const { x, y, width, height } = one.getBoundingClientRect();
@@ -181,7 +182,7 @@ class Page(Browser):
             self.click(f"#show-{name}")
 
     def check(self, name: str) -> None:
-        """Fails if axe-core finds anything, a caller's number is cut off, or the page scrolls sideways."""
+        """Fails if axe-core finds anything, a number or label is cut off, a message has no room, or the page scrolls sideways."""
         if folder := os.environ.get("LYNCPIN_SCREENSHOTS"):
             picture = base64.b64decode(ask(f"{self.session}/screenshot"))
             Path(folder, f"{name}-{'desk' if self.is_at_desk else 'phone'}.png").write_bytes(picture)

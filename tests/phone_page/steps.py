@@ -169,6 +169,9 @@ class Steps:
         page.use("[data-do=hold]")
         office.phone_is(GRACE, "held")
         page.has(f"{since} > {answered_ms}")
+        # A page that is loaded later has only this time.
+        held_ms = "(await import('/page/phone_actions.js')).shown.phone.calls[0].held_since_ms"
+        page.has(f"{since} === {held_ms}")
         page.use("[data-do=resume]:focus", ALT + "h")
         page.has(since, answered_ms)
         page.use("[data-do=digits]", ALT + "k")
@@ -183,6 +186,8 @@ class Steps:
     def transfer_now(self) -> None:
         self.talk_to_zoe()
         self.page.use("[data-do=transfer]", ALT + "t")
+        self.page.use("[value=transfer_now]")
+        self.page.shows("#number-problem", "choose a person")
         self.page.use(f"#number-found [data-number$='{KENJI}']")
         self.page.check("transfer")
         self.page.use("[value=transfer_now]")
@@ -215,6 +220,28 @@ class Steps:
         office.phone_is(GRACE)
         office.phone_is(KENJI, "up")
         self.hang_up(ZOE)
+
+    def transferred_call_names_both_parties(self) -> None:
+        office, page = self.office, self.page
+        self.clear_recent()
+        anna = office.customer_dials("Anna Sommer", WITHOUT_REMOTE_CONTROL)
+        office.picks_up(WITHOUT_REMOTE_CONTROL)
+
+        def olives(state: str) -> str:
+            until(f"Olive has a call {state}", lambda: state in [call["state"] for call in self.as_olive("")["calls"]])
+            return str(next(call["id"] for call in self.as_olive("")["calls"] if call["state"] == state))
+
+        def olive_does(**command: str) -> None:
+            assert exchange("POST", f"{PAGE}/api/v1/phone/command", command, self.olives_token)[0] == 200
+
+        olive_does(do="consult", call=olives("talking"), number=GRACE)
+        page.use("[data-do=answer]", ALT + "a")
+        page.shows("[data-state=talking]", "Olive Stone")
+        olive_does(do="connect", held=olives("held"), active=olives("talking"))
+        page.shows("[data-state=talking]", "Anna Sommer")
+        self.hang_up(anna)
+        page.shows(NEWEST_CALL, "Anna Sommer")
+        page.shows(NEWEST_CALL, "first with Olive Stone")
 
     def conference(self) -> None:
         self.talk_to_zoe()
@@ -314,6 +341,73 @@ class Steps:
         page.use("[data-do=answer]", ALT + "a")
         office.phone_is(ben, "up")
         self.hang_up(ben)
+
+    def keys_of_a_closed_dialog_dial_nothing(self) -> None:
+        """The caller hangs up while Grace types. The rest of her text would call Olive, or a number."""
+        office, page = self.office, self.page
+        before = office.ask("dialled")
+        # Her typing has no pause, however slow this machine is.
+        page.run("const now = performance.now(); performance.now = () => now")
+        for opener, dialog, rest in [
+            ("#calls [data-do=transfer]", "#number-dialog", "ol"),
+            (f"#colleagues .person[data-number$='{KENJI}']", "#number-dialog", ""),
+            ("#calls [data-do=digits]", "#keys-dialog", "/0305550"),
+        ]:
+            page.choose_list("people")
+            office.ask(f"{ZOE} dial {GRACE}")
+            office.picks_up(GRACE)
+            page.shows("[data-state=talking]")
+            page.lacks("[data-moving]")
+            page.use(opener)
+            page.shows(dialog)
+            page.press(*"car")
+            self.hang_up(ZOE)
+            page.lacks(dialog)
+            page.press(*rest, ENTER)
+            page.shows("#phone-outcome", "Your keys were ignored")
+            page.has("document.getElementById('dial-text').value", "")
+            page.check("ignored-keys")
+            page.press(ESCAPE)
+        page.press(*"0305558", ENTER)
+        page.shows("[data-state=talking]", "0305558")
+        assert office.ask("dialled") == before | {"0305558": before.get("0305558", 0) + 1}
+        assert not office.ask("states")[KENJI] and not office.ask("states")[WITHOUT_REMOTE_CONTROL]
+        page.run("delete performance.now")
+        self.hang_up(GRACE)
+        page.choose_list("recent")
+
+    def keys_of_a_closed_question_or_field_dial_nothing(self) -> None:
+        office, page = self.office, self.page
+        office.ask(f"{ZOE} dial {GRACE}")
+        page.shows("[data-state=incoming]")
+        page.has("(await import('/page/phone_keyboard.js')).is_orphaned('X')", False)
+        page.run("const now = performance.now(); performance.now = () => now")
+        page.press(ALT + "x")
+        page.shows("#which-dialog")
+        self.hang_up(ZOE)
+        page.lacks("#which-dialog")
+        page.press("1")
+        page.shows("#phone-outcome", "Your keys were ignored")
+        page.press(ESCAPE)
+        # The field is hidden while the phone is out of service.
+        for is_hidden, keys in [(True, "030"), (False, "5550")]:
+            page.run("document.getElementById('dial').hidden = arguments[0]", is_hidden)
+            page.press(*keys)
+        page.has("document.getElementById('dial-text').value", "")
+        page.press(ESCAPE)
+        page.run("delete performance.now")
+        self.hang_up()
+
+    def new_password_is_shown(self) -> None:
+        page = self.page
+        page.use("#own-settings")
+        page.use("#change-password")
+        page.use("#password-new-shown", " ")
+        page.has("document.getElementById('password-new').type", "text")
+        page.check("password")
+        page.press(ESCAPE)
+        page.has("document.getElementById('password-new').type", "password")
+        page.press(ESCAPE)
 
     def name_and_done(self) -> None:
         office, page = self.office, self.page
@@ -905,7 +999,7 @@ class Steps:
         (office.inbox / "msg0000.txt").write_text("[message]\n")
         # Asterisk reports none of this. The page asks when it gets the focus.
         page.has("dispatchEvent(new Event('focus')) && !document.getElementById('voicemail').hidden")
-        page.shows("#forward-says", f"To {ZOE} · If busy: to {KENJI}")
+        page.shows("#forward-says", f"To Zoë Weiß ({ZOE}) · If busy: to Kenji Sato ({KENJI})")
         page.has("document.title.includes('New voicemail')")
         page.has(f"{NOTIFICATIONS}.some(({{ title }}) => title === 'New voicemail')")
         page.shows("#voicemail:enabled")
@@ -1238,6 +1332,10 @@ DAILY = [
     Steps.parked_caller_returns,
     Steps.list_at_its_top_shows_a_new_row,
     Steps.message_after_the_call,
+    Steps.keys_of_a_closed_question_or_field_dial_nothing,
+    Steps.keys_of_a_closed_dialog_dial_nothing,
+    Steps.transferred_call_names_both_parties,
+    Steps.new_password_is_shown,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.rows_name_the_team, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]

@@ -83,6 +83,10 @@ pub struct PhoneCallView {
     pub others: usize,
     /// When the call was answered, or else when this node first saw it, in milliseconds since 1970.
     pub since_ms: u64,
+    /// When this node first saw the present hold, in milliseconds since 1970. Null: the call is not held.
+    #[serde(default)]
+    #[schema(required)]
+    pub held_since_ms: Option<u64>,
     #[schema(required)]
     pub failure: Option<CallFailure>,
     /// The other party in the CRM.
@@ -161,6 +165,10 @@ pub struct RecentCallView {
     #[serde(default)]
     #[schema(required)]
     pub answered_by: String,
+    /// The name or number of the party with whom the person has talked before a transfer. Empty: there is none.
+    #[serde(default)]
+    #[schema(required)]
+    pub talked_first: String,
     #[serde(default)]
     #[schema(required)]
     pub failure: Option<CallFailure>,

@@ -32,6 +32,7 @@ impl Privacy {
             call.called.clear();
             call.dialled.clear();
             call.answered_by.clear();
+            call.talked_first.clear();
             call.number = if is_masked(&call.number) { strictly_masked(&call.number) } else { anonymous(&call.number) };
         }
         self.list != CallRecords::Off && !self.has_expired(call.last_ms(), now)

@@ -9,7 +9,7 @@ use futures_util::future::OptionFuture;
 use lyncpin_admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::actor::personal_phone::key;
-use lyncpin_node::client::{CallView, RccUser, Reply, SignInError};
+use lyncpin_node::client::{CallView, Phase, RccUser, Reply, SignInError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::csta::{Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::machine::directory::Appearance;
@@ -82,6 +82,8 @@ struct State {
     problem: Option<PhoneError>,
     /// When each call was first seen, in milliseconds since 1970.
     started_at: BTreeMap<String, u64>,
+    /// The same for the hold of each held call.
+    held_at: BTreeMap<String, u64>,
     /// The last orders, by id.
     results: VecDeque<(String, SharedResult)>,
 }
@@ -550,9 +552,14 @@ impl PhoneClient {
         let seen = session.view();
 
         state.started_at.retain(|id, _| seen.call(id).is_some());
+        state.held_at.retain(|id, _| seen.phase(id) == Some(Phase::Held));
         for call in seen.calls() {
             let since_ms = *state.started_at.entry(call.id.clone()).or_insert_with(now_ms);
-            view.calls.push(phones.call_view(&self.user, call, session.number_dialled(&call.id), since_ms));
+            let mut call_view = phones.call_view(&self.user, call, session.number_dialled(&call.id), since_ms);
+            if call.phase() == Phase::Held {
+                call_view.held_since_ms = Some(*state.held_at.entry(call.id.clone()).or_insert_with(now_ms));
+            }
+            view.calls.push(call_view);
         }
         phones.add_call_facts(&self.user, record, &mut view.calls);
         let failed = if state.failure_until.is_some() { seen.last_failed } else { None };

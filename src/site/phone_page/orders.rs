@@ -217,6 +217,7 @@ fn outcome(reply: Result<Reply, Unanswered>, link: Option<&Cti>) -> Result<(), P
         None => {}
     }
     let problem = match failure.value().unwrap_or_default() {
+        "invalidCalledDeviceState" => PhoneProblem::PartyUnavailable,
         reason if reason.contains("Called") || reason.contains("estination") => PhoneProblem::InvalidNumber,
         reason if reason.contains("OutOfService") => PhoneProblem::PhoneNotConnected,
         "serviceNotSupported" | "requestIncompatibleWithDevice" => PhoneProblem::NotSupported,

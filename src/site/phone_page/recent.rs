@@ -149,13 +149,16 @@ impl PhonePage {
             CallResult::Failed => RecentResult::Failed,
             CallResult::Unknown => RecentResult::Unknown,
         };
-        let colleague = self.name_of(&call.answered_by);
-        let answered_by = if colleague.is_empty() { call.answered_by.clone() } else { colleague };
+        let [answered_by, talked_first] = [&call.answered_by, &call.talked_first].map(|party| {
+            let name = self.name_of(party);
+            if name.is_empty() { party.clone() } else { name }
+        });
 
         let rules = self.node.rules.load();
         let is_colleague =
             |tel: &Tel| self.systems.keys().any(|system| rules.directory.device_of(tel, system.as_deref()).is_some());
-        let can_redial = can_redial(&call, &rules.dial_plan, is_colleague);
+        let in_doubt = if call.is_outgoing { None } else { self.caller_in_doubt(user, &call.number) };
+        let can_redial = in_doubt.is_none() && can_redial(&call, &rules.dial_plan, is_colleague);
         // A colleague's number may have passed to a successor, whereas a contact's name may have been corrected.
         let is_outside = || Tel::parse(&call.number).is_ok_and(|tel| !is_colleague(&tel));
         let current_name = match record.contacts.get(&call.number) {
@@ -178,9 +181,10 @@ impl PhonePage {
             is_for_front_desk,
             is_new: !is_sent && (is_pending || is_missed_without_number) && call.last_ms() > record.marks.seen_ms,
             can_redial,
-            redial_number: self.redial_number(user, record, &call),
+            redial_number: in_doubt.or_else(|| self.redial_number(user, record, &call)),
             route: self.route_of(&call),
             answered_by,
+            talked_first,
             failure: call.failure,
             is_estimated: call.is_estimated,
             crm_url: self.crm_link(user, &call.number, &name),
@@ -189,6 +193,17 @@ impl PhonePage {
             number: call.number,
             name,
         }
+    }
+
+    /// An outside caller as an uncertain party, if the form in which it was read has become doubtful since.
+    fn caller_in_doubt(&self, user: &str, party: &str) -> Option<String> {
+        let rules = self.node.rules.load();
+        if rules.dial_plan.doubted_callers().is_empty() {
+            return None;
+        }
+        let numbers = rules.numbers(self.link_name(user)?);
+        let is_colleague = numbers.station(&Tel::parse(party).ok()?).is_some();
+        if is_colleague { None } else { numbers.plan.caller_in_doubt(party, numbers.link) }
     }
 
     /// The text that a click on this call sends. `None`: its number, if that can be dialled.

@@ -85,6 +85,7 @@ impl PhonePage {
             number,
             others: call.parties.len(),
             since_ms,
+            held_since_ms: None,
             failure: (call.phase() == Phase::Failed)
                 .then(|| CallFailure::from_cause(call.failed.as_deref().unwrap_or_default())),
             consults_for: None,

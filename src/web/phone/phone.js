@@ -3,6 +3,7 @@
 import { by, fill, set_text } from "./dom.js";
 import * as icons from "./icons.js";
 import { sentence } from "./labels.js";
+import { offer_showing_passwords } from "./new_password.js";
 import { can, execute, show_busy, shown } from "./phone_actions.js";
 import * as call_backs from "./phone_call_backs.js";
 import * as calls from "./phone_calls.js";
@@ -16,6 +17,7 @@ import * as link from "./phone_link.js";
 import { on_button } from "./phone_lists.js";
 import { name_button } from "./phone_names.js";
 import * as notifications from "./phone_notifications.js";
+import { read } from "./phone_number.js";
 import { offer_password } from "./phone_password.js";
 import * as people from "./phone_people.js";
 import * as prompt from "./phone_prompt.js";
@@ -81,15 +83,32 @@ function show_outside() {
   if (tabs.is_leading()) navigator.setAppBadge?.(missed).catch(() => {});
 }
 
+/** The name of each destination of a forwarding, by number. @type {Map<string, string>} */
+const destinations = new Map();
+
+/** The name follows when the node has found it. @param {string} uri */
+function destination(uri) {
+  if (!destinations.has(uri)) {
+    destinations.set(uri, "");
+    void read(uri).then(({ target }) => {
+      destinations.set(uri, target?.name ?? "");
+      redraw(() => drawn && show_switches(drawn));
+    });
+  }
+  const [name, number] = [destinations.get(uri), people.plain_number(uri)];
+  return { number: name ? `${name} (${number})` : number };
+}
+
 /** @param {Api.PhoneView} phone */
 function show_switches({ is_do_not_disturb, forwarded_to, forwarded_if_busy, forwarded_if_no_answer }) {
   by("quiet-part").hidden = !can("do_not_disturb") && !is_do_not_disturb;
   by("quiet").hidden = !can("do_not_disturb");
   const forwardings = people.dotted(
-    forwarded_to && t("forward_on", { number: people.plain_number(forwarded_to) }),
-    forwarded_if_busy && t("forward_if_busy", { number: people.plain_number(forwarded_if_busy) }),
-    forwarded_if_no_answer && t("forward_if_no_answer", { number: people.plain_number(forwarded_if_no_answer) }),
+    forwarded_to && t("forward_on", destination(forwarded_to)),
+    forwarded_if_busy && t("forward_if_busy", destination(forwarded_if_busy)),
+    forwarded_if_no_answer && t("forward_if_no_answer", destination(forwarded_if_no_answer)),
   );
+  if (!forwardings) destinations.clear();
   by("forward-part").hidden = !can("forward") && !forwardings;
   by("forward-part").toggleAttribute("data-on", Boolean(forwarded_to));
   by("forward-part").toggleAttribute("data-partly", Boolean(forwardings));
@@ -251,5 +270,6 @@ addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 setInterval(() => call_backs.remove_expired() && redraw(show_lists), EXPIRY_CHECK_MS);
 tabs.on_change(show_outside);
 translate_page();
+offer_showing_passwords(t("password_show"));
 icons.begin();
 void run();

@@ -15,6 +15,7 @@ import { take_message } from "./phone_message.js";
 import { read } from "./phone_number.js";
 import { act_on_row, crm_link, dotted, face, number_label, route_text, who } from "./phone_people.js";
 import { prompt_number } from "./phone_prompt.js";
+import { close_unasked } from "./phone_stray_keys.js";
 
 /** @import { Person } from "./phone_people.js" */
 /** @import { Way } from "./phone_prompt.js" */
@@ -221,12 +222,12 @@ function failure_note(call) {
 /** @param {Api.PhoneCallView[]} calls */
 function note_times(calls) {
   for (const id of seen.keys()) if (!calls.some((call) => call.id === id)) seen.delete(id);
-  for (const { id, state, since_ms } of calls.toSorted((one, other) => one.since_ms - other.since_ms)) {
+  for (const { id, state, since_ms, held_since_ms } of calls.toSorted((one, other) => one.since_ms - other.since_ms)) {
     const is_answered = state === "talking" || state === "held";
     // The first time counts, because a node that has taken over has seen the call later.
     const known = seen.get(id) ?? { since_ms, is_answered };
     if (is_answered && !known.is_answered) known.since_ms = now_ms();
-    const held_ms = state === "held" ? (known.held_ms ?? now_ms()) : undefined;
+    const held_ms = state === "held" ? (known.held_ms ?? held_since_ms ?? now_ms()) : undefined;
     seen.set(id, { ...known, is_answered, held_ms });
   }
 }
@@ -237,7 +238,7 @@ export function show() {
   note_times(calls);
   learn_companies(calls);
   for (const dialog of document.querySelectorAll("dialog"))
-    if ([dialog.dataset.call, dialog.dataset.active].some((id) => id && !seen.has(id))) dialog.close();
+    if ([dialog.dataset.call, dialog.dataset.active].some((id) => id && !seen.has(id))) close_unasked(dialog);
   const sorted = [...seen.keys()].flatMap((id) => calls.filter((call) => call.id === id));
   current = (talking() ?? in_progress())?.id;
   update(by("calls"), sorted.map(card));

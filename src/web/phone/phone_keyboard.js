@@ -4,6 +4,7 @@
 import { by, el } from "./dom.js";
 import { on_command } from "./phone_actions.js";
 import { REACTION_MS } from "./phone_layout.js";
+import { close_unasked } from "./phone_stray_keys.js";
 
 /** The buttons for each letter, which is pressed with Alt. */
 export const SHORTCUTS = /** @type {const} */ ([
@@ -62,7 +63,7 @@ export function follow_calls() {
   // The other choices keep their numbers.
   for (const [at, choice] of [...by("which-calls").querySelectorAll("button")].entries())
     choice.disabled ||= !offered[at].isConnected || offered[at].ariaLabel !== choice.lastChild?.textContent;
-  if (!by("which-calls").querySelector(":enabled")) by("which-dialog").close();
+  if (!by("which-calls").querySelector(":enabled")) close_unasked(by("which-dialog"));
 }
 
 /**

@@ -8,6 +8,7 @@ import { can, execute, report } from "./phone_actions.js";
 import { t } from "./phone_language.js";
 import { describe, read } from "./phone_number.js";
 import { choose_reading } from "./phone_readings.js";
+import { close_unasked } from "./phone_stray_keys.js";
 
 const PREFIX = "#dial=";
 const QUIET_MS = 600;
@@ -50,9 +51,10 @@ export async function offer() {
   const [text, link] = [decoded(waiting), ++links];
   waiting = null;
   history.replaceState(null, "", location.pathname);
-  by("link-dialog").close();
-  const { target, choices, has_several } = await read(text, URI.test(text) ? "link" : "person");
+  close_unasked(by("link-dialog"));
+  const { target, choices, has_several, problem_code } = await read(text, URI.test(text) ? "link" : "person");
   if (link !== links) return;
+  if (problem_code === "no_international_prefix") return report(t(`problem_${problem_code}`));
   if (!target) return report(t(has_several ? "several_numbers" : "link_invalid"));
   if (!target.dialled && NEEDS_DIAL_PLAN.test(target.shown)) return report(t("error_connection"));
   const { number, title, about } = describe(target);

@@ -5,6 +5,7 @@ import { report } from "./phone_actions.js";
 import { fetch_json, send } from "./phone_api.js";
 import { explain, t } from "./phone_language.js";
 import { name_or_number, plain_number } from "./phone_people.js";
+import { ignore_keys } from "./phone_stray_keys.js";
 
 /** Stores the message of the open dialog. @type {() => Promise<void>} */
 let store;
@@ -17,6 +18,8 @@ let store;
  */
 export async function take_message(call, number, on_stored) {
   set_text(by("phone-outcome"), "");
+  // The person may type the message before its dialog opens.
+  ignore_keys();
   let recipient;
   try {
     recipient = await fetch_json("/api/v1/phone/call-back", `?number=${encodeURIComponent(number)}`);

@@ -18,7 +18,7 @@ export const is_plain = (text) => PLAIN.test(text);
  * @returns {Promise<Api.ReadingView>}
  */
 export async function read(text, source = "person") {
-  const nothing = { target: null, choices: [], has_several: false, keys: null };
+  const nothing = { target: null, choices: [], has_several: false, problem_code: null, keys: null };
   try {
     return await send("POST", `/api/v1/phone/number?source=${source}`, { text });
   } catch {

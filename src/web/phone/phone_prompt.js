@@ -68,7 +68,11 @@ by("number-form").addEventListener("submit", async (event) => {
   event.preventDefault();
   const way = ways.find(({ label }) => label === event.submitter?.getAttribute("value")) ?? ways[0];
   const number = picked || (await search.number());
-  if (!number || !by("number-dialog").open) return by("number-text").focus();
+  if (!by("number-dialog").open) return;
+  if (!number) {
+    set_text(by("number-problem"), t("number_not_chosen"));
+    return by("number-text").focus();
+  }
   if (number.includes(",") && !places_call(way)) return set_text(by("number-problem"), t("keys_need_own_call"));
   by("number-dialog").close();
   way.run(number);

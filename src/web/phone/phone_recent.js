@@ -127,7 +127,8 @@ function message_button(call) {
 function row(call) {
   const { name, number, result, can_redial } = call;
   const direction = call.is_outgoing ? "outgoing" : "incoming";
-  const about = dotted(time_text(call.at_ms), outcome_text(call), route_text(call.route, false));
+  const first = call.talked_first && t("talked_first", { who: name_or_number(call.talked_first) });
+  const about = dotted(time_text(call.at_ms), outcome_text(call), first, route_text(call.route, false));
   return el(
     "li",
     { "data-key": call.id, "data-result": result },

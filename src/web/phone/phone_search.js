@@ -57,7 +57,9 @@ const find = (search) => fetch_json("/api/v1/phone/directory", `?search=${encode
  * @param {string} text
  */
 async function look_up(text) {
-  const { target, choices, has_several } = await read(text);
+  const { target, choices, has_several, problem_code } = await read(text);
+  if (problem_code === "no_international_prefix")
+    return { people: [], note: t(`problem_${problem_code}`), is_number: false };
   if (has_several) return { people: [], note: t("several_numbers"), is_number: false };
   // An address of a request may be logged, so it gets no PIN.
   const search = target && (target.pin || !is_plain(text)) ? target.shown.replace(/^tel:|;.*/g, "") : text;

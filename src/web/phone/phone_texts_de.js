@@ -90,7 +90,10 @@ export const de = {
   readings_hint: "Diese Ziffern sind nicht eindeutig. Wählen Sie die gewünschte Nummer aus.",
   country_code_1: "USA, Kanada oder Karibik",
   several_numbers: "Dieser Text enthält mehrere Nummern. Lassen Sie nur eine stehen.",
+  number_not_chosen: "Geben Sie eine Nummer ein, oder wählen Sie eine Person aus der Liste.",
   keys_need_own_call: "Tasten lassen sich nur im eigenen Anruf senden. Entfernen Sie sie aus der Nummer.",
+  keys_ignored:
+    "Ihre Eingabe wurde ignoriert, weil ihr Dialog oder Feld geschlossen wurde. Drücken Sie Esc, und tippen Sie erneut.",
   keys_not_found: "Der eingefügte Text enthält keine PIN.",
 
   // Commands
@@ -169,6 +172,7 @@ export const de = {
   result_unknown: "Ergebnis unbekannt",
   answered_by: "Angenommen von {who}",
   settled_by: "Verpasst, erledigt von {who}",
+  talked_first: "zuerst mit {who}",
   duration_estimated: "etwa {duration}",
 
   // Colleagues
@@ -234,6 +238,7 @@ export const de = {
   change: "Ändern",
   password_title: "Passwort ändern",
   password_old: "Aktuelles Passwort",
+  password_show: "Passwort anzeigen",
   password_new: "Neues Passwort, mindestens 12 Zeichen",
   password_changed: "Sie haben ein neues Passwort. Ihre anderen Anmeldungen und Ihre Tokens sind beendet.",
   sign_out_pending:
@@ -272,6 +277,9 @@ export const de = {
   problem_number_missing: "Geben Sie einen Namen oder eine Nummer ein.",
   problem_number_too_long: "Diese Nummer ist zu lang.",
   problem_ambiguous_number: "Diese Nummer ist nicht eindeutig. Geben Sie sie mit Plus und Ländervorwahl ein.",
+  problem_no_international_prefix:
+    "Auslandsgespräche sind nicht eingerichtet. Bitten Sie Ihren Administrator, die internationale Vorwahl einzutragen.",
+  problem_party_unavailable: "Diese Person telefoniert gerade oder möchte nicht gestört werden.",
   problem_invalid_number: "Diese Nummer kann nicht angerufen werden.",
   problem_phone_not_connected: "Ihr Telefon ist nicht verbunden.",
   problem_unknown_user: "Wählen Sie dafür eine interne Durchwahl.",

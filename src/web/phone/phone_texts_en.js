@@ -92,7 +92,9 @@ export const en = {
   readings_hint: "These digits are ambiguous. Choose the number that you mean.",
   country_code_1: "USA, Canada or Caribbean",
   several_numbers: "This text has more than one number. Keep only one.",
+  number_not_chosen: "Type a number, or choose a person from the list.",
   keys_need_own_call: "Keys can be sent only in your own call. Remove them from the number.",
+  keys_ignored: "Your keys were ignored, because their dialog or field has closed. Press Esc, and type again.",
   keys_not_found: "The pasted text has no PIN.",
 
   // Commands
@@ -170,6 +172,7 @@ export const en = {
   result_unknown: "Result not known",
   answered_by: "Answered by {who}",
   settled_by: "Missed, settled by {who}",
+  talked_first: "first with {who}",
   duration_estimated: "about {duration}",
 
   // Colleagues
@@ -235,6 +238,7 @@ export const en = {
   change: "Change",
   password_title: "Change your password",
   password_old: "Current password",
+  password_show: "Show password",
   password_new: "New password, at least 12 characters",
   password_changed: "You have a new password. Your other sign-ins and your tokens have ended.",
   sign_out_pending:
@@ -272,6 +276,9 @@ export const en = {
   problem_number_missing: "Enter a name or number.",
   problem_number_too_long: "This number is too long.",
   problem_ambiguous_number: "This number is ambiguous. Type it with a plus and its country code.",
+  problem_no_international_prefix:
+    "Calls abroad are not set up. Please ask your administrator to enter the international prefix.",
+  problem_party_unavailable: "This person is busy, or does not want to be disturbed.",
   problem_invalid_number: "This number cannot be called.",
   problem_phone_not_connected: "Your phone is not connected.",
   problem_unknown_user: "Only a colleague can be asked. Choose their extension.",

@@ -90,7 +90,10 @@ export const ja = {
   readings_hint: "この数字だけでは相手を特定できません。番号を選んでください。",
   country_code_1: "米国、カナダ、カリブ海地域",
   several_numbers: "複数の番号が含まれています。1 つだけ残してください。",
+  number_not_chosen: "番号を入力するか、一覧から相手を選んでください。",
   keys_need_own_call: "キーを送信できるのは自分の通話だけです。番号から削除してください。",
+  keys_ignored:
+    "入力先のダイアログまたは入力欄が閉じたため、入力を無視しました。Esc を押してから入力し直してください。",
   keys_not_found: "貼り付けたテキストに PIN がありません。",
 
   // Commands
@@ -169,6 +172,7 @@ export const ja = {
   result_unknown: "結果不明",
   answered_by: "{who} が応答",
   settled_by: "不在着信、{who} が対応済み",
+  talked_first: "最初の相手: {who}",
   duration_estimated: "約 {duration}",
 
   // Colleagues
@@ -234,6 +238,7 @@ export const ja = {
   change: "変更",
   password_title: "パスワードの変更",
   password_old: "現在のパスワード",
+  password_show: "パスワードを表示",
   password_new: "新しいパスワード（12 文字以上）",
   password_changed: "パスワードを変更しました。他の端末はサインアウトされ、トークンは無効になりました。",
   sign_out_pending:
@@ -272,6 +277,8 @@ export const ja = {
   problem_number_missing: "名前または番号を入力してください。",
   problem_number_too_long: "番号が長すぎます。",
   problem_ambiguous_number: "この番号では相手を特定できません。+ と国番号を付けて入力してください。",
+  problem_no_international_prefix: "国際電話が設定されていません。国際電話の識別番号の設定を管理者に依頼してください。",
+  problem_party_unavailable: "相手は通話中か、応答不可に設定しています。",
   problem_invalid_number: "この番号には発信できません。",
   problem_phone_not_connected: "電話機が接続されていません。",
   problem_unknown_user: "同僚の内線を選んでください。",

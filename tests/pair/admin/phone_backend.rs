@@ -32,6 +32,7 @@ impl Default for OnePhone {
             name: "Bob Ager".into(),
             others: 1,
             since_ms: 1_700_000_000_000,
+            held_since_ms: None,
             failure: None,
             crm_url: None,
             consults_for: None,

@@ -81,6 +81,7 @@ impl PhoneCall {
             self.dialled.clear();
         }
 
+        self.keep_first_talk(&reported.number);
         self.is_outgoing = reported.is_outgoing;
         self.number.clone_from(&reported.number);
         self.name.clone_from(&reported.name);

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use self::result::{CallFailure, CallResult};
 use super::call::{CALLS_MAX, replaced_id};
 use super::call_back::CallBack;
+use super::device::is_same_number;
 use super::monitored_call::MonitoredCall;
 use super::person_id::{Address, PersonId};
 use super::whole_call::NamedParty;
@@ -52,6 +53,9 @@ pub struct PhoneCall {
     pub has_origin: bool,
     /// From the phone book, or else from the phone system. Empty: not known.
     pub name: String,
+    /// The party with whom this phone has talked before a transfer replaced it by `number`. Empty: there is none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub talked_first: String,
     /// The text that the phone system has put before the caller's name, such as `Sales`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub label: String,
@@ -143,6 +147,14 @@ impl PhoneCall {
     /// Whether the phone's clients have had the call under this id.
     pub fn has_client_id(&self, id: &str) -> bool {
         self.leg == id || self.pbx_id == id || replaced_id(&self.pbx_id).is_some_and(|replaced| replaced == id)
+    }
+
+    /// Call it before `number` is replaced by this party.
+    pub(super) fn keep_first_talk(&mut self, next_party: &str) {
+        let has_talked = self.answered_ms.is_some() && self.whole.is_none();
+        if has_talked && self.talked_first.is_empty() && !is_same_number(&self.number, next_party) {
+            self.talked_first.clone_from(&self.number);
+        }
     }
 
     pub fn changes(&self) -> u32 {

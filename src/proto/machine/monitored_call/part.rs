@@ -309,6 +309,7 @@ impl Part {
         let is_dialling = self.entry.is_outgoing && self.entry.answered_ms.is_none();
         if !self.witnesses.is_empty() && !is_dialling && !is_same_number(&self.entry.number, &party.number) {
             self.count_change(now);
+            self.entry.keep_first_talk(&party.number);
         }
         if self.entry.number != party.number {
             self.entry.dialled.clear();
