@@ -249,7 +249,10 @@ def acceptance_test_names_people(page: CheckedPage) -> None:
 
 def choose_country_and_outside_line(site: NewSite, page: CheckedPage) -> None:
     page.enter("#guide-dial_plan-country_code", "1")
-    page.has("document.getElementById('guide-dial_plan-country').selectedOptions[0]?.text", "United States")
+    page.has(
+        "document.getElementById('guide-dial_plan-country').selectedOptions[0]?.text",
+        "United States, Canada or the Caribbean",
+    )
     page.enter("#guide-dial_plan-outside_line", "nine")
     page.shows(EXAMPLES, "Outside line: ")
     page.enter("#guide-dial_plan-outside_line", "9")

@@ -119,7 +119,10 @@ class Page(Browser):
 
     def allow_notifications(self) -> None:
         self.shows("#notify")
-        self.check("first")
+        # Only now does the page have all five switches.
+        for is_at_desk in (False, True):
+            self.set_screen(is_at_desk)
+            self.check("first")
         self.devtools("Browser.grantPermissions", permissions=["notifications"])
         self.use("#notify")
         self.lacks("#notify")
