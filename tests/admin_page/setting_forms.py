@@ -86,7 +86,7 @@ def forms_keep_their_input_until_it_is_in_use(site: Company, page: Page) -> None
     password_is_kept_and_not_shown(site, page)
     rollback_is_reported(page)
     version_is_restored(site, page)
-    receiver_gets_a_generated_secret(page)
+    receiver_gets_a_generated_secret(site, page)
     front_desk_is_saved_beside_links_in_a_file(site, page)
     last_link_is_only_removed_on_purpose(site, page)
     input_survives_the_loss_of_its_node(site, page)
@@ -183,7 +183,7 @@ def version_is_restored(site: Company, page: Page) -> None:
     assert stored(site, "dial_plan") == THEIR_DIAL_PLAN
 
 
-def receiver_gets_a_generated_secret(page: Page) -> None:
+def receiver_gets_a_generated_secret(site: Company, page: Page) -> None:
     crm, fields = Crm(), "#set-webhooks-receivers-0"
     page.activate("#webhooks-link", "#set-webhooks-receivers-add")
     for key, value in {"name": "crm", "url": f"http://127.0.0.1:{PORT}/hook"}.items():
@@ -197,11 +197,18 @@ def receiver_gets_a_generated_secret(page: Page) -> None:
     save(page, "webhooks", IN_USE)
     assert "whsec_" not in page.text("#set-webhooks-form")
 
-    page.shows("#receivers", "Working")
-    for is_down, result in [(True, "answered 503"), (False, "has accepted")]:
+    page.shows("#receivers .mark", "Not reached yet")
+    failed, passed = (True, "answered 503", "Not reached yet"), (False, "has accepted", "Working")
+    for is_down, result, state in [failed, passed, failed]:
         crm.is_down = is_down
         page.activate("#receiver-crm-test")
-        page.shows("#receivers .test-result", result)
+        page.shows_all("#receivers .test-result", result, "Tested ")
+        page.shows("#receivers .mark", state)
+    # A colleague's test passes, so the result on this page is outdated.
+    crm.is_down = False
+    site.admin("POST", "webhooks/crm/test", b"")
+    page.shows("#receivers .mark", "Working")
+    page.has_count("#receivers .test-result .note", 0)
     content, signature = crm.last_signed
     assert signature == "v1," + base64.b64encode(hmac.digest(secret, content, "sha256")).decode()
 

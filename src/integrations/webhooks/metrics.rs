@@ -11,7 +11,9 @@ pub const LIST: &[Metric] = &[
         name: "lyncpin_webhook_up",
         kind: Gauge,
         help: "1 if the `receiver` accepts events, and is not behind.",
-        samples: |scrape| each(scrape, |receiver| (receiver.state == ReceiverState::Working).into()),
+        samples: |scrape| {
+            each(scrape, |receiver| matches!(receiver.state, ReceiverState::Working | ReceiverState::NotReached).into())
+        },
     },
     Metric {
         name: "lyncpin_webhook_queued",

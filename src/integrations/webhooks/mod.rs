@@ -92,6 +92,9 @@ impl Webhooks {
         let payload = json!({ "type": "webhook.test", "timestamp": timestamp, "data": { "receiver": name } });
         let attempt = self.post(at, format!("test_{:x}", since_epoch().as_nanos()), payload).await;
         if attempt != Attempt::Accepted {
+            // Err: there is no quorum. The result of the test matters more than the receiver's state.
+            let _ =
+                Status::edit(&self.node.records, receiver, &|status| status.unreached_at = status.successes()).await;
             return Err(NotDone::failed(TestError::NotAccepted { name: name.to_owned(), attempt }));
         }
         match Status::edit(&self.node.records, receiver, &|status| status.tests_passed += 1).await {

@@ -182,12 +182,18 @@ impl<'a> Sender<'a> {
             if stored.resumed_for.is_some_and(|last| last != resumed_for) {
                 queue.borrow_mut().resume();
             }
+            let has_new_url = stored.resumed_for.is_some_and(|(_, url)| url != resumed_for.1);
             let settled = queue.borrow_mut().take_settled();
             let resumed_for = Some(resumed_for);
             self.unsaved.borrow_mut().extend(settled.into_iter().map(|key| (key, Some(name))));
             let report = queue.borrow().report(self.clock.now());
             if (&report, resumed_for) != (&stored.report, stored.resumed_for) {
-                let update = |status: &mut Status| (status.report, status.resumed_for) = (report.clone(), resumed_for);
+                let update = |status: &mut Status| {
+                    if has_new_url {
+                        status.unreached_at = stored.successes();
+                    }
+                    (status.report, status.resumed_for) = (report.clone(), resumed_for);
+                };
                 Status::edit(self.records, receiver, &update).await?;
             }
             let reason = report.failures.first().map(|failure| failure.says.as_str());

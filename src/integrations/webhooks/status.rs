@@ -27,6 +27,8 @@ pub(super) struct Status {
     pub tests_passed: u64,
     /// `tests_passed` and the URL's fingerprint at the time of the report. A change of either resumes the queue.
     pub resumed_for: Option<(u64, u64)>,
+    /// [`Self::successes`] when the URL was changed, or a test failed. The receiver has been reached if there are more.
+    pub unreached_at: u64,
 }
 
 impl RecordBody for Status {
@@ -61,10 +63,18 @@ impl Status {
         Ok(())
     }
 
+    /// The events and tests that the receiver has accepted.
+    pub fn successes(&self) -> u64 {
+        self.report.delivered + self.tests_passed
+    }
+
     pub fn view(self, receiver: &WebhookReceiver) -> ReceiverView {
         let name = receiver.name.clone();
         let address = receiver.url.origin().to_owned();
-        let state = self.report.state();
+        let state = match self.report.state() {
+            ReceiverState::Working if self.successes() <= self.unreached_at => ReceiverState::NotReached,
+            state => state,
+        };
         let Report { queued, delivered, late, dropped, failures, .. } = self.report;
         ReceiverView { name, address, state, queued, delivered, late, dropped, failures }
     }
@@ -73,7 +83,7 @@ impl Status {
         let report = &self.report;
         let reason = report.failures.first().map_or("", |failure| &failure.says);
         let problem = match report.state() {
-            ReceiverState::Working => None,
+            ReceiverState::Working | ReceiverState::NotReached => None,
             ReceiverState::Behind => Some("is more than five minutes behind".to_owned()),
             ReceiverState::Failing => Some(format!("fails: {reason}")),
             ReceiverState::Gone => Some("is turned off, because it answered 410 Gone".to_owned()),

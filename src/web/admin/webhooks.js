@@ -8,6 +8,7 @@ import { error_text, moment, sentence } from "./labels.js";
 /** @type {Record<Api.ReceiverView["state"], [level: string, label: string]>} */
 const STATES = {
   working: ["ok", "Working"],
+  not_reached: ["warn", "Not reached yet"],
   behind: ["warn", "More than five minutes behind"],
   failing: ["bad", "Failing. Ended calls wait, and are retried"],
   gone: ["bad", "Turned off by its answer 410. A successful test turns it on"],
@@ -15,13 +16,19 @@ const STATES = {
 
 /**
  * By name. A card outlasts its figures, so that the focus and the result of a test stay.
- * @type {Map<string, { card: HTMLElement, details: HTMLElement }>}
+ * @type {Map<string, { card: HTMLElement, details: HTMLElement, result: HTMLElement, state: string }>}
  */
 const cards = new Map();
 
 /** @param {string} name */
 async function test_receiver(name) {
-  return note("ok", sentence((await send("POST", `/api/v1/webhooks/${encodeURIComponent(name)}/test`)).done));
+  const time = el("p.quiet", {}, `Tested ${moment(Date.now())}.`);
+  try {
+    const { done } = await send("POST", `/api/v1/webhooks/${encodeURIComponent(name)}/test`);
+    return note("ok", sentence(done), time);
+  } catch (error) {
+    return note("bad", error_text(error, "The test failed"), time);
+  }
 }
 
 /** @param {string} name */
@@ -30,12 +37,19 @@ function new_card(name) {
   async function test() {
     if (result.querySelector("[data-level=busy]")) return;
     fill(result, [note("busy", "Testing …")]);
-    fill(result, [await test_receiver(name).catch((error) => note("bad", error_text(error, "The test failed")))]);
+    const outcome = await test_receiver(name);
+    await refresh();
+    fill(result, [outcome]);
   }
   const tester = button(`receiver-${name}-test`, test, "Test", el("span.skip", {}, ` ${name}`));
   tester.dataset.least = "operator";
   const heading = el("div.heading", {}, el("h2", {}, name), tester);
-  return { card: el("section.panel.receiver", { "aria-label": name }, heading, details, result), details };
+  return {
+    card: el("section.panel.receiver", { "aria-label": name }, heading, details, result),
+    details,
+    result,
+    state: "",
+  };
 }
 
 /** @param {Api.ReceiverView} receiver */
@@ -43,6 +57,9 @@ function draw({ name, address, state, queued, delivered, late, dropped, failures
   const made = cards.get(name) ?? new_card(name);
   cards.set(name, made);
   const [level, label] = STATES[state];
+  // The result of a test stays only until the receiver's state contradicts it.
+  if (state !== made.state) made.result.querySelector(`[data-level=${state === "working" ? "bad" : "ok"}]`)?.remove();
+  made.state = state;
   const figures = Object.entries({ waiting: queued, delivered, "skipped as late": late, "ended calls lost": dropped });
   const reasons = failures.map((one) =>
     el("div", {}, el("dt", {}, moment(one.at_ms)), el("dd", {}, sentence(one.says))),

@@ -36,10 +36,12 @@ pub struct WebhookFailure {
 }
 
 /// `behind`: the end of a call has waited for five minutes. `gone`: the receiver has answered 410, and gets nothing.
+/// `not_reached`: its URL has accepted no event yet, or none since a test has failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ReceiverState {
     Working,
+    NotReached,
     Behind,
     Failing,
     Gone,
