@@ -40,5 +40,16 @@ def help_search(site: Site) -> None:
         browser.type(link, ENTER)
         until_focused(browser, "#help-text [data-anchor=what-the-page-shows]")
 
+    for question, page in [
+        ("How do I restore a backup?", "operate/backup"),
+        ("restoring backups", "operate/backup"),
+        ("upgrading", "operate/upgrade"),
+        ("Can I speedily restore a backup?", "operate/backup"),
+    ]:
+        search(browser, "zzz")
+        browser.sees("#help-search-status", "No section matches")
+        search(browser, question)
+        browser.sees(f"{FIRST_RESULT} a[href^='#help/{page}']", "")
+
     search(browser, "<b>zzz(.*")
     browser.sees("#help-search-status[role=status]", "No section matches “<b>zzz(.*”.")

@@ -1,5 +1,6 @@
-// Searches the manual. A section matches if each word of the query begins one of its words. Matches in headings rank
-// first, and a term of the glossary counts as a heading of the section that it links to. Ties keep the manual's order.
+// Searches the manual. A section matches if the stem of each word of the query begins one of its words. The filler
+// words of a question do not count. Matches in headings rank first, and a term of the glossary counts as a heading of
+// the section that it links to. Within a rank, pages whose title matches come first, then the manual's order.
 
 import { by, el, fill, help_address, set_text } from "./dom.js";
 import { error_text } from "./labels.js";
@@ -13,6 +14,7 @@ import { error_text } from "./labels.js";
  * @property {string} title
  * @property {string[]} passages its paragraphs, rows and code blocks
  * @property {string} heading_words
+ * @property {string} page_words those of its page's title
  * @property {string} text_words
  */
 
@@ -20,6 +22,14 @@ const GLOSSARY = help_address("docs/reference/glossary.md");
 const RESULTS_MAX = 20;
 const SNIPPET_WORDS_MAX = 30;
 const WORDS_BEFORE_MATCH = 10;
+const FILLER_WORDS = new Set(
+  `a an the i my me we our you your it its this that there how what why when where which who do does did can could should
+  must will would is are was were be have has want need to of for on at with from and or if please`.split(/\s+/),
+);
+/** English endings. At least three letters stay before one. */
+const ENDING = /(?<=\p{L}{3})(?:ations?|ings?|ie[sd]|e[sd]|(?<!s)s|e|y)$/u;
+/** If no section has all words of a query with at least this many, one of them may be missing. */
+const LOOSE_FROM_WORDS = 3;
 
 /** @type {Promise<Section[]> | null} */
 let index = null;
@@ -36,6 +46,24 @@ const words_of = (text) => ` ${text.toLowerCase()} `.replace(/[^\p{L}\p{N}]+/gu,
  * @param {string[]} query
  */
 const has_all = (words, query) => query.every((word) => words.includes(` ${word}`));
+
+/**
+ * The part that the forms of a word share: "upgrad" for "upgrading", and "stop" for "stopped".
+ * @param {string} word
+ */
+function stem_of(word) {
+  const stem = word.replace(ENDING, "");
+  return stem === word ? word : stem.replace(/(?<=\p{L}{2}([gmnprt]))\1$/u, "");
+}
+
+/**
+ * The stems of the words that count.
+ * @param {string[]} query
+ */
+function stems_of(query) {
+  const telling = query.filter((word) => !FILLER_WORDS.has(word));
+  return (telling.length ? telling : query).map(stem_of);
+}
 
 /** @param {Element} block */
 function passages_of(block) {
@@ -60,6 +88,7 @@ function sections_of(page) {
         title: last ? `${page.title} › ${block.textContent}` : block.textContent,
         passages: [],
         heading_words: words_of(block.textContent),
+        page_words: words_of(page.title),
         text_words: words_of(page.title),
       });
     } else if (last) {
@@ -92,15 +121,26 @@ function index_of(pages) {
  */
 function find(sections, query) {
   const phrase = ` ${query.join(" ")} `;
+  const stems = stems_of(query);
+  const count_in = (/** @type {string} */ words) => stems.filter((stem) => has_all(words, [stem])).length;
   /** @type {Section[][]} */
-  const ranks = [[], [], [], []];
+  const ranks = [[], [], [], [], [], []];
+  /** @type {Section[]} */
+  const loose = [];
   for (const section of sections) {
-    if (section.heading_words.includes(phrase)) ranks[0].push(section);
-    else if (has_all(section.heading_words, query)) ranks[1].push(section);
-    else if (section.text_words.includes(phrase)) ranks[2].push(section);
-    else if (has_all(section.heading_words + section.text_words, query)) ranks[3].push(section);
+    const { heading_words, page_words, text_words } = section;
+    const count = count_in(heading_words + text_words);
+    if (heading_words.includes(phrase)) ranks[0].push(section);
+    else if (has_all(heading_words, query)) ranks[1].push(section);
+    else if (has_all(heading_words, stems)) ranks[2].push(section);
+    else if (count_in(heading_words) > 0 && has_all(heading_words + page_words, stems)) ranks[3].push(section);
+    else if (text_words.includes(phrase)) ranks[4].push(section);
+    else if (count === stems.length) ranks[5].push(section);
+    else if (count === stems.length - 1 && stems.length >= LOOSE_FROM_WORDS) loose.push(section);
   }
-  return ranks.flat();
+  const score = (/** @type {Section} */ section) => count_in(section.heading_words) + count_in(section.page_words);
+  for (const rank of [...ranks, loose]) rank.sort((one, other) => score(other) - score(one));
+  return ranks.some((rank) => rank.length) ? ranks.flat() : loose;
 }
 
 /**
@@ -168,7 +208,7 @@ export async function search(read_pages) {
   const found = query.length ? find(sections, query) : [];
   const results = [];
   for (const section of found.slice(0, RESULTS_MAX)) {
-    results.push(el("li", {}, el("a", { href: section.address }, section.title), snippet(section, query)));
+    results.push(el("li", {}, el("a", { href: section.address }, section.title), snippet(section, stems_of(query))));
   }
   show(typed && summary(found.length, typed), results);
 }
