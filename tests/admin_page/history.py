@@ -1,8 +1,12 @@
 """The history and its graphs."""
 
+from contextlib import suppress
+
 from browser import ENTER, HOME, LEFT, TAB
 from company import Company, Page
-from lab_pair import end_calls
+from gateway import ADMIN, pbx
+from lab_pair import end_calls, ring
+from lync import Refused
 from rig import until
 
 
@@ -34,6 +38,8 @@ def history_is_searched(site: Company, page: Page) -> None:
     # This operator has added Bob.
     page.enter("#history-search", "TEST")
     assert lists("like=test") == 1
+    page.enter("#history-search", "Ager Alice")
+    assert lists("like=Ager+Alice") == len(kinds("like=alice@")) > 0
     page.enter("#history-search", "")
     page.enter("#history-until", "2023-11-13")
     page.shows("#history-says", "No entry matches")
@@ -46,6 +52,52 @@ def history_is_searched(site: Company, page: Page) -> None:
     assert 0 < lists("like=alice@contoso.com") < total
     page.shows("#entries", "With a number that ends with 02.")
     page.has_clean_console()
+
+
+def card_explains_a_failed_call(site: Company, page: Page) -> None:
+    """The site has only Lync. Carol's failure is followed by more calls than the card lists."""
+
+    def calls() -> list[str]:
+        return [entry["reason"] for entry in site.admin("GET", "history?kind=call&like=carol@")["entries"]]
+
+    before = calls()
+    with suppress(Refused):
+        site.lync["carol"].do("call", number="tel:no number")
+    expected = ["invalidCalledDeviceID", *before]
+    for _ in range(8):
+        ring("5103")
+        pbx("answer", device="5103")
+        end_calls()
+        expected.insert(0, "answered")
+        until("the history has the call", lambda: calls() == expected)
+    page.open(f"{ADMIN[1]}/#users")
+    page.enter("#users-search", "carol")
+    page.has_count("#users tr", 1)
+    page.activate("#users a")
+    page.has_count("#card-calls li", 8)
+    page.shows("#card-failures", "Could not place a call in Lync: this number cannot be dialled")
+    page.shows("#card-events", "Signed in with")
+    page.has_count("#card .missing-part", 0)
+
+    site.gather_at(1)
+    site.kill("voter2")
+    page.reload()
+    page.shows("#card .missing-part", "The history of node2 is missing")
+    page.has_count("#card-calls li", 8)
+
+
+def call_between_two_nodes_counts_once(site: Company, page: Page) -> None:
+    site.gather_at(1)
+    site.lync["bob"].request("BYE", "RequestSystemStatus", "")
+    site.front_end.node = 2
+    site.sign_in("bob")
+    site.lync["alice"].do("call", number=site.lync["bob"].line)
+    pbx("answer", device="5102")
+    until("each node has the call", lambda: [site.service(node)["calls"] for node in (1, 2)] == [1, 1])
+    page.open(ADMIN[1])
+    page.shows("#pair-figures", ", 1 call")
+    end_calls()
+    page.shows("#pair-figures", ", 0 calls")
 
 
 def graphs_are_read_with_the_keyboard(site: Company, page: Page) -> None:
@@ -65,3 +117,5 @@ def graphs_are_read_with_the_keyboard(site: Company, page: Page) -> None:
 
 
 CASES = [history_is_searched, graphs_are_read_with_the_keyboard]
+# These move sessions and stop a node, so they follow the cases of the other views.
+LATER_CASES = [call_between_two_nodes_counts_once, card_explains_a_failed_call]

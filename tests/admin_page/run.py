@@ -15,7 +15,15 @@ from company import Company, Page
 from suite import chosen, run_cases
 
 PARTS = {
-    "views": [*history.CASES, *views.CASES, *appearance.CASES, *operations.CASES, *users.CASES, *accounts.CASES],
+    "views": [
+        *history.CASES,
+        *views.CASES,
+        *appearance.CASES,
+        *operations.CASES,
+        *users.CASES,
+        *accounts.CASES,
+        *history.LATER_CASES,
+    ],
     # The first case needs a pair that has not started yet, and the last one leaves it without a PBX.
     "changes": [failures.starting_node_shows_the_missing_voters, *failures.CASES, *setting_forms.CASES],
     "conflicts": conflicts.CASES,

@@ -44,6 +44,7 @@ queue_log_in_code = "*45"
 queue_pause_code = "*46"
 
 [calls]
+{watch}
 list = "full"
 
 [phone_page]
@@ -67,6 +68,7 @@ class Office(Asterisk):
         self.tokens: dict[str, str] = {}
         self.rights, self.further_tables = RIGHTS, ""
         self.queues = ["600"]
+        self.is_watching = True
         self.ask(f"phones {A} {len(PHONES) + 1}")
         for name, text in FILES.items():
             (work / name).write_text(text)
@@ -86,7 +88,11 @@ class Office(Asterisk):
         self.crm.forget_ended()
 
     def start(self, voter: int, without_quorum: str = "stop") -> None:
-        tables = NODE.format(voter=voter, port=PORT, rights=self.rights, queues=self.queues) + self.further_tables
+        watch = "" if self.is_watching else "watch = false"
+        tables = (
+            NODE.format(voter=voter, port=PORT, rights=self.rights, queues=self.queues, watch=watch)
+            + self.further_tables
+        )
         self.pair.write(voter, tables, cluster=f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"')
         self.pair.start(voter, program=self.program)
 

@@ -11,12 +11,14 @@ from pathlib import Path
 
 import call_backs
 import cases
+import history
 import messages
 from office import Office
 from suite import chosen, run_cases
 
 USUAL: list[Callable[[Office], None]] = [
     *call_backs.CASES,
+    *history.CASES,
     *cases.CASES,
     call_backs.site_chooses_the_numbers_of_the_front_desk,
     *messages.CASES,

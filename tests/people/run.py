@@ -18,6 +18,7 @@ import doubtful_numbers
 import edits
 import ended_pages
 import endings
+import history
 import identity
 import mail_addresses
 import manual
@@ -45,6 +46,7 @@ CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *
 CASES += [*endings.CASES, *ended_pages.CASES]
 CASES += [*missed_calls.CASES, *shared_phones.CASES, *absent.CASES]
 CASES += doubtful_numbers.CASES
+CASES += history.CASES
 CASES += [*mail_addresses.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
 IF_NAMED = [cost.sign_in_cost, contacts.contacts_and_week_cost, *upgrades.CASES]
 BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}

@@ -24,7 +24,13 @@ SAMPLE: Sample = {
         "guide": ["guide_leads_to_a_first_call"],
     },
     "calls": {
-        "": ["ring_group", "caller_gives_up_in_a_queue", "transfer_with_consultation", "two_machines_lost"],
+        "": [
+            "ring_group",
+            "caller_gives_up_in_a_queue",
+            "transfer_with_consultation",
+            "history_has_the_results",
+            "two_machines_lost",
+        ],
     },
     "day": {"asterisk": WHOLE},
     "node": {

@@ -37,7 +37,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Parameters {
-    /// Part of a user, an administrator or a phone.
+    /// Part of a user, an administrator or a phone, or words of a name.
     #[serde(default)]
     #[param(default = "")]
     like: String,
@@ -116,7 +116,8 @@ async fn list(
     // Many entries must not delay health checks.
     let visible = move |_: &dyn Backend| {
         let known = history.entries.len() + usize::from(history.has_more);
-        let (entries, total) = search.visible((history.entries, known), &["user", "by", "device"], max);
+        let (entries, total) =
+            search.visible((history.entries, known), &["user", "user_name", "by", "device", "name"], max);
         Json(HistoryView { entries, has_more: total > max, ..history })
     };
     state.scans.run(state.backend(), visible).await.into_response()

@@ -108,13 +108,19 @@ impl<'a> Site<'a> {
                 + &self.note_sentences(),
             problems,
             sessions,
-            calls: self.services().map(|(_, service)| service.calls).sum(),
+            calls: self.calls(),
             node_to_upgrade: stop::stoppable_node(self.0).map(|node| node.can_be_stopped),
         }
     }
 
     fn services(self) -> impl Iterator<Item = (&'a str, &'a ServiceView)> {
         services(&self.0.nodes)
+    }
+
+    /// Only the journals show that sessions at two nodes have the same call.
+    fn calls(self) -> usize {
+        let in_journals = self.services().filter_map(|(_, service)| service.site_calls).max();
+        in_journals.unwrap_or_else(|| self.services().map(|(_, service)| service.calls).sum())
     }
 
     fn nodes_where(self, is_so: impl Fn(&ServiceView) -> bool) -> Vec<&'a str> {

@@ -41,6 +41,12 @@ fn a_healthy_pair_is_well_also_before_a_node_has_reported_its_links() {
 }
 
 #[test]
+fn a_call_between_users_of_two_nodes_counts_once() {
+    let cluster = pair_with(&[1, 2], |service| (service.calls, service.site_calls) = (1, Some(1)));
+    assert_eq!(Site(&cluster).verdict().calls, 1);
+}
+
+#[test]
 fn shortened_call_lists_are_mentioned_once_and_are_no_problem() {
     let mut cluster = pair();
     for node in &mut cluster.nodes[..2] {

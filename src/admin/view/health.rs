@@ -40,7 +40,7 @@ pub struct Verdict {
     pub problems: Vec<Finding>,
     /// The sum of all nodes that answer.
     pub sessions: usize,
-    /// The same for calls. A call between users of different nodes counts twice.
+    /// The calls in progress.
     pub calls: usize,
     /// The drained node, if nothing else stands against its upgrade.
     #[schema(required)]

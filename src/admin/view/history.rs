@@ -17,7 +17,7 @@ pub struct HistoryView {
 pub struct HistoryEntryView {
     /// Milliseconds since 1970.
     pub at_ms: u64,
-    /// Where it happened.
+    /// The node that has recorded it.
     pub node: String,
     pub kind: Kind,
     pub is_problem: bool,
@@ -41,7 +41,8 @@ pub struct HistoryEntryView {
     pub name: String,
     /// The event, in plain words.
     pub says: String,
-    /// A stable name: `line_unknown`, `signed_out`.
+    /// A stable name: `line_unknown`, `signed_out`. For a call: its `failure` or else its `result`, as in webhooks. For a
+    /// failed command: the code that the client got.
     pub reason: String,
     /// The remedy, or empty.
     pub remedy: String,

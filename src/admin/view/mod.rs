@@ -99,6 +99,10 @@ pub struct ServiceView {
     pub sessions: usize,
     /// Calls in those sessions. A call between two users of this node counts once.
     pub calls: usize,
+    /// Calls at all nodes, each once. `None`: the node is starting, or the site records no calls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub site_calls: Option<usize>,
     /// SIP connections.
     pub flows: usize,
     pub links_up: usize,

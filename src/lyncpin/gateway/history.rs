@@ -1,11 +1,11 @@
-//! This node's history, and the child that follows sessions and other nodes for it.
+//! This node's history, and the child that follows calls, sessions and other nodes for it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::history::{Entry, History, Kind};
+use lyncpin_node::history::{Entry, History, Kind, follow_calls};
 use lyncpin_proto::config::Config;
 use tokio::time::sleep;
 
@@ -25,6 +25,13 @@ pub(super) fn open(config: &Config, has_files: bool) -> History {
 }
 
 pub(super) async fn follow(node: Arc<Node>) -> ! {
+    tokio::select! {
+        never = follow_calls(&node) => match never {},
+        never = follow_nodes(&node) => match never {},
+    }
+}
+
+async fn follow_nodes(node: &Node) -> ! {
     let mut others = Others::default();
     loop {
         node.history.sample(node.routes.sessions_count());

@@ -166,6 +166,8 @@ impl Gateway {
         });
         call_feed.continue_queue(&mut membership.unwritten_calls);
         call_feed.read_all().await;
+        let name_of =
+            Arc::new(move |whose: &str| book.phone_book_at_hand().name_of(whose).unwrap_or_default().to_owned());
         let node = Arc::new(Node {
             call_feed,
             tap: Arc::new(Tap::new(config.trace.traces_max, collector(&config)?)),
@@ -174,10 +176,8 @@ impl Gateway {
             peers: if serves_alone { None } else { pair.clone().map(|pair| Arc::new(pair) as Arc<dyn Peers>) },
             pair,
             serves_alone,
-            history: history::open(&config, writes_files),
-            name_of: Arc::new(move |whose: &str| {
-                book.phone_book_at_hand().name_of(whose).unwrap_or_default().to_owned()
-            }),
+            history: history::open(&config, writes_files).with_names(name_of.clone()),
+            name_of,
             centre: Arc::new(CentreBoard::new(config.presence.is_used())),
             ..Node::new(rules, Clock::start(), records, links, connect)
         });

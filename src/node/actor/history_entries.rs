@@ -35,10 +35,11 @@ impl Node {
     }
 
     pub(crate) fn record_sign_in(&self, session: &Session) {
-        let text = match is_phone_page(&session.dialog.user_agent) {
-            true => format!("signed in to the phone page, link {}", session.link),
-            false => format!("signed in with {}, link {}", session.profile.product(), session.link),
-        };
+        // The phone page records the person's sign-in. Its session begins again with each failover and new settings.
+        if is_phone_page(&session.dialog.user_agent) {
+            return;
+        }
+        let text = format!("signed in with {}, link {}", session.profile.product(), session.link);
         self.history.record(of_session(session, Entry::new(Kind::Session, text)));
     }
 
@@ -48,6 +49,9 @@ impl Node {
     }
 
     pub(crate) fn record_session_end(&self, session: &Session, reason: EndReason) {
+        if is_phone_page(&session.dialog.user_agent) && reason != EndReason::SignedOut {
+            return;
+        }
         let text = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
         let is_problem = matches!(reason, EndReason::NeverConfirmed | EndReason::RouteLost);
         let entry = Entry { is_problem, reason: reason.name().to_owned(), ..Entry::new(Kind::Session, text) };
@@ -87,7 +91,7 @@ impl Node {
     }
 }
 
-pub(crate) fn of_session(session: &Session, entry: Entry) -> Entry {
+fn of_session(session: &Session, entry: Entry) -> Entry {
     Entry { user: session.appearance.sip.clone(), device: session.appearance.device.clone(), ..entry }
 }
 

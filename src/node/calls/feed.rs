@@ -220,6 +220,14 @@ impl CallFeed {
         self.index.lock().users.len()
     }
 
+    /// The calls in progress at all nodes, each once. `None`: the site records no calls.
+    pub fn calls_count(&self) -> Option<usize> {
+        let index = self.index.lock();
+        let open = index.phones.values().flat_map(|phone| &phone.open);
+        let keys: BTreeSet<&str> = open.map(|open| open.call.key.as_str()).collect();
+        self.is_recording().then_some(keys.len())
+    }
+
     /// The calls that a user's phones have now.
     pub fn open_of(&self, user: &str) -> Vec<PhoneCall> {
         self.index.lock().open_calls_of(user_hash(user)).into_iter().cloned().collect()

@@ -16,6 +16,7 @@ const ENDED_MS: u64 = 60_000;
 pub(super) struct Links {
     /// The phone system of each link whose calls are followed.
     systems: Vec<Option<String>>,
+    is_recording: bool,
     by_name: Mutex<BTreeMap<String, LinkCalls>>,
 }
 
@@ -30,10 +31,10 @@ struct LinkCalls {
 
 impl Links {
     pub fn new(config: &Config) -> Self {
-        let is_needed = config.watches_all_phones() || config.phone_page.is_on();
-        let following = config.cti.iter().filter(|link| is_needed && link.has_whole_calls());
+        let is_recording = config.watches_all_phones() || config.phone_page.is_on() || config.history.days_max > 0;
+        let following = config.cti.iter().filter(|link| is_recording && link.has_whole_calls());
         let systems = following.map(|link| config.system_of(link)).collect();
-        Self { systems, by_name: Mutex::default() }
+        Self { systems, is_recording, by_name: Mutex::default() }
     }
 
     /// Whether this node's links show that the call has ended. A link follows each call that began after it came up. So
@@ -71,7 +72,7 @@ impl Links {
 impl CallFeed {
     /// Whether the site records calls at all.
     pub(crate) fn is_recording(&self) -> bool {
-        self.watches_all || self.has_page
+        self.links.is_recording
     }
 
     pub(crate) fn link_has_listed(&self, link: &str, system: &Option<String>) {

@@ -1,4 +1,5 @@
-//! The replicated stream of call events for each phone. It feeds recent calls, webhooks, tokens' streams and Teams.
+//! The replicated stream of call events for each phone. It feeds recent calls, webhooks, tokens' streams, Teams and
+//! the history.
 //!
 //! ```text
 //!  link ──legs or whole calls──▶ writer ──one commit──┬──▶ the phones' journals ──▶ feed, on every node

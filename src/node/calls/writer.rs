@@ -62,7 +62,7 @@ pub(super) fn journal_key(hash: u64) -> Arc<str> {
 
 /// Whether all updates are legs of phones without users, and touch no stored journal. They need no commit.
 fn is_unrecorded(updates: &[KeyedUpdate], drafts: &BTreeMap<Arc<str>, Draft>) -> bool {
-    let has_no_users = updates.iter().all(|(_, update)| matches!(update, Update::Leg(leg) if leg.users.is_empty()));
+    let has_no_users = updates.iter().all(|(_, update)| matches!(update, Update::Leg(leg) if !leg.is_recorded()));
     has_no_users && drafts.values().all(|draft| draft.stored.is_none())
 }
 
@@ -258,7 +258,7 @@ impl CallFeed {
             outbox.extend(self.records.creation(&call_back_key(&call_back.call), &call_back)?);
         }
         if self.has_outbox {
-            for event in events {
+            for event in events.into_iter().filter(|event| !event.call.is_only_for_history()) {
                 let queued = QueuedEvent { people: self.people_of(&event.call), event, done: Vec::new() };
                 outbox.extend(self.records.creation(&queued.key(), &queued)?);
             }

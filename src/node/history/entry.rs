@@ -12,7 +12,7 @@ pub enum Kind {
     Refusal,
     /// A session began or ended.
     Session,
-    /// A phone call ended.
+    /// A phone call ended, or a user's command for the phone failed.
     Call,
     /// Sessions moved to another node.
     Takeover,
@@ -76,6 +76,9 @@ pub struct Entry {
     /// A stable name: `line_unknown`, `signed_out`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reason: String,
+    /// Names an event that several nodes may record, such as a call. A user's entries with the same id are shown once.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub id: String,
 }
 
 impl Entry {
@@ -95,7 +98,7 @@ impl Entry {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Query {
-    /// Part of a user, an administrator or a phone. In lower case.
+    /// Part of a user, an administrator or a phone, or words of a name. In lower case.
     pub like: String,
     /// Empty: all kinds.
     pub kinds: Vec<Kind>,
@@ -108,17 +111,5 @@ pub struct Query {
 impl Default for Query {
     fn default() -> Self {
         Self { like: String::new(), kinds: Vec::new(), since_ms: 0, until_ms: u64::MAX, max: usize::MAX }
-    }
-}
-
-impl Query {
-    pub(crate) fn fits(&self, entry: &Entry) -> bool {
-        let is_in_period = (self.since_ms..=self.until_ms).contains(&entry.at_ms);
-        let is_of_kind = self.kinds.is_empty() || self.kinds.contains(&entry.kind);
-        if !is_in_period || !is_of_kind {
-            return false;
-        }
-        let searched = [&entry.user, &entry.by, &entry.device];
-        self.like.is_empty() || searched.iter().any(|text| text.to_lowercase().contains(&self.like))
     }
 }

@@ -47,7 +47,7 @@ pub struct Point {
     pub at_ms: u64,
     /// Sessions on average.
     pub sessions: u64,
-    /// Calls that began.
+    /// Calls that ended. One node counts those of the pair.
     pub calls: u64,
     /// Refused sign-ins.
     pub refusals: u64,

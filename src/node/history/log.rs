@@ -5,11 +5,14 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use super::entry::{Entry, Query};
+use super::entry::Entry;
+use super::filter::Filter;
 use crate::disk_space::require_space;
 
 const EXTENSION: &str = "jsonl";
 pub(super) const DAY_MS: u64 = 24 * 3600 * 1000;
+/// An entry is written at most this long after its time.
+pub(super) const LATE_MAX_MS: u64 = 3_600_000;
 /// A file has at most this part of the whole space, so that little is lost with the oldest one.
 const PARTS: u64 = 32;
 const FILE_BYTES_MAX: u64 = 8 * 1024 * 1024;
@@ -72,37 +75,30 @@ fn entries(text: &[u8]) -> impl Iterator<Item = Entry> {
     text.rsplit(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok())
 }
 
-/// The selected entries of a file, newest first. Only lines that contain the text are decoded, which is many times
-/// faster for one user of thousands.
-fn fitting(text: &[u8], query: &Query, max: usize) -> Vec<Entry> {
-    // Other characters may be written differently in the file.
-    let is_plain = query.like.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"@.-_+:".contains(&byte));
-    if query.like.is_empty() || !is_plain {
-        return entries(text).filter(|entry| query.fits(entry)).take(max).collect();
-    }
-    let lower = text.to_ascii_lowercase();
-    let like = memchr::memmem::Finder::new(&query.like);
-    let lines = text.rsplit(|byte| *byte == b'\n').zip(lower.rsplit(|byte| *byte == b'\n'));
-    let alike = lines.filter(|(_, lower)| like.find(lower).is_some());
-    let found = alike.filter_map(|(line, _)| serde_json::from_slice(line).ok());
-    found.filter(|entry| query.fits(entry)).take(max).collect()
+/// The selected entries of a file, newest first. Only lines that may fit are decoded, which is many times faster for
+/// one user of thousands.
+fn fitting(text: &[u8], filter: &Filter, max: usize) -> Vec<Entry> {
+    let lines = text.rsplit(|byte| *byte == b'\n').filter(|line| filter.may_fit(line));
+    let found = lines.filter_map(|line| serde_json::from_slice(line).ok());
+    found.filter(|entry| filter.fits(entry)).take(max).collect()
 }
 
 /// Adds the selected entries of these files, newest first, until there are `query.max`. A file that was deleted
 /// meanwhile is left out.
-pub(super) fn select(segments: &[Segment], query: &Query, found: &mut Vec<Entry>) -> io::Result<()> {
+pub(super) fn select(segments: &[Segment], filter: &Filter, found: &mut Vec<Entry>) -> io::Result<()> {
+    let query = &filter.query;
     for segment in segments.iter().rev() {
         if found.len() >= query.max {
             break;
         }
-        if segment.last_ms < query.since_ms || segment.first_ms > query.until_ms {
+        if segment.last_ms < query.since_ms || segment.first_ms > query.until_ms.saturating_add(LATE_MAX_MS) {
             continue;
         }
         let text = match read(segment) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             text => text?,
         };
-        found.extend(fitting(&text, query, query.max - found.len()));
+        found.extend(fitting(&text, filter, query.max - found.len()));
     }
     Ok(())
 }

@@ -3,15 +3,20 @@
 //! Nothing waits for the disk. Entries are queued in memory until a thread has written them. While the disk is full
 //! or read only, the latest ones stay in memory, and the status of the node reports the problem.
 
+mod calls;
+mod commands;
 mod entry;
 mod figures;
 mod figures_file;
+mod filter;
 mod log;
 mod recorder;
 mod repeats;
 #[cfg(test)]
 mod tests;
 
+pub use calls::follow_calls;
+pub use commands::{Action, FailedCommand};
 pub use entry::{Entry, Kind, Query};
 pub use figures::{Point, Span};
 pub use recorder::{Figure, History};

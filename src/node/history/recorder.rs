@@ -12,8 +12,11 @@ use parking_lot::{Condvar, Mutex, MutexGuard};
 use super::entry::{Entry, Kind, Query};
 use super::figures::{Figures, Point, Slot, Span};
 use super::figures_file;
+use super::filter::Filter;
 use super::log::{self, Limits, Segment};
 use super::repeats::Repeats;
+use crate::actor::node::NameOf;
+use crate::calls::anonymous;
 use crate::clock::{now_ms, wall_ms};
 
 /// Below the folder of the history.
@@ -46,6 +49,7 @@ pub enum Figure {
 pub struct History {
     shared: Arc<Shared>,
     calls: CallRecords,
+    name_of: NameOf,
 }
 
 /// The state that the handles of a history share with its writer.
@@ -125,17 +129,32 @@ impl History {
                 shared.lock().last_error = Some(format!("its thread cannot be started: {error}"));
             }
         }
-        Self { shared, calls: config.calls }
+        Self { shared, calls: config.calls, name_of: Arc::new(|_| String::new()) }
     }
 
-    /// The detail in which calls may be recorded.
-    pub(crate) fn calls(&self) -> CallRecords {
-        self.calls
+    /// Lets a search find users by their present names.
+    #[must_use]
+    pub fn with_names(mut self, name_of: NameOf) -> Self {
+        self.name_of = name_of;
+        self
     }
 
     /// Returns at once, whatever the disk does.
-    pub fn record(&self, mut entry: Entry) {
-        entry.at_ms = recording_ms();
+    pub fn record(&self, entry: Entry) {
+        self.add(Entry { at_ms: recording_ms(), ..entry });
+    }
+
+    /// Records as much of a call or a failed command as `[history] calls` allows. It has happened `ago_ms` ago.
+    pub(super) fn record_call(&self, entry: Entry, ago_ms: u64) {
+        let (number, name) = match self.calls {
+            CallRecords::Off => return,
+            CallRecords::Masked => (anonymous(&entry.number), String::new()),
+            CallRecords::Full => (entry.number.trim_start_matches("tel:").to_owned(), entry.name),
+        };
+        self.add(Entry { at_ms: recording_ms().saturating_sub(ago_ms), number, name, ..entry });
+    }
+
+    fn add(&self, entry: Entry) {
         let mut inner = self.shared.lock();
         if inner.is_closed || inner.repeats.has(&entry) {
             return;
@@ -181,11 +200,11 @@ impl History {
             let inner = self.shared.lock();
             (inner.waiting.iter().cloned().collect(), inner.segments.clone())
         };
-        let fitting = waiting.iter().rev().filter(|entry| query.fits(entry)).take(query.max);
+        let filter = Filter::new(query.clone(), self.name_of.clone());
+        let fitting = waiting.iter().rev().filter(|entry| filter.fits(entry)).take(query.max);
         let mut found: Vec<Entry> = fitting.map(|entry| (**entry).clone()).collect();
         let Some(folder) = &self.shared.folder else { return Ok(found) };
-        let query = query.clone();
-        let select = move |_: &Path| log::select(&segments, &query, &mut found).map(|()| found);
+        let select = move |_: &Path| log::select(&segments, &filter, &mut found).map(|()| found);
         files::attempt(folder, files::BULK_TIMEOUT, select)
             .map_err(|error| format!("its history cannot be read: {error}"))
     }
@@ -329,15 +348,15 @@ impl Writer {
     /// Appends these entries to the files. Without entries, it deletes the files that are too old, if that is due.
     fn append_or_prune(&mut self, entries: &[Arc<Entry>], segments: &mut Vec<Segment>) -> io::Result<()> {
         let is_due = self.pruned.is_none_or(|at| at.elapsed() >= PRUNE_EVERY);
-        let written = match entries.last() {
-            Some(newest) => {
+        let written = match entries.iter().map(|entry| entry.at_ms).max() {
+            Some(newest_ms) => {
                 let mut lines = Vec::new();
                 for entry in entries {
                     // Err: never, every field can be written.
                     let _ = serde_json::to_writer(&mut lines, entry);
                     lines.push(b'\n');
                 }
-                log::append(&self.folder, segments, self.shared.limits, newest.at_ms, &lines)
+                log::append(&self.folder, segments, self.shared.limits, newest_ms.max(recording_ms()), &lines)
             }
             None if is_due => log::prune(segments, self.shared.limits, recording_ms(), 0),
             None => Ok(()),

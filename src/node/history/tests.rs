@@ -61,6 +61,57 @@ fn a_user_is_found_in_the_files_in_any_spelling() {
 }
 
 #[test]
+fn an_entry_is_found_by_each_name_that_it_shows() {
+    let folder = tempfile::tempdir().unwrap();
+    let name_of = |user: &str| match user {
+        "sip:aa@contoso.com" => "Alice Ager".to_owned(),
+        "sip:zo@contoso.com" => "Zeynep Öztürk".to_owned(),
+        _ => String::new(),
+    };
+    let named = || open(folder.path(), |_| {}).with_names(std::sync::Arc::new(name_of));
+    let check = |history: &History| {
+        for (like, found) in [
+            ("alice ager", &["bob", "aa"][..]),
+            ("ager, alice", &["bob", "aa"]),
+            ("öztürk", &["zo"]),
+            ("ozturk", &["zo"]),
+            ("alice öztürk", &[]),
+            ("alice@", &[]),
+        ] {
+            assert_eq!(users(history, &Query { like: like.into(), ..Query::default() }), found, "{like}");
+        }
+    };
+    let history = named();
+    history.record(of_user(Kind::Session, "aa"));
+    history.record(of_user(Kind::Session, "zo"));
+    history.record(Entry { name: "Alice Ager".into(), ..of_user(Kind::Call, "bob") });
+    check(&history);
+    history.close();
+    check(&named());
+}
+
+#[test]
+fn the_other_party_is_stored_as_the_configuration_allows() {
+    let stored = |calls| {
+        let history = History::open(&config::History { calls, ..config::History::default() }, None);
+        let call = of_user(Kind::Call, "alice");
+        history.record_call(Entry { number: "tel:+14255550102;ext=5102".into(), name: "Bob".into(), ..call }, 0);
+        Vec::from_iter(history.select(&Query::default()).unwrap().into_iter().map(|entry| [entry.number, entry.name]))
+    };
+    assert_eq!(stored(config::CallRecords::Off), [[""; 2]; 0]);
+    assert_eq!(stored(config::CallRecords::Masked), [["+xxxxxxxxxxx;ext=xx02", ""]]);
+    assert_eq!(stored(config::CallRecords::Full), [["+14255550102;ext=5102", "Bob"]]);
+}
+
+#[test]
+fn a_call_that_the_previous_release_has_recorded_is_read() {
+    let line = r#"{"at_ms":7,"kind":"call","user":"sip:a@x.test","number":"xx02","says":"called, no answer for 2 s"}"#;
+    let expected = Entry::new(Kind::Call, "called, no answer for 2 s");
+    let expected = Entry { at_ms: 7, user: "sip:a@x.test".into(), number: "xx02".into(), ..expected };
+    assert_eq!(serde_json::from_str::<Entry>(line).unwrap(), expected);
+}
+
+#[test]
 fn a_line_that_a_power_cut_has_torn_costs_no_other_entry() {
     let folder = tempfile::tempdir().unwrap();
     let history = open(folder.path(), |_| {});

@@ -19,8 +19,8 @@ settings! {
         days_max: u32 = 30, 0 to 366;
         /// Most space on the disk. If it is used up, the oldest entries are deleted first.
         bytes_max: usize = 268_435_456, 1048576 to 2147483647;
-        /// The detail in which each phone call is stored. off: nothing; masked: time, length and the last two digits of the other
-        /// number, but no name; full: also the name and the unmasked number, which accounts with the role viewer see masked.
+        /// The detail in which each phone call and each failed command is stored. off: nothing; masked: time, result, length and
+        /// the last two digits of the other number, but not its name; full: also the name and the unmasked number, which accounts with the role viewer see masked.
         calls: CallRecords = CallRecords::Masked;
     }
 }

@@ -2,7 +2,7 @@
 
 use super::appearance::Appearance;
 use super::input::FlowId;
-use crate::csta::Service;
+use crate::csta::{Failure, Service};
 use crate::id::Moment;
 use crate::machine::service_request::ServiceId;
 use crate::sip::Message;
@@ -117,6 +117,19 @@ pub enum Note {
     RefusedHere { service: &'static str },
     /// Result of a command whose answer was lost with its link or its node.
     Settled { service: &'static str, verdict: &'static str },
+    /// The client is answered with this error. Questions have no such note.
+    CommandFailed { service: Box<Service>, error: CommandError },
+}
+
+/// The answer to a client's command that has not succeeded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CommandError {
+    /// A CSTA failure: the command was not carried out.
+    Refused(Failure),
+    /// A SIP status that asks the client to try again.
+    TooManyOpen,
+    /// 504: the command may have been carried out.
+    Unanswered,
 }
 
 impl Note {
@@ -135,6 +148,7 @@ impl Note {
             Self::BadBody => "bad_body",
             Self::RefusedHere { .. } => "refused_here",
             Self::Settled { .. } => "settled",
+            Self::CommandFailed { .. } => "command_failed",
         }
     }
 }

@@ -56,7 +56,8 @@ impl PhonePage {
         let events = unfold((feed.subscribe(), feed), move |(mut events, feed)| async move {
             loop {
                 let event = events.recv().await.ok()?;
-                if wanted.is_none_or(|wanted| event.call.users.iter().any(|user| user_hash(user) == wanted)) {
+                let is_of_user = |wanted| event.call.users.iter().any(|user| user_hash(user) == wanted);
+                if wanted.is_none_or(is_of_user) && !event.call.is_only_for_history() {
                     return Some(((event.id(), payload(&event, &feed.people_of(&event.call))), (events, feed)));
                 }
             }

@@ -8,6 +8,7 @@ mod call_backs;
 mod client;
 mod closed_pages;
 pub(super) mod dialling;
+mod failed_commands;
 mod feed;
 mod front_desk;
 mod holders;

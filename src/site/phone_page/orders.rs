@@ -64,6 +64,7 @@ impl PhonePage {
             }
             sleep(RETRY_AFTER).await;
         }
+        self.record_failure(user, &order.action, order.id.as_deref(), &failure.clone().into());
         Err(failure)
     }
 
@@ -94,10 +95,11 @@ impl PhonePage {
         }
         let deadline = deadline.at.min(now.after_ms(SEND_TIMEOUT_MS));
 
-        let client = self.client(user)?;
+        let record_failure = |error: &PhoneError| self.record_failure(user, &action, id.as_deref(), error);
+        let client = self.client(user).inspect_err(record_failure)?;
         // A page that is open at the other node shows itself only by its polls.
         client.touch();
-        let carrying_out = async || match action {
+        let carrying_out = async || match action.clone() {
             PhoneAction::Choose(choice) => Ok(self.choose_phone(user.to_owned(), choice).await?),
             PhoneAction::Dial { number, key } => self
                 .dial(&client, &number, key, id.as_deref(), deadline)
@@ -111,7 +113,9 @@ impl PhonePage {
                 self.execute(&client, &command, id.as_deref(), deadline).await.map(|_| Done::new("done"))
             }
         };
-        client.result_of(id.as_deref()).get_or_init(carrying_out).await.clone()
+        let recording =
+            async || carrying_out().await.inspect_err(|error: &OrderError| record_failure(&error.clone().into()));
+        client.result_of(id.as_deref()).get_or_init(recording).await.clone()
     }
 
     /// Returns the id of the call that the command has begun.

@@ -27,7 +27,7 @@ let requests = 0;
 
 const graphs = {
   sessions: graph("Sessions", "area", (number) => count(number, "session")),
-  calls: graph("Calls", "bars", (number) => count(number, "new call")),
+  calls: graph("Calls", "bars", (number) => count(number, "call")),
   refusals: graph("Refused sign-ins", "bars", (number) => count(number, "refused sign-in")),
   takeovers: graph("Failovers", "bars", (number) => count(number, "failover")),
 };
@@ -59,18 +59,18 @@ function show_figures({ span, nodes, missing }) {
       span === "hour" || span === "day" ? clock.format(at) : `${weekday.format(at)}, ${clock.format(at)}`,
     tick: (/** @type {number} */ at) => tick(span, at),
   };
-  /** @param {"sessions" | "calls" | "refusals"} figure */
+  /** @param {"sessions" | "refusals"} figure */
   const of_nodes = (figure) =>
     nodes.map(({ node, points }, at) => ({
       name: node,
       tone: `${at % 4}`,
       values: points.map((point) => point[figure]),
     }));
-  /** @param {"takeovers" | "switchovers"} figure */
+  /** @param {"calls" | "takeovers" | "switchovers"} figure */
   const together = (figure) =>
     at_ms.map((_, at) => nodes.reduce((sum, { points }) => sum + (points[at]?.[figure] ?? 0), 0));
   graphs.sessions.update({ ...shared, series: of_nodes("sessions") });
-  graphs.calls.update({ ...shared, series: of_nodes("calls") });
+  graphs.calls.update({ ...shared, series: [{ name: "all nodes", tone: "0", values: together("calls") }] });
   graphs.refusals.update({ ...shared, series: of_nodes("refusals") });
   graphs.takeovers.update({
     ...shared,
@@ -85,10 +85,7 @@ function show_figures({ span, nodes, missing }) {
 /** @param {Api.MissingNodeView[]} missing */
 function show_missing(missing) {
   by("history-missing").hidden = missing.length === 0;
-  set_text(
-    by("history-missing"),
-    missing.map(({ node, why: reason }) => `The history of ${node} is missing: ${sentence(reason)}`).join(" "),
-  );
+  set_text(by("history-missing"), happened.missing_words(missing));
 }
 
 /** The filter, as the API reads it. */

@@ -18,6 +18,10 @@ export const KINDS = {
 /** @param {number} at_ms */
 export const time = (at_ms) => el("time", { datetime: new Date(at_ms).toISOString() }, moment(at_ms));
 
+/** @param {Api.MissingNodeView[]} missing */
+export const missing_words = (missing) =>
+  missing.map(({ node, why: reason }) => `The history of ${node} is missing: ${sentence(reason)}`).join(" ");
+
 /**
  * Of a masked number, only the end is shown.
  * @param {string} number

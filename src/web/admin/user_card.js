@@ -1,4 +1,4 @@
-// One user on a card: the entry, the running sessions, the last refused sign-in, the latest events and a live trace.
+// One user on a card: the entry, the running sessions, the last refused sign-in, the latest calls and events, and a live trace.
 
 import * as accounts from "./accounts.js";
 import * as actions from "./actions.js";
@@ -26,6 +26,9 @@ import {
 const GATHER_MS = 300;
 const SESSIONS_MAX = 20;
 const EVENTS_MAX = 8;
+/** The latest calls among which the card finds failed ones. */
+const CALLS_READ_MAX = 200;
+const OTHER_KINDS = "refusal,session,change";
 const PAST_MS = 20000;
 
 let opened = "";
@@ -99,7 +102,7 @@ function buttons(user) {
  * @param {Past} past
  * @param {Array<HTMLElement | null>} of_access
  */
-function body(user, sessions, latest, { entries, session, refusal: before }, of_access) {
+function body(user, sessions, latest, { calls, entries, missing, session, refusal: before }, of_access) {
   // The nodes forget refused sign-ins when they are restarted; the history does not.
   const refusal = latest ?? (before && { ...before, line: before.number });
   const trouble =
@@ -141,13 +144,33 @@ function body(user, sessions, latest, { entries, session, refusal: before }, of_
     ...of_access,
     el("h3", {}, "Last refused sign-in"),
     refusal ? refused(refusal) : el("p.quiet", {}, "None."),
+    el("h3", {}, "Latest calls"),
+    missing.length ? el("p.missing-part", {}, happened.missing_words(missing)) : null,
+    list_of("card-calls", calls.slice(0, EVENTS_MAX)),
+    ...earlier_failures(calls),
     el("h3", {}, "Latest events"),
-    entries.length ? el("ol.events", {}, ...entries.map(event_of)) : el("p.quiet", {}, "None in the history."),
-    entries.length
+    list_of("card-events", entries),
+    calls.length || entries.length
       ? el("p", {}, el("a", { href: `#history/${encodeURIComponent(address(user.user))}` }, "Show the whole history"))
       : null,
   ];
 }
+
+/**
+ * The failures that newer calls have pushed out of the list.
+ * @param {Api.HistoryEntryView[]} calls
+ */
+function earlier_failures(calls) {
+  const failed = calls.slice(EVENTS_MAX).filter((call) => call.is_problem);
+  return failed.length ? [el("h3", {}, "Earlier failures"), list_of("card-failures", failed.slice(0, EVENTS_MAX))] : [];
+}
+
+/**
+ * @param {string} id
+ * @param {Api.HistoryEntryView[]} entries
+ */
+const list_of = (id, entries) =>
+  entries.length ? el("ol.events", { id }, ...entries.map(event_of)) : el("p.quiet", { id }, "None in the history.");
 
 /** @param {Api.HistoryEntryView} entry */
 function event_of(entry) {
@@ -160,10 +183,19 @@ function event_of(entry) {
   );
 }
 
-/** @typedef {{ id: string, read_at: number, entries: Api.HistoryEntryView[], session?: Api.HistoryEntryView, refusal?: Api.HistoryEntryView }} Past */
+/**
+ * @typedef {object} Past
+ * @property {string} id
+ * @property {number} read_at
+ * @property {Api.HistoryEntryView[]} calls with the failed commands
+ * @property {Api.HistoryEntryView[]} entries of the other kinds
+ * @property {Api.MissingNodeView[]} missing
+ * @property {Api.HistoryEntryView} [session]
+ * @property {Api.HistoryEntryView} [refusal]
+ */
 
 /** @type {Past} */
-let known = { id: "", read_at: 0, entries: [] };
+let known = { id: "", read_at: 0, calls: [], entries: [], missing: [] };
 
 /**
  * The user's history. It is searched when the card is opened, and again after a while.
@@ -172,13 +204,17 @@ let known = { id: "", read_at: 0, entries: [] };
 async function past_of({ id, user }) {
   if (known.id === id && Date.now() - known.read_at < PAST_MS) return known;
   const like = encodeURIComponent(address(user));
-  const requests = [`max=${EVENTS_MAX}`, "kind=session&max=1", "kind=refusal&max=1"].map((query) =>
-    fetch_json("/api/v1/history", `?like=${like}&${query}`),
+  const queries = [
+    `kind=call&max=${CALLS_READ_MAX}`,
+    `kind=${OTHER_KINDS}&max=${EVENTS_MAX}`,
+    "kind=session&max=1",
+    "kind=refusal&max=1",
+  ];
+  const found = await Promise.all(queries.map((query) => fetch_json("/api/v1/history", `?like=${like}&${query}`)));
+  const [calls, entries, [session], [refusal]] = found.map((part) =>
+    part.entries.filter((entry) => is_same(entry.user, user)),
   );
-  const [entries, [session], [refusal]] = (await Promise.all(requests)).map((found) =>
-    found.entries.filter((entry) => is_same(entry.user, user)),
-  );
-  known = { id, read_at: Date.now(), entries, session, refusal };
+  known = { id, read_at: Date.now(), calls, entries, missing: found[0].missing, session, refusal };
   return known;
 }
 
@@ -220,6 +256,7 @@ export function read_soon() {
 /** @param {string} id of the entry; empty: none */
 export async function open(id) {
   opened = id;
+  known.read_at = 0;
   if (!id) trace.of("");
   await read();
   by("card").hidden = id === "";

@@ -31,6 +31,7 @@
 //! > views           whether the client's view matches the phone system
 //! > recorded        whether the last step must be written to the record
 //! > batches MS      until `resume`, steps share commits that take this long   > commit   no further input arrives
+//! > failures        from now on, the transcript shows each failed command as the history gets it
 //! > profile         the product that the session takes its client for
 //! ```
 //!

@@ -12,7 +12,7 @@ use lyncpin_proto::csta::{
 };
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::{Appearance, Directory};
-use lyncpin_proto::machine::effect::Effect;
+use lyncpin_proto::machine::effect::{Effect, Note};
 use lyncpin_proto::machine::input::{FlowId, Input, Retire};
 use lyncpin_proto::machine::rules::Rules;
 use lyncpin_proto::machine::session::{Batch, Context, OpenQuestions, Session};
@@ -92,6 +92,8 @@ pub struct Rig {
     client: Vec<(String, String)>,
     /// Headers of the gateway's messages that the transcript shows.
     show: Vec<String>,
+    /// The transcript shows the notes about failed commands.
+    shows_failures: bool,
     last: BTreeMap<String, Message>,
     /// Our last request, which the client may answer.
     last_sent: Option<Message>,
@@ -121,6 +123,7 @@ impl Rig {
             show: ["Unsupported", "Min-SE", "Accept", "Accept-Encoding", "Retry-After", "Warning", "Session-Expires"]
                 .map(str::to_owned)
                 .into(),
+            shows_failures: false,
             last: BTreeMap::new(),
             last_sent: None,
             sent: BTreeMap::new(),
@@ -242,6 +245,7 @@ impl Rig {
                     self.step(Input::Request { flow, message });
                 }
             }
+            "failures" => self.shows_failures = true,
             "batches" => self.batching = Some((Batch::default(), rest.parse().expect("milliseconds"))),
             "commit" => self.commit(),
             "views" => self.views(),
@@ -466,15 +470,13 @@ impl Rig {
     }
 
     fn commit(&mut self) {
-        let mut batch = std::mem::take(&mut self.batching.as_mut().expect("after `batches`").0);
+        let batch = std::mem::take(&mut self.batching.as_mut().expect("after `batches`").0);
         let session = self.session.as_mut().expect("signed in");
         if session.is_to_be_recorded() {
             self.record = serde_json::to_vec(&*session).expect("JSON");
-            let mut states = Vec::new();
-            batch.for_each_state(session, |session| states.push(calls_of(session)));
-            states.dedup();
+            let calls = calls_of(session);
             let delay_ms = if batch.is_closed() { 0 } else { batch.due().expect("it has a step").ms_from(self.now) };
-            self.add_line(&format!("commit after {delay_ms} ms: {}", states.join(", ")));
+            self.add_line(&format!("commit after {delay_ms} ms: {calls}"));
         }
         self.add_effects(batch.effects);
     }
@@ -557,6 +559,8 @@ impl Rig {
                 Effect::PhoneChanged { former, former_link } => {
                     format!("phone changed, was {} over {former_link}", former.device)
                 }
+                Effect::Note(Note::CommandFailed { .. }) if !self.shows_failures => continue,
+                Effect::Note(Note::CommandFailed { service, error }) => format!("failed {} {error:?}", service.name()),
                 Effect::Note(note) => format!("note {}", note.name()),
                 Effect::End(reason) => {
                     self.session = None;

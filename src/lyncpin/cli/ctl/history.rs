@@ -14,7 +14,7 @@ use crate::cli::duration;
 /// List what happened on all nodes: refused sign-ins, sessions, calls, failovers, changes by administrators.
 #[derive(Debug, Args)]
 pub struct History {
-    /// Only entries whose user, administrator or phone contains this text.
+    /// Only entries whose user, administrator or phone contains this text, or that show this name.
     like: Option<String>,
     /// Only these kinds, separated by commas.
     #[arg(long, value_name = "KINDS", value_parser = kinds)]
@@ -72,8 +72,8 @@ impl History {
 
 fn row(entry: &HistoryEntryView) -> Vec<String> {
     let who = if entry.by.is_empty() { entry.user.trim_start_matches("sip:") } else { &entry.by };
-    // The text of a session's end already has its reason.
-    let reason = if entry.kind == Kind::Session { "" } else { &entry.reason };
+    // The text of a call or of a session's end already has its reason.
+    let reason = if matches!(entry.kind, Kind::Call | Kind::Session) { "" } else { &entry.reason };
     let parts = [&entry.says, reason, &entry.name, &entry.number];
     let parts: Vec<&str> = parts.into_iter().filter(|text| !text.is_empty()).collect();
     vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who.to_owned(), parts.join(", ")]

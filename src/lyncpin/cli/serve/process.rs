@@ -153,6 +153,7 @@ impl Process {
         }
         // A drained node may be stopped at any time, so it gets no users. They wait here for the next gateway.
         if matches!(end, End::NewSettings(_)) && !gateway.backend().is_other_node_drained().await {
+            gateway.backend().expect_new_settings();
             tokio::select! {
                 () = gateway.hand_over_users() => {}
                 never = notify::while_users_move(|| gateway.node().routes.sessions_count()) => match never {},

@@ -69,6 +69,8 @@ pub(crate) struct DrainState {
     /// How often an administrator has cancelled a drain.
     undrains: AtomicUsize,
     is_stopping: AtomicBool,
+    /// The users move only because the node starts again with new settings.
+    is_for_settings: AtomicBool,
     is_watched: AtomicBool,
     ended: Mutex<Option<DrainEndedView>>,
 }
@@ -114,6 +116,11 @@ impl NodeBackend {
         let others = cluster.nodes.iter().filter(|node| node.name != self.name);
         let mut services = others.filter_map(|node| node.says.as_ref()?.service.as_ref());
         services.any(|service| service.is_draining && !service.is_stopping)
+    }
+
+    /// The coming [`Self::leave`] is a step of a change of settings, so it does not count as a failover.
+    pub(crate) fn expect_new_settings(&self) {
+        self.drain_state.is_for_settings.store(true, Ordering::Relaxed);
     }
 
     /// Executes an administrator's command for the users of this node.
@@ -262,7 +269,9 @@ impl NodeBackend {
             // The first transfer may have been refused, or the leadership may have returned since.
             pair.transfer_leadership_to(successor).await;
         }
-        all.record(&self.node, self.name.clone(), successor);
+        if all.stayed > 0 || !self.drain_state.is_for_settings.load(Ordering::Relaxed) {
+            all.record(&self.node, self.name.clone(), successor);
+        }
         (all, obstacle)
     }
 

@@ -1,6 +1,7 @@
 //! Collects the history of all nodes.
 
 use std::cmp::Reverse;
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
@@ -63,11 +64,17 @@ pub(super) async fn history(
     merged(parts, max)
 }
 
-fn merged(parts: Parts<Vec<Entry>>, max: usize) -> HistoryView {
+/// Each node records every call. The first one by name supplies its row, so that all nodes return the same list.
+fn merged(mut parts: Parts<Vec<Entry>>, max: usize) -> HistoryView {
     let mut view = HistoryView::default();
+    let mut seen = HashSet::new();
+    let mut is_new = |entry: &Entry| entry.id.is_empty() || seen.insert((entry.id.clone(), entry.user.clone()));
+    parts.sort_by(|one, other| one.0.cmp(&other.0));
     for (node, part) in parts {
         match part {
-            Ok(entries) => view.entries.extend(entries.into_iter().map(|entry| entry_view(&node, entry))),
+            Ok(entries) => {
+                view.entries.extend(entries.into_iter().filter(&mut is_new).map(|entry| entry_view(&node, entry)));
+            }
             Err(error) => view.missing.push(missing(node, &error)),
         }
     }
@@ -95,7 +102,7 @@ fn remove_duplicates(entries: &mut Vec<HistoryEntryView>) {
 }
 
 fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
-    let Entry { at_ms, kind, is_problem, user, by, device, number, name, says, reason } = entry;
+    let Entry { at_ms, kind, is_problem, user, by, device, number, name, says, reason, id: _ } = entry;
     let remedy = if kind == Kind::Refusal { hint_of(&reason).to_owned() } else { String::new() };
     HistoryEntryView {
         at_ms,
@@ -153,6 +160,21 @@ mod tests {
         assert_eq!((found, all.has_more), (vec![("node1", 9_000), ("node2", 6_000), ("node1", 5_000)], false));
         assert_eq!(all.missing, [MissingNodeView { node: "node4".into(), why: "it does not answer".into() }]);
         assert!(merged(parts(), 2).has_more);
+    }
+
+    #[test]
+    fn a_call_that_both_nodes_have_recorded_is_shown_once_for_each_user() {
+        let call = |at_ms, id: &str, user: &str| Entry {
+            at_ms,
+            id: id.into(),
+            user: user.into(),
+            ..Entry::new(Kind::Call, "called")
+        };
+        let one = vec![call(5_000, "a", "alice"), call(5_000, "a", "bob")];
+        let other = vec![call(7_000, "b", "alice"), call(5_002, "a", "alice"), call(5_002, "a", "bob")];
+        let all = merged(vec![("node2".to_owned(), Ok(other)), ("node1".to_owned(), Ok(one))], 9);
+        let found = Vec::from_iter(all.entries.iter().map(|entry| (entry.node.as_str(), entry.user.as_str())));
+        assert_eq!(found, [("node2", "alice"), ("node1", "alice"), ("node1", "bob")]);
     }
 
     #[test]

@@ -175,6 +175,7 @@ impl Backend for NodeBackend {
             admin_ports: self.admin_ports.clone(),
             sessions: node.routes.sessions_count(),
             calls: node.calls.count(),
+            site_calls: node.call_feed.calls_count(),
             flows: node.flows.count_sockets(),
             links_up,
             links: node.links.iter().count(),

@@ -26,8 +26,8 @@ const SWEEP_MS: u64 = 250;
 
 /// The members of a session's record that show who uses its phone.
 #[derive(Deserialize)]
-struct SessionOutline {
-    appearance: Appearance,
+pub(super) struct ClientSession {
+    pub appearance: Appearance,
     dialog: Client,
 }
 
@@ -35,6 +35,13 @@ struct SessionOutline {
 #[derive(Deserialize)]
 struct Client {
     user_agent: String,
+}
+
+/// The session of a client that controls this phone, also at the other node. That of the phone page goes first.
+pub(super) fn client_session(node: &Node, phones: &Phones, device: &str) -> Option<ClientSession> {
+    let load = |id: &SessionId| part_of::<Session, ClientSession>(&node.records.store().read(&record::key(id))?).ok();
+    let ids = phones.sessions_of(device);
+    ids.iter().filter(|id| !id.is_watch()).filter_map(load).max_by_key(|one| is_phone_page(&one.dialog.user_agent))
 }
 
 /// The trackers of one link. An idle phone has none.
@@ -137,28 +144,22 @@ impl Legs {
         }
     }
 
-    /// The person for whom the phone page controls the phone. A site's token does that without a sign-in.
-    fn page_user(&self, sessions: &[SessionId]) -> Option<(Appearance, Vec<String>)> {
-        for id in sessions.iter().rev().filter(|id| !id.is_watch()) {
-            if let Some(stored) = self.node.records.store().read(&record::key(id))
-                && let Ok(session) = part_of::<Session, SessionOutline>(&stored)
-                && is_phone_page(&session.dialog.user_agent)
-            {
-                let user = session.appearance.sip.clone();
-                return Some((session.appearance, vec![user]));
-            }
-        }
-        None
-    }
-
     /// A report without its leg.
     fn report_of_phone(&self, device: &str, phones: &Phones, now: Moment) -> LegReport {
         let rules = self.node.rules.load();
         let numbers = rules.numbers(&self.link.name);
+        let mut history_users = Vec::new();
         let (phone, users) = if let Some(owners) = owners(&self.node, numbers, device, self.is_watched) {
             owners
-        } else if let Some(page_user) = self.page_user(&phones.sessions_of(device)) {
-            page_user
+        } else if let Some(ClientSession { appearance, dialog }) = client_session(&self.node, phones, device) {
+            let user = appearance.sip.clone();
+            // A site's token controls a phone through the phone page, without a sign-in.
+            if is_phone_page(&dialog.user_agent) {
+                (appearance, vec![user])
+            } else {
+                history_users.push(user);
+                (appearance, Vec::new())
+            }
         } else {
             // Its user may have been removed during a call, whose end must still be reported.
             let unlisted = Appearance::new("", numbers.shown(device), device);
@@ -171,6 +172,7 @@ impl Legs {
             phone: phone.phone_hash(),
             line: phone.line,
             users,
+            history_users,
             monitored_since: phones.monitored_since(device).unwrap_or(now),
             has_snapshot: phones.has_snapshot(device),
             at: now,

@@ -44,14 +44,13 @@ use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
 use lyncpin_proto::machine::party::Party;
-use lyncpin_proto::machine::whole_call::CallNews;
 use tokio::sync::watch;
 
 use self::connection::Connection;
 use self::faults::Faults;
 use self::legs::Legs;
 use self::long_calls::LongCalls;
-use self::outputs::OnPhones;
+use self::outputs::{OnCalls, OnPhones};
 use self::pace::Pace;
 use self::phones::Phones;
 use self::services::{OnSent, Pending};
@@ -115,7 +114,7 @@ pub struct LinkActor {
     on_phones: OnPhones,
     /// Called if a monitored phone begins to ring for this caller.
     on_caller: Box<dyn Fn(Party<'_>) + Send>,
-    on_calls: Box<dyn Fn(CallNews) + Send>,
+    on_calls: OnCalls,
     /// `None`: the site records no calls, or the driver reports whole ones.
     legs: Option<Legs>,
     on_sent: OnSent,
@@ -169,7 +168,7 @@ impl LinkActor {
             faults: Faults::default(),
             on_caller: Box::new(|_| {}),
             on_faults: Box::new(drop),
-            on_calls: Box::new(drop),
+            on_calls: Box::new(|_, _| {}),
             legs: None,
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),

@@ -7,7 +7,9 @@ use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{LinkBroken, Output};
 use lyncpin_proto::machine::link::{Input, Received, Ticket, Trouble};
 use lyncpin_proto::machine::phone_book::NamedPhone;
+use lyncpin_proto::machine::whole_call::CallNews;
 
+use super::phones::Phones;
 use super::{Connection, LinkActor};
 
 /// Error texts remembered, so that each is logged once. If there are more, no further one is logged.
@@ -15,6 +17,9 @@ const UNREADABLE_KINDS_MAX: usize = 100;
 
 /// Receives the phones that the phone system names, and whether it names no others.
 pub(super) type OnPhones = Arc<dyn Fn(Vec<NamedPhone>, bool) + Send + Sync>;
+
+/// Receives the driver's news about whole calls.
+pub(super) type OnCalls = Box<dyn Fn(CallNews, &Phones) + Send>;
 
 impl LinkActor {
     pub fn on_phones(self, on_phones: OnPhones) -> Self {
@@ -35,7 +40,7 @@ impl LinkActor {
             (self.on_status_ids)(ids);
         }
         for news in self.driver.take_call_news() {
-            (self.on_calls)(news);
+            (self.on_calls)(news, &self.phones);
         }
 
         let outputs = match outputs {

@@ -71,7 +71,7 @@ impl LinkActor {
         };
         self.on_calls = {
             let (node, entry) = (node.clone(), entry.clone());
-            Box::new(move |news| super::whole_calls::deliver(&node, &entry, news))
+            Box::new(move |news, phones| super::whole_calls::deliver(&node, &entry, phones, news))
         };
     }
 

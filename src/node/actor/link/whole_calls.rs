@@ -18,6 +18,8 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::whole_call::{CallChange, CallNews, End, NamedParty, Part, WholeCall};
 use tracing::warn;
 
+use super::legs::client_session;
+use super::phones::Phones;
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkEntry;
 use crate::actor::personal_phone::{choice, credited_users};
@@ -26,7 +28,7 @@ use crate::calls::LostCall;
 /// The feature level from which on ids include their server. A node of a lower level would record the same call again.
 const SERVER_IN_IDS_SINCE: u32 = 5;
 
-pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
+pub(super) fn deliver(node: &Node, link: &LinkEntry, phones: &Phones, news: CallNews) {
     let feed = &node.call_feed;
     match news {
         CallNews::Listed => feed.link_has_listed(&link.name, &link.system),
@@ -42,7 +44,7 @@ pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
                 None => Origin::Written,
             };
             let called = numbers.shown_from(&call.called, origin);
-            Entries { node, numbers, link, call, calling_phone, called }.enter(&change);
+            Entries { node, numbers, link, phones, call, calling_phone, called }.enter(&change);
             feed.link_has_call(&link.name, &change.call.id, change.call.end.is_none().then_some(change.legs));
             node.recent_callers.note_parts(node, &link.name, &change.parts);
         }
@@ -104,6 +106,7 @@ pub(super) fn owners(
 struct Entries<'a> {
     node: &'a Node,
     link: &'a LinkEntry,
+    phones: &'a Phones,
     numbers: Numbers<'a>,
     call: &'a WholeCall,
     /// See [`calling_phone`].
@@ -127,17 +130,25 @@ impl Entries<'_> {
     }
 
     fn enter_part(&self, part: &Part, has_not_rung: bool) {
-        let Some((phone, users)) = self.owners(&part.device) else { return };
-        let call = PhoneCall { users, line: phone.line.clone(), has_not_rung, ..self.of_part(part) };
+        let (phone, users, history_users) = if let Some((phone, users)) = self.owners(&part.device) {
+            (phone, users, BTreeSet::new())
+        } else if let Some(phone) = self.with_client(&part.device) {
+            let history_users = BTreeSet::from([phone.sip.clone()]);
+            (phone, Vec::new(), history_users)
+        } else {
+            return;
+        };
+        let call = PhoneCall { users, history_users, line: phone.line.clone(), has_not_rung, ..self.of_part(part) };
         self.merge(Some(&phone), call);
     }
 
     fn enter_whole(&self, change: &CallChange, passed_by: &[Part]) {
         let devices = self.call.devices.iter().chain(passed_by.iter().map(|part| &part.device));
-        let mut users = BTreeSet::new();
+        let (mut users, mut history_users) = (BTreeSet::new(), BTreeSet::new());
         for device in devices {
-            if let Some((_, owners)) = self.owners(device) {
-                users.extend(owners);
+            match self.owners(device) {
+                Some((_, owners)) => users.extend(owners),
+                None => history_users.extend(self.with_client(device).map(|phone| phone.sip)),
             }
         }
 
@@ -149,8 +160,8 @@ impl Entries<'_> {
             self.call_back(change.parts.iter().chain(passed_by))
         };
         let whole = Whole { users, joined, outside_party: self.outside_party(), call_back: call_back.map(Box::new) };
-        if is_recorded || whole.call_back.is_some() {
-            self.merge(None, PhoneCall { whole: Some(whole), ..self.of_whole() });
+        if is_recorded || whole.call_back.is_some() || !history_users.is_empty() {
+            self.merge(None, PhoneCall { whole: Some(whole), history_users, ..self.of_whole() });
         }
     }
 
@@ -348,6 +359,14 @@ impl Entries<'_> {
 
     fn owners(&self, device: &str) -> Option<(Appearance, Vec<String>)> {
         owners(self.node, self.numbers, device, self.node.call_feed.watches_all)
+    }
+
+    /// The phone with this name, if a client controls it.
+    fn with_client(&self, device: &str) -> Option<Appearance> {
+        let rules = self.node.rules.load();
+        let mut entries = self.numbers.directory.entries_of_device(device, self.numbers.system);
+        let session = entries.find_map(|entry| client_session(self.node, self.phones, &rules.device_id(&entry.into())));
+        Some(session?.appearance)
     }
 
     fn of_part(&self, part: &Part) -> PhoneCall {

@@ -20,19 +20,16 @@ impl LiveCalls {
         self.lock().len()
     }
 
-    /// Replaces the session's calls. Cheap if they have not changed. Returns how many of them no session had.
-    pub(crate) fn replace<'a>(&self, had: &mut CallsOfOne, now: impl Iterator<Item = &'a str> + Clone) -> usize {
+    /// Replaces the session's calls. Cheap if they have not changed.
+    pub(crate) fn replace<'a>(&self, had: &mut CallsOfOne, now: impl Iterator<Item = &'a str> + Clone) {
         if had.0.iter().map(AsRef::as_ref).eq(now.clone()) {
-            return 0;
+            return;
         }
         let mut calls = self.lock();
         let named = |id: &str| calls.get_key_value(id).map_or_else(|| id.into(), |(id, _)| id.clone());
         let now: Vec<Arc<str>> = now.map(named).collect();
-        let mut begun = 0;
         for id in &now {
-            let sessions = calls.entry(id.clone()).or_default();
-            begun += usize::from(*sessions == 0);
-            *sessions += 1;
+            *calls.entry(id.clone()).or_default() += 1;
         }
         let had = std::mem::replace(&mut had.0, now.into());
         for id in &had {
@@ -43,7 +40,6 @@ impl LiveCalls {
                 }
             }
         }
-        begun
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<Arc<str>, usize>> {
@@ -60,8 +56,8 @@ mod tests {
     fn a_call_between_two_sessions_is_one_call_until_both_have_left_it() {
         let calls = LiveCalls::default();
         let (mut alice, mut bob) = (CallsOfOne::default(), CallsOfOne::default());
-        assert_eq!(calls.replace(&mut alice, ["7"].into_iter()), 1);
-        assert_eq!(calls.replace(&mut bob, ["7", "8"].into_iter()), 1, "it is alice's call, too");
+        calls.replace(&mut alice, ["7"].into_iter());
+        calls.replace(&mut bob, ["7", "8"].into_iter());
         assert_eq!(calls.count(), 2);
         calls.replace(&mut alice, std::iter::empty());
         assert_eq!(calls.count(), 2, "bob still has it");

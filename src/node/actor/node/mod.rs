@@ -110,11 +110,13 @@ pub struct Node {
 impl Node {
     /// A node that runs alone, has no limit for sessions, and keeps no history and no traces.
     pub fn new(rules: Arc<Rules>, clock: Clock, records: Records, links: Links, connect: Connect) -> Self {
+        let history = config::History { days_max: 0, ..config::History::default() };
+        let config = config::Config { history, ..config::Config::default() };
         Self {
             rules: ArcSwap::new(rules),
             clock,
             flows: Flows::starting_at(records.incarnation().0 << FLOWS_BITS),
-            call_feed: CallFeed::new(records.clone(), clock, &config::Config::default()),
+            call_feed: CallFeed::new(records.clone(), clock, &config),
             records,
             routes: Routes::default(),
             call_routes: Routes::default(),
@@ -139,7 +141,7 @@ impl Node {
             recent_callers: RecentCallers::default(),
             last_takeover: LastTakeover::default(),
             takeovers: Takeovers::default(),
-            history: History::open(&config::History { days_max: 0, ..config::History::default() }, None),
+            history: History::open(&config.history, None),
             name_of: Arc::new(|_| String::new()),
             centre: Arc::default(),
         }

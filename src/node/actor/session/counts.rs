@@ -7,7 +7,7 @@ use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::machine::attempts::Repeats;
 use lyncpin_proto::machine::effect::Note;
 use lyncpin_proto::machine::input::Input;
-use lyncpin_proto::machine::session::Batch;
+use lyncpin_proto::machine::session::Session;
 use tracing::{debug, error, info, warn};
 
 use super::SessionActor;
@@ -16,15 +16,11 @@ use crate::actor::node::refused_phones::RefusedPhone;
 use crate::trace::masked;
 
 impl SessionActor {
-    /// Updates the node's calls. Returns how many of this session's calls are new to the node.
-    pub(super) fn count_calls(&mut self, batch: &mut Batch) -> usize {
-        let mut begun = 0;
-        batch.for_each_state(&mut self.session, |session| {
-            let ids = session.calls.0.keys().map(|id| session.pbx_call_ids.get(id).unwrap_or(id).as_str());
-            self.call_log.follow(&self.node, session);
-            begun += self.node.calls.replace(&mut self.calls, ids);
-        });
-        begun
+    /// Updates the node's calls.
+    pub(super) fn count_calls(&mut self) {
+        let Session { calls, pbx_call_ids, .. } = &self.session;
+        let ids = calls.0.keys().map(|id| pbx_call_ids.get(id).unwrap_or(id).as_str());
+        self.node.calls.replace(&mut self.calls, ids);
     }
 
     /// Updates the node's list of refused phones. Only a new refusal is logged, not each retry.
@@ -79,6 +75,9 @@ impl SessionActor {
     }
 
     pub(super) fn note(&mut self, note: &Note) {
+        if let Note::CommandFailed { service, error } = note {
+            return self.node.record_failed_service(&self.session, service, error);
+        }
         let name = note.name();
         if let Note::RefusedHere { service } = note {
             return self.node.counters.count_service(service, name);

@@ -14,14 +14,12 @@
 //! only the lease, unless the machine asks for a confirmation that this node still owns the session.
 
 mod answers;
-mod call_log;
 mod chosen;
 mod counts;
 mod front_end;
 mod handlers;
 mod link_change;
 mod mail;
-mod sighting;
 mod start;
 pub mod supervisor;
 
@@ -42,7 +40,6 @@ use lyncpin_proto::sip;
 use tracing::{error, info};
 
 use self::answers::Answers;
-use self::call_log::CallLog;
 use self::mail::Mail;
 use crate::actor::messages::{Announce, Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::Node;
@@ -54,7 +51,6 @@ pub use crate::actor::node::session_handle::MAILBOX_MAX;
 use crate::actor::node::session_handle::{LastFlows, SessionMail};
 use crate::actor::record::resolve::Expected;
 use crate::actor::{record, router};
-use crate::history::Figure;
 use crate::store::{CommitError, CommitRefused};
 use crate::supervision::child::ChildHandle;
 
@@ -106,7 +102,6 @@ pub struct SessionActor {
     is_over: bool,
     /// This session's calls in the node's count.
     calls: CallsOfOne,
-    call_log: CallLog,
     /// This session's entry in the node's list.
     refused_phone: Option<Arc<RefusedPhone>>,
     /// Set while an event cannot be sent. See `FrontEnds::report_unreached`.
@@ -164,7 +159,6 @@ impl SessionActor {
             supervised,
             is_over: false,
             calls: CallsOfOne::default(),
-            call_log: CallLog::default(),
             refused_phone,
             unreached: None,
             is_tester: false,
@@ -320,15 +314,12 @@ impl SessionActor {
         }
     }
 
-    fn execute_all(&mut self, version: u64, mut batch: Batch, ctx: &mut Context<Self>) {
+    fn execute_all(&mut self, version: u64, batch: Batch, ctx: &mut Context<Self>) {
         self.is_committing = false;
         self.version = version;
         self.open_questions.update(&self.session, self.current_request.take());
         self.follow_refusal();
-        let begun = self.count_calls(&mut batch);
-        if begun > 0 {
-            self.node.history.count(Figure::Call, begun);
-        }
+        self.count_calls();
         for effect in batch.effects {
             self.execute(effect, ctx);
         }
@@ -452,9 +443,6 @@ impl SessionActor {
             self.node.counters.count("session_end", reason.name());
             self.node.record_session_end(&self.session, reason);
         }
-        if reason != EndReason::Superseded {
-            self.call_log.end(&self.node, &self.session);
-        }
         self.is_over = true;
         self.open_questions = OpenQuestions::default();
         self.node.routes.leave(&self.session);
@@ -480,7 +468,7 @@ impl Actor for SessionActor {
         // An open trace of this user or phone includes the session from now on.
         self.node.tap.meets(&self.session.id, sip, device);
         // These calls began earlier, perhaps at another node.
-        let _ = self.count_calls(&mut Batch::default());
+        self.count_calls();
         self.bind(ctx);
         for effect in std::mem::take(&mut self.first) {
             self.execute(effect, ctx);

@@ -91,6 +91,10 @@ impl PhoneCall {
     }
 
     fn add_facts(&mut self, reported: &Self) {
+        if self.users.is_empty() {
+            self.users.clone_from(&reported.users);
+            self.history_users.extend(reported.history_users.iter().cloned());
+        }
         self.update_party(reported);
         if self.key.is_empty() || self.key == reported.key {
             self.key.clone_from(&reported.key);

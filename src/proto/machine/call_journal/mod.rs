@@ -38,6 +38,10 @@ pub struct PhoneCall {
     pub id: String,
     /// SIP addresses. Several if the phone is shared.
     pub users: Vec<String>,
+    /// Instead of `users`, if the phone is followed only for a client such as Lync: the users of those clients. Only the
+    /// history has their call. In a whole call: those of all its phones.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub history_users: BTreeSet<String>,
     /// The people who had the addresses in `users` when the call began. Empty: none had, or it is not known.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub people: Vec<PersonId>,
@@ -131,6 +135,17 @@ impl PhoneCall {
     /// The end, or else the beginning.
     pub fn last_ms(&self) -> u64 {
         self.ended_ms.unwrap_or(self.started_ms)
+    }
+
+    /// Whether its phone's journal has this entry.
+    pub(super) fn is_recorded(&self) -> bool {
+        !self.users.is_empty() || !self.history_users.is_empty()
+    }
+
+    /// Whether lists, webhooks and event streams leave this call out.
+    pub fn is_only_for_history(&self) -> bool {
+        let has_users = !self.users.is_empty() || self.whole.as_ref().is_some_and(|whole| !whole.users.is_empty());
+        !has_users && !self.history_users.is_empty()
     }
 
     /// The result of a call that has ended.
@@ -392,8 +407,10 @@ impl Journal {
             return CallEvent { stage: Stage::Completed, call };
         }
         call.is_decided = !call.key.is_empty() && !call.is_outgoing && call.answered_ms.is_none();
-        self.ended += 1;
-        self.recent.push(call.clone());
+        if !call.is_only_for_history() {
+            self.ended += 1;
+            self.recent.push(call.clone());
+        }
         CallEvent { stage: Stage::Ended, call }
     }
 }

@@ -1,4 +1,4 @@
-//! How a call has ended. Recent calls, webhooks and event streams have the same results.
+//! How a call has ended. Recent calls, webhooks, event streams and the history have the same results.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -139,7 +139,7 @@ impl<'a> Ledger<'a> {
         let leg = &report.leg;
         let known = call_for_new_part(report, calls);
         let is_gone = matches!(leg.departure, Some(Departure::Unseen | Departure::Unmonitored));
-        if leg.is_bare || is_gone || (known.is_none() && report.users.is_empty()) {
+        if leg.is_bare || is_gone || (known.is_none() && !report.is_recorded()) {
             return None;
         }
         if report.is_inherited && self.has_ended(report) {
@@ -193,7 +193,7 @@ impl<'a> Ledger<'a> {
         let verdict = call.decide(now);
 
         for part in &mut call.parts {
-            if part.is_continued || part.entry.users.is_empty() || written.contains(&part.entry) {
+            if part.is_continued || !part.entry.is_recorded() || written.contains(&part.entry) {
                 continue;
             }
             part.entry.key.clone_from(&call.key);
@@ -294,6 +294,6 @@ fn call_for_new_part<'a>(report: &LegReport, calls: &'a [MonitoredCall]) -> Opti
 
 /// The entries of a call that are in its phones' journals.
 fn entries(call: &MonitoredCall) -> Vec<PhoneCall> {
-    let recorded = call.parts.iter().filter(|part| !part.entry.users.is_empty());
+    let recorded = call.parts.iter().filter(|part| part.entry.is_recorded());
     recorded.map(|part| part.entry.clone()).collect()
 }

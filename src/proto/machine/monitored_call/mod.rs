@@ -45,8 +45,9 @@ pub struct LegReport {
     /// The hash that names the phone's journal.
     pub phone: u64,
     pub line: String,
-    /// Empty: the phone's calls are not recorded. Its answer still counts for its colleagues.
     pub users: Vec<String>,
+    /// See [`PhoneCall::history_users`](super::call_journal::PhoneCall::history_users).
+    pub history_users: Vec<String>,
     /// The link cannot have seen a call that has left the phone before this time.
     pub monitored_since: Moment,
     /// A snapshot has shown the link all earlier calls of the phone, so it cannot have missed the ringing of a new one.
@@ -58,6 +59,11 @@ pub struct LegReport {
 }
 
 impl LegReport {
+    /// Whether the phone's calls are recorded. If not, its answer still counts for its colleagues.
+    pub fn is_recorded(&self) -> bool {
+        !self.users.is_empty() || !self.history_users.is_empty()
+    }
+
     /// If the link may have missed the call's beginning: until when another link's reports should go first. Those may
     /// have an earlier id of the call, so they could not be matched with this one afterwards.
     pub fn yields_until(&self) -> Option<Moment> {

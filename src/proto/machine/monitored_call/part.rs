@@ -270,9 +270,10 @@ impl Part {
     fn add_facts(&mut self, report: &LegReport) {
         let leg = &report.leg;
         let entry = &mut self.entry;
-        if entry.users.is_empty() && !report.users.is_empty() {
+        if entry.users.is_empty() && report.is_recorded() {
             self.phone = report.phone;
             entry.users.clone_from(&report.users);
+            entry.history_users.extend(report.history_users.iter().cloned());
         }
         if entry.dialled.is_empty() && entry.number == leg.party.number {
             entry.dialled.clone_from(&leg.party.dialled);

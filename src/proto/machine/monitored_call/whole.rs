@@ -522,6 +522,7 @@ impl MonitoredCall {
         });
 
         let users = self.parts.iter().flat_map(|part| &part.entry.users).cloned().collect();
+        call.history_users = self.parts.iter().flat_map(|part| &part.entry.history_users).cloned().collect();
         let PhoneCall { number, name, .. } = first.entry.clone();
         let is_internal = first.is_party_inside || number.contains(['*', '#']);
         let outside_party = (!is_internal).then(|| Box::new(NamedParty { number, name, ..NamedParty::default() }));

@@ -3,12 +3,8 @@
 //! No effect of these steps is carried out before the record of the last one is committed. So a failure before that
 //! commit is the same as a failure before their inputs arrived, and the record is one that every version can resume.
 
-use std::collections::BTreeMap;
-use std::mem::swap;
-
 use super::{Context, Session};
 use crate::id::Moment;
-use crate::machine::call::Calls;
 use crate::machine::effect::Effect;
 use crate::machine::input::Input;
 
@@ -25,31 +21,9 @@ const LINGER_MAX_MS: u64 = 5;
 #[derive(Debug, Default)]
 pub struct Batch {
     pub effects: Vec<Effect>,
-    /// The calls after each step but the last.
-    earlier_calls: Vec<CallState>,
     steps: usize,
     due: Option<Moment>,
     is_closed: bool,
-}
-
-/// A copy of the session's calls between two steps of a batch.
-#[derive(Debug)]
-struct CallState {
-    calls: Calls,
-    began: BTreeMap<String, Moment>,
-    pbx_ids: BTreeMap<String, String>,
-}
-
-impl CallState {
-    fn new(session: &Session) -> Self {
-        Self { calls: session.calls.clone(), began: session.calls_began.clone(), pbx_ids: session.pbx_call_ids.clone() }
-    }
-
-    fn swap_with(&mut self, session: &mut Session) {
-        swap(&mut self.calls, &mut session.calls);
-        swap(&mut self.began, &mut session.calls_began);
-        swap(&mut self.pbx_ids, &mut session.pbx_call_ids);
-    }
 }
 
 impl Batch {
@@ -61,9 +35,6 @@ impl Batch {
     /// Adds a step. `commit_ms`: the duration of the session's last commit.
     pub fn step(&mut self, session: &mut Session, cx: Context<'_>, input: Input, commit_ms: u64) {
         let has_earlier = self.steps > 0;
-        if has_earlier && self.earlier_calls.last().is_none_or(|last| last.calls != session.calls) {
-            self.earlier_calls.push(CallState::new(session));
-        }
 
         // A request is the last step: if the commit fails, only one must be routed again. Events without answers stay in
         // order by their flow, which is chosen after each step.
@@ -95,16 +66,6 @@ impl Batch {
     /// When to commit if no further input waits. `None`: it has no step.
     pub fn due(&self) -> Option<Moment> {
         self.due
-    }
-
-    /// Calls `visit` with the session's calls after each step, in order. A call may begin and end within one batch.
-    pub fn for_each_state(&mut self, session: &mut Session, mut visit: impl FnMut(&Session)) {
-        for state in &mut self.earlier_calls {
-            state.swap_with(session);
-            visit(session);
-            state.swap_with(session);
-        }
-        visit(session);
     }
 }
 

@@ -11,7 +11,7 @@ use crate::csta::{ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObje
 use crate::id::Moment;
 use crate::machine::call::CALLS_MAX;
 use crate::machine::dial_plan::Origin;
-use crate::machine::effect::{Effect, Note};
+use crate::machine::effect::{CommandError, Effect, Note};
 use crate::machine::refusal::TryLater;
 use crate::machine::service_request::{LinkFailed, ServiceId};
 use crate::machine::tel::Tel;
@@ -151,17 +151,17 @@ impl Session {
         let Waiting { open, namespace, service, until } = request;
         if self.pbx.is_down() || coverage == Coverage::Failed || cx.now >= until {
             effects.push(refused_here(&service));
-            let failure = Outcome::Failed(Failure::resource_out_of_service());
+            let failure = refusal(&service, Failure::resource_out_of_service(), effects);
             return self.answer_service(cx, &open, &namespace, failure, effects);
         }
         if self.asked.len() >= cx.rules.open_max {
             effects.push(refused_here(&service));
+            note_failure(&service, CommandError::TooManyOpen, effects);
             return self.respond(&open, TryLater::TooManyOpen.response(cx.rules, &open), effects);
         }
 
         let ask = self.next_ask(cx, &open);
-        let refused = refused_here(&service);
-        match self.with_pbx_ids(cx, service, ask) {
+        match self.with_pbx_ids(cx, service.clone(), ask) {
             Ok(service) => {
                 let deadline = cx.now.after_ms(cx.rules.request_timeout_ms).min(until);
                 effects.push(Effect::Invoke { ask, service: service.clone(), deadline });
@@ -177,8 +177,9 @@ impl Session {
                 });
             }
             Err(failure) => {
-                effects.push(refused);
-                self.answer_service(cx, &open, &namespace, Outcome::Failed(failure), effects);
+                effects.push(refused_here(&service));
+                let failure = refusal(&service, failure, effects);
+                self.answer_service(cx, &open, &namespace, failure, effects);
             }
         }
     }
@@ -187,6 +188,7 @@ impl Session {
     pub(super) fn wait(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
         if self.waiting.len() >= cx.rules.open_max {
             effects.push(refused_here(&request.service));
+            note_failure(&request.service, CommandError::TooManyOpen, effects);
             let response = TryLater::TooManyOpen.response(cx.rules, &request.open);
             return self.respond(&request.open, response, effects);
         }
@@ -204,7 +206,7 @@ impl Session {
         let due: Vec<Waiting> = self.waiting.extract_if(.., |waiting| cx.now >= waiting.until).collect();
         for waiting in due {
             effects.push(refused_here(&waiting.service));
-            let failure = Outcome::Failed(Failure::resource_out_of_service());
+            let failure = refusal(&waiting.service, Failure::resource_out_of_service(), effects);
             self.answer_service(cx, &waiting.open, &waiting.namespace, failure, effects);
         }
     }
@@ -340,7 +342,7 @@ impl Session {
             // Nothing has changed at the PBX.
             Err(LinkFailed::NotSent | LinkFailed::Lost | LinkFailed::TimedOut) => {
                 let pending = self.asked.remove(at);
-                let failure = Outcome::Failed(Failure::resource_out_of_service());
+                let failure = refusal(&pending.service, Failure::resource_out_of_service(), effects);
                 self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
             }
         }
@@ -364,6 +366,7 @@ impl Session {
         let outcome = match outcome {
             // The PBX sends the list later or never, and not to this client.
             Outcome::SnapshotDevice { service_xref: Some(_), .. } => Outcome::Failed(Failure::service_not_supported()),
+            Outcome::Failed(failure) => refusal(&pending.service, failure, effects),
             outcome => self.with_client_ids(cx, outcome),
         };
 
@@ -465,6 +468,18 @@ pub(super) fn is_about_no_call(question: &Service) -> bool {
 
 fn refused_here(service: &Service) -> Effect {
     Effect::Note(Note::RefusedHere { service: service.name() })
+}
+
+/// The outcome that refuses this service, which is noted if it is a command.
+pub(super) fn refusal(service: &Service, failure: Failure, effects: &mut Vec<Effect>) -> Outcome {
+    note_failure(service, CommandError::Refused(failure.clone()), effects);
+    Outcome::Failed(failure)
+}
+
+pub(super) fn note_failure(service: &Service, error: CommandError, effects: &mut Vec<Effect>) {
+    if service.changes_world() {
+        effects.push(Effect::Note(Note::CommandFailed { service: Box::new(service.clone()), error }));
+    }
 }
 
 /// correlatorData is hexBinary.

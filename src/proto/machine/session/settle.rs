@@ -12,12 +12,12 @@
 use lyncpin_cluster::mutant::{Mutant, mutant};
 
 use super::pbx::Snapshot;
-use super::service::is_about_no_call;
+use super::service::{is_about_no_call, note_failure, refusal};
 use super::{Asked, Context, Session};
 use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState, Outcome, Service};
 use crate::machine::call::Call;
 use crate::machine::dial_plan::Origin;
-use crate::machine::effect::{Effect, Note};
+use crate::machine::effect::{CommandError, Effect, Note};
 use crate::machine::reconcile::cleared;
 use crate::machine::service_request::ServiceId;
 use crate::sip::reason_of;
@@ -184,7 +184,8 @@ impl Session {
                 Verdict::NotDone => {
                     let was_answered = self.pbx.failed_without_reason == Some(pending.ask);
                     let failure = if was_answered { Failure::generic() } else { Failure::resource_out_of_service() };
-                    self.answer_service(cx, &pending.open, &pending.namespace, Outcome::Failed(failure), effects);
+                    let failure = refusal(&pending.service, failure, effects);
+                    self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
                 }
                 Verdict::Undecided => self.answer_504(cx, &pending, effects),
             }
@@ -262,7 +263,7 @@ impl Session {
     ) {
         match self.cleared_unseen(pending) {
             Some(call) => self.end_call(cx, pending, &call, effects),
-            None => self.answer_service(cx, &pending.open, &pending.namespace, Outcome::Failed(failure), effects),
+            None => self.answer_pending(cx, pending, Outcome::Failed(failure), effects),
         }
         if names_call(&pending.service) {
             // The PBX may have lost other calls too.
@@ -326,6 +327,7 @@ impl Session {
 
     /// Answers that the result is not known. A CSTA failure would mean that the command was not carried out.
     fn answer_504(&mut self, cx: Context<'_>, pending: &Asked, effects: &mut Vec<Effect>) {
+        note_failure(&pending.service, CommandError::Unanswered, effects);
         let response = self.dialog.answer(&pending.open, 504, reason_of(504), cx.rules, None);
         self.respond(&pending.open, response, effects);
     }

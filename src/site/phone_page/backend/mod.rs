@@ -14,6 +14,7 @@ use lyncpin_admin::{
 use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
 use lyncpin_node::actor::node::recent_attempts::Attempt;
 use lyncpin_node::actor::record;
+use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::csta::{Features, Outcome, Service};
@@ -102,6 +103,8 @@ impl PhoneBackend for PhonePage {
 
     fn note_sign_in(&self, user: &str) {
         self.node.refusals.attempts.succeeded(&Attempt::PageSignIn, user);
+        let entry = Entry::new(Kind::Session, "signed in to the phone page");
+        self.node.history.record(Entry { user: user.to_owned(), ..entry });
     }
 
     fn has_domain(&self) -> bool {

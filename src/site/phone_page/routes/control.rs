@@ -112,12 +112,16 @@ async fn command(
     if let (PhoneCommand::PickUp { number }, Some(call), Ok(page)) = (&command, ringing_call, state.page())
         && !page.is_ringing_at(&owner.user, number, &call)
     {
+        page.record_failure(&owner.user, &PhoneAction::Command(command), None, &PhoneProblem::CallEnded.refused());
         return answer(Err(PhoneProblem::CallEnded.refused()));
     }
     if let (Some(source), Ok(page)) = (source, state.page()) {
         command = match page.command_for_home(&owner.user, &command, source.into()).await {
             Ok(command) => command,
-            Err(error) => return answer(Err(error)),
+            Err(error) => {
+                page.record_failure(&owner.user, &PhoneAction::Command(command), None, &error);
+                return answer(Err(error));
+            }
         };
     }
     order(state, owner.user.clone(), &headers, PhoneAction::Command(command)).await

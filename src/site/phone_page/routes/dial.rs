@@ -105,7 +105,13 @@ async fn dial(
     match decide(Credential::Token(dial), AccountStatus::Valid, person, Action::CallApi(dial)) {
         Ok(()) => {}
         Err(Denial::Missing) => return answer(Err(PhoneProblem::UnknownUser.refused())),
-        Err(denial) => return answer(Err(problem_of_page(denial).refused())),
+        Err(denial) => {
+            let error = problem_of_page(denial).refused();
+            if let Ok(page) = state.page() {
+                page.record_failure(&user, &PhoneAction::Dial { number, key }, None, &error);
+            }
+            return answer(Err(error));
+        }
     }
 
     info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");
