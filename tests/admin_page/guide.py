@@ -244,7 +244,7 @@ def acceptance_test_names_people(page: CheckedPage) -> None:
     for place, phone in enumerate(("5101", "5102", "5103"), 1):
         page.enter(f"#acceptance-form label:nth-of-type({place}) input", phone)
     page.activate("#acceptance-prepare")
-    page.shows("#acceptance-says", "5101 (Phone 5101), 5102 (Phone 5102) and 5103 (Phone 5103)")
+    page.shows("#acceptance-says", "5101 (Ada Byron), 5102 (Phone 5102) and 5103 (Phone 5103)")
 
 
 def choose_country_and_outside_line(site: NewSite, page: CheckedPage) -> None:
