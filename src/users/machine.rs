@@ -35,6 +35,9 @@ impl UserImport {
                     is_left[at] = false;
                     // A file without a column for names does not delete them.
                     complete_person(&mut person, &before.person);
+                    if person.mobile.is_empty() {
+                        person.mobile.clone_from(&before.person.mobile);
+                    }
                     let user = ListedUser { id: before.id.clone(), appearance, person };
                     if user != *before {
                         import.changed.push((n, at));

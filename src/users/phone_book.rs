@@ -7,7 +7,7 @@ use arc_swap::ArcSwap;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::contents::Contents;
 use lyncpin_node::store::kinds::ENTERED_CONTACTS;
-use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
+use lyncpin_proto::machine::phone_book::{Contact, PhoneBook, contact_uri};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -56,12 +56,16 @@ impl UserList {
             return made.book.clone();
         }
         let (names, phones) = self.phone_names.users_and_others(&in_use.directory);
+        let plan = self.dial_plan.get().cloned().unwrap_or_default();
         let users = self.entries().map(|ListedEntry { mut user, .. }| {
             names.give(&mut user);
-            Contact::from(user)
+            let mobile = contact_uri(&plan, &user.person.mobile);
+            let mut contact = Contact::from(user);
+            contact.numbers.extend(mobile);
+            contact.numbers.dedup();
+            contact
         });
         // Of two names for a person, the first one counts.
-        let plan = self.dial_plan.get().cloned().unwrap_or_default();
         let entered = self.contacts(ENTERED_CONTACTS).map(|contact| translated(contact, &plan));
         let others = entered.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
         let book = Arc::new(PhoneBook::new(users.chain(others)));

@@ -94,6 +94,7 @@ impl Difference {
                 ("department", person.department),
                 ("title", person.title),
                 ("mail address", person.mail),
+                ("mobile", person.mobile),
             ]
         };
         let both = fields(stored).into_iter().zip(fields(sent));

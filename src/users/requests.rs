@@ -71,6 +71,7 @@ fn view(entry: ListedEntry, in_use: &InUse) -> ListedUserView {
         department: user.person.department,
         title: user.person.title,
         mail: user.person.mail,
+        mobile: user.person.mobile,
         line: user.appearance.line,
         device: user.appearance.device,
         partition: user.appearance.partition,

@@ -36,6 +36,9 @@ pub struct EnteredUser {
     pub title: String,
     #[serde(default)]
     pub mail: String,
+    /// The mobile number, for the phone book.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub mobile: String,
 }
 
 /// A fault in one field of an entered user.

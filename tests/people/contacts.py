@@ -95,6 +95,19 @@ def contacts_as_people_save_them(site: Site) -> None:
     assert len(listed(site)) == 2
 
 
+def mobile_of_a_colleague(site: Site) -> None:
+    mobile = "+491715550102"
+    site.add("Anna", "5101")
+    site.import_users("Name,Extension,mobile\nBert Ulm,5102,+49 171 5550102\n")
+    site.import_users("Name,Extension,Department\nBert Ulm,5102,Sales\n")
+    anna = Person("5101")
+    anna.misses_call(site, "5101", mobile)
+    sees_name(anna, "Bert Ulm")
+    assert mobile in json.dumps(anna.page("GET", "/people?like=bert"))
+    site.import_users("Name,Extension,mobile\nBert Ulm,5102,\n")
+    assert "mobile" not in site.entry("5102")
+
+
 def apostrophes_survive_an_export(site: Site) -> None:
     for number, name in enumerate(["'99 Design", "'=Lager"]):
         site.admin("POST", "contacts", {"name": name, "numbers": [f"+1503555010{number}"]})
@@ -240,6 +253,7 @@ def contacts_and_week_cost(site: Site) -> None:
 CASES: list[Callable[[Site], None]] = [
     contacts_as_people_save_them,
     apostrophes_survive_an_export,
+    mobile_of_a_colleague,
     contacts_follow_the_dial_plan_and_a_restore,
     own_names_leave_with_their_person,
     contacts_on_the_admin_page,

@@ -23,6 +23,9 @@ pub struct ListedUserView {
     #[serde(default)]
     #[schema(required)]
     pub mail: String,
+    /// The mobile number, as it is written.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub mobile: String,
     /// The Line URI.
     pub line: String,
     /// The phone's name in the phone system.
@@ -81,7 +84,13 @@ pub fn entry_of(view: ListedUserView) -> ListedUser {
         licensed: view.is_licensed,
         system: view.system,
     };
-    let person = Person { name: view.name, department: view.department, title: view.title, mail: view.mail };
+    let person = Person {
+        name: view.name,
+        department: view.department,
+        title: view.title,
+        mail: view.mail,
+        mobile: view.mobile,
+    };
     ListedUser { id: view.id, appearance, person }
 }
 

@@ -425,6 +425,7 @@ mod tests {
             department: "R&D".to_owned(),
             title: "Dr.".to_owned(),
             mail: "zoe@contoso.com".to_owned(),
+            mobile: String::new(),
         };
         assert_eq!((user.id.as_str(), user.person), ("id", person));
     }

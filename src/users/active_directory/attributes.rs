@@ -118,6 +118,7 @@ impl Attributes {
             department: self.text(entry, Field::Department),
             title: self.text(entry, Field::Title),
             mail: self.text(entry, Field::Mail),
+            mobile: String::new(),
         }
     }
 }

@@ -112,7 +112,7 @@ impl ContactsView {
         for ListedContact { id, contact, .. } in found.into_iter().take(max) {
             let version = version_of([&contact]);
             let Contact { person, numbers, .. } = contact;
-            let Person { name, department: company, title, mail } = person;
+            let Person { name, department: company, title, mail, .. } = person;
             contacts.push(ContactView { id, version, contact: ContactFields { name, company, title, mail, numbers } });
         }
         Self { total, contacts }

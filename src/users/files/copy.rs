@@ -10,7 +10,7 @@ use super::file_users::FileUsers;
 const COLUMNS: usize = 5;
 /// The columns of the person, if anything is known. An empty system may stand before them.
 const PERSON: usize = 6;
-/// The number of [`Person::texts`]. An employee id may follow them.
+/// The number of [`Person::texts`]. An employee id and a mobile number may follow them.
 pub(super) const PERSON_TEXTS: usize = 4;
 /// First field of the first line. The second field is the digest of all other lines.
 const HEAD: &str = "users";
@@ -49,7 +49,8 @@ pub(super) fn read(bytes: &[u8]) -> Option<FileUsers> {
             return None;
         }
         let employee_id = optional_field(&record, PERSON + PERSON_TEXTS);
-        people.push((Person::of_texts(&mut record.iter().skip(PERSON)), employee_id));
+        let mobile = optional_field(&record, PERSON + PERSON_TEXTS + 1).unwrap_or_default();
+        people.push((Person { mobile, ..Person::of_texts(&mut record.iter().skip(PERSON)) }, employee_id));
         entries.push(Appearance {
             sip: record[0].to_owned(),
             line: record[1].to_owned(),

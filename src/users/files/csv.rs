@@ -14,7 +14,7 @@ use lyncpin_proto::text::plural::counted;
 use super::boolean::parse_boolean;
 use super::columns::{
     COLUMNS, CONTROLLED, DEPARTMENT, DEVICE, DISPLAY_NAME, EXTENSION, FULL_NAME, JOB_TITLE, LAST_NAME, LICENSED, LINE,
-    MAIL, NAME, OF_USERS_FILE, PARTITION, SIP, SYSTEM, TITLE, resolve_ambiguous,
+    MAIL, MOBILE, NAME, OF_USERS_FILE, PARTITION, SIP, SYSTEM, TITLE, resolve_ambiguous,
 };
 use super::load::FAULTS_MAX;
 use super::phone::{BusinessNumbers, PhoneColumn};
@@ -110,7 +110,7 @@ pub(super) fn read_rows(
         let Some((record, shift)) = next_record(&mut table) else { break };
         problems.extend(swallowed_rows(&record, &table).map(in_file));
 
-        let person = person::read(&record, &table);
+        let person = Person { mobile: person::short(table.value(&record, MOBILE)), ..person::read(&record, &table) };
         if is_total(&record, &person.name) {
             total_lines.push(record.line);
             continue;
@@ -200,6 +200,7 @@ fn absent_columns(table: &Table<'_>) -> Absent {
         system: !table.has(SYSTEM),
         department: !table.has(DEPARTMENT),
         title: !table.has(JOB_TITLE) && !table.has(TITLE),
+        mobile: !table.has(MOBILE),
         ..Absent::default()
     }
 }

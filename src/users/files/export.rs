@@ -10,7 +10,8 @@ use super::guarded;
 
 /// A CSV file. It begins with a byte order mark, by which Excel recognizes UTF-8.
 pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>) -> String {
-    let mut table = "\u{feff}sip,line,device,partition,licensed,system,name,department,title,mail\r\n".to_owned();
+    let mut table =
+        "\u{feff}sip,line,device,partition,licensed,system,name,department,title,mail,mobile\r\n".to_owned();
     let cell = |text: &str| csv_cell(&guarded(text));
     for (user, person) in users {
         let or_none = |text: &Option<String>| cell(text.as_deref().unwrap_or_default());
@@ -18,7 +19,7 @@ pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>)
         let _ = write!(table, "{},{},{},", cell(&user.sip), cell(&user.line), cell(&user.device));
         let _ = write!(table, "{},{},{},", or_none(&user.partition), user.licensed, or_none(&user.system));
         let _ = write!(table, "{},{},", cell(&person.name), cell(&person.department));
-        let _ = write!(table, "{},{}\r\n", cell(&person.title), cell(&person.mail));
+        let _ = write!(table, "{},{},{}\r\n", cell(&person.title), cell(&person.mail), cell(&person.mobile));
     }
     table
 }
@@ -36,6 +37,7 @@ mod tests {
             department: "R&D, \"Lab\"".into(),
             title: "-".into(),
             mail: "@alice@contoso.com".into(),
+            mobile: "+49 171 5550101".into(),
         }
     }
 

@@ -24,7 +24,7 @@ impl FileUsers {
     }
 
     pub(crate) fn employee_id(&self, row: usize) -> Option<String> {
-        self.people.texts(row)?.nth(PERSON_TEXTS).map(str::to_owned)
+        self.people.texts(row)?.nth(PERSON_TEXTS).filter(|id| !id.is_empty()).map(str::to_owned)
     }
 }
 

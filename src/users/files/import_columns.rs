@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::columns::{
     ACCOUNT_ENABLED, COLUMNS, CUCM_LABELS, CUCM_LINE, CUCM_PARTITION, DEPARTMENT, DEVICE, DISPLAY_NAME, EMPLOYEE_ID,
     EXTENSION, EXTENSION_OF_HR, FIRST_NAME, FULL_NAME, JOB_TITLE, LABELLED_PHONES, LAST_NAME, LEFT_ON, LICENSED, LINE,
-    MAIL, NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, TITLE, WORK_PHONE, resolve_ambiguous,
+    MAIL, MOBILE, NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, TITLE, WORK_PHONE, resolve_ambiguous,
 };
 use super::csv::as_users_file;
 use super::phone::PhoneColumn;
@@ -21,7 +21,7 @@ use crate::view::ImportColumnView;
 const OFFERED_MAX: usize = 512;
 
 /// The fields whose column can be chosen.
-const FIELDS: [(&str, usize); 15] = [
+const FIELDS: [(&str, usize); 16] = [
     ("name", NAME),
     ("first_name", FIRST_NAME),
     ("last_name", LAST_NAME),
@@ -29,6 +29,7 @@ const FIELDS: [(&str, usize); 15] = [
     ("mail", MAIL),
     ("department", DEPARTMENT),
     ("title", TITLE),
+    ("mobile", MOBILE),
     ("sip", SIP),
     ("line", LINE),
     ("system", SYSTEM),

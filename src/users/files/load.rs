@@ -680,6 +680,7 @@ mod tests {
             department: department.into(),
             title: "Dr.".into(),
             mail: "b@contoso.com".into(),
+            mobile: String::new(),
         };
         let table = "sip,line,device,name,department,title,mail\nsip:bob@contoso.com,tel:5102,5102,Bob Çelik,R&D,Dr.,b@contoso.com\n";
         assert_eq!(people("users.csv", table), bob("R&D"));

@@ -14,6 +14,7 @@ pub(super) fn read(record: &Record, table: &Table<'_>) -> Person {
         department: short(table.value(record, DEPARTMENT)),
         title: short(table.first_value(record, [JOB_TITLE, TITLE]).unwrap_or_default()),
         mail: short(values(table.value(record, MAIL)).next().unwrap_or_default()),
+        mobile: String::new(),
     }
 }
 

@@ -46,6 +46,8 @@ pub struct Absent {
     pub department: bool,
     #[serde(default = "is_absent_by_default")]
     pub title: bool,
+    #[serde(default = "is_absent_by_default")]
+    pub mobile: bool,
 }
 
 fn is_absent_by_default() -> bool {
@@ -110,6 +112,7 @@ impl Row {
                     department: person_text(&user.department),
                     title: person_text(&user.title),
                     mail: person_text(&user.mail),
+                    mobile: String::new(),
                 },
                 employee_id: None,
                 is_disabled: false,
@@ -124,6 +127,7 @@ impl Row {
                     status: true,
                     department: user.department.is_none(),
                     title: user.title.is_none(),
+                    mobile: true,
                 },
                 place: Place::Table { file: file.cloned(), index: (n + offset.tables) as u32, lines: own_lines },
             });

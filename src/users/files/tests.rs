@@ -189,6 +189,16 @@ fn the_users_file_and_its_copy_have_ids_and_no_disabled_people() {
 }
 
 #[test]
+fn the_users_file_and_its_copy_have_mobile_numbers() {
+    let text = "sip,line,device,employee_id,Mobile Phone\na@x.test,tel:1,1,,0171 5550101\nb@x.test,tel:2,2,8,\n";
+    let users = with_file(text, |config| load(config, &Lines::default()).unwrap().users);
+    for users in [copy::read(&copy::write(&users)).unwrap(), users] {
+        let read = [0, 1].map(|row| (users.people.get(row).mobile, users.employee_id(row)));
+        assert_eq!(read, [("0171 5550101".to_owned(), None), (String::new(), Some("8".to_owned()))]);
+    }
+}
+
+#[test]
 fn a_row_without_a_phone_is_skipped() {
     let read = |driver: &str| imported(format!("Name,Extension\n{driver}\nAnna,5101\n"), "");
     for driver in ["Dave,", "Dave"] {

@@ -335,6 +335,7 @@ pub fn listed(id: String, entered: EnteredUser) -> ListedUser {
         department: trimmed(entered.department),
         title: trimmed(entered.title),
         mail: trimmed(entered.mail),
+        mobile: trimmed(entered.mobile),
     };
     ListedUser { id, appearance, person }
 }
@@ -347,6 +348,7 @@ pub fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProb
         remedy: fault.remedy,
     });
     let texts = ["name", "department", "title", "mail"].into_iter().zip(user.person.texts());
+    let texts = texts.chain([("mobile", user.person.mobile.as_str())]);
     let long = texts.filter(|(_, text)| text.chars().count() > PERSON_CHARS_MAX);
     let long = long.map(|(field, _)| FieldProblemView {
         field: field.to_owned(),

@@ -11,6 +11,7 @@ const USER_FIELDS = {
   mail: "E-mail",
   department: "Department",
   title: "Title",
+  mobile: "Mobile",
   sip: "Lync or domain address",
   line: "Line URI or number",
   system: "Phone system",

@@ -123,6 +123,7 @@ function body(user, sessions, latest, { calls, entries, missing, session, refusa
       is_generated(user.user) ? "No address in Lync or in the domain" : address(user.user),
       person ? el("span.person", {}, person) : null,
       user.mail && !is_same(user.mail, user.user) ? el("span.person", {}, user.mail) : null,
+      user.mobile ? el("span.person", {}, `Mobile ${user.mobile}`) : null,
     ),
     trouble,
     el(

@@ -4,7 +4,7 @@ import { fetch_json } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
 import { address, is_generated, sentence, system_words } from "./labels.js";
 
-/** @typedef {"user" | "line" | "device" | "name" | "department" | "title" | "mail" | "system" | "partition"} Field */
+/** @typedef {"user" | "line" | "device" | "name" | "department" | "title" | "mail" | "mobile" | "system" | "partition"} Field */
 
 /** @type {Array<[field: Field, label: string, hint: string]>} */
 const MAIN = [
@@ -24,6 +24,7 @@ const MORE = [
   ["department", "Department", ""],
   ["title", "Title", ""],
   ["mail", "E-mail", ""],
+  ["mobile", "Mobile", "Colleagues find it in the phone book."],
   ["partition", "Partition", "Only for Cisco CUCM."],
 ];
 /** The fields of an entry of the user list. */

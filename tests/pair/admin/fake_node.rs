@@ -86,6 +86,7 @@ fn entry(ListedUser { id, appearance, person }: ListedUser, version: u64) -> Lis
         department: person.department,
         title: person.title,
         mail: person.mail,
+        mobile: person.mobile,
         line: appearance.line,
         device: appearance.device,
         partition: appearance.partition,
@@ -140,7 +141,13 @@ impl Backend for FakeBackend {
         limit: usize,
     ) -> (Vec<DirectoryEntryView>, usize) {
         let contact = |user: ListedUserView| Contact {
-            person: Person { name: user.name, department: user.department, title: user.title, mail: user.mail },
+            person: Person {
+                name: user.name,
+                department: user.department,
+                title: user.title,
+                mail: user.mail,
+                mobile: user.mobile,
+            },
             sip: user.user,
             numbers: vec![user.line],
             phones: vec![user.device],
@@ -153,7 +160,7 @@ impl Backend for FakeBackend {
         };
         let states = [PhoneState::InCall, PhoneState::Ringing, PhoneState::Idle, PhoneState::DoNotDisturb];
         let entry = |(Contact { person, sip: user, numbers, .. }, state)| {
-            let Person { name, department, title, mail } = person;
+            let Person { name, department, title, mail, .. } = person;
             // Lync shows nothing of a person whose phone rings.
             let text = "At Lunch".to_owned();
             let shown = ShownPresenceView { availability: Availability::Away, text };

@@ -118,7 +118,7 @@ impl Merging {
 
 impl Contact {
     fn absorb(&mut self, other: Self) {
-        let Person { name, department, title, mail } = other.person;
+        let Person { name, department, title, mail, .. } = other.person;
         let current = &mut self.person;
         for (current, other) in [
             (&mut current.name, name),

@@ -223,7 +223,7 @@ fn display_name(contact: &Contact) -> &str {
 
 /// All texts by which a person can be found, after a blank.
 fn folded(contact: &Contact) -> String {
-    let Person { name, department, title, mail } = &contact.person;
+    let Person { name, department, title, mail, .. } = &contact.person;
     let sip = contact.sip.trim_start_matches("sip:");
     let mail = if mail.eq_ignore_ascii_case(sip) { "" } else { mail };
     let mut text = String::new();

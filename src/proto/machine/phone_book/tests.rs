@@ -2,7 +2,7 @@ use super::*;
 use crate::machine::appearance::Appearance;
 
 fn person(name: &str, department: &str, mail: &str) -> Person {
-    Person { name: name.into(), department: department.into(), title: String::new(), mail: mail.into() }
+    Person { name: name.into(), department: department.into(), mail: mail.into(), ..Person::default() }
 }
 
 fn user(name: &str, sip: &str, line: &str, device: &str) -> Contact {

@@ -57,9 +57,13 @@ pub struct Person {
     pub title: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub mail: String,
+    /// A user's mobile number, as it is written. The phone book lists it among the numbers.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub mobile: String,
 }
 
 impl Person {
+    /// All but the mobile number.
     pub fn texts(&self) -> [&str; 4] {
         [&self.name, &self.department, &self.title, &self.mail]
     }
@@ -67,7 +71,7 @@ impl Person {
     /// Reads a person from [`Person::texts`].
     pub fn of_texts<'t>(texts: &mut impl Iterator<Item = &'t str>) -> Self {
         let mut next = || texts.next().unwrap_or_default().to_owned();
-        Self { name: next(), department: next(), title: next(), mail: next() }
+        Self { name: next(), department: next(), title: next(), mail: next(), mobile: String::new() }
     }
 }
 
@@ -85,13 +89,15 @@ impl People {
         let mut is_any_known = false;
         for (person, employee_id) in people {
             is_any_known |= *person != Person::default() || employee_id.is_some();
-            rows.push(person.texts().into_iter().chain(employee_id));
+            let mobile = Some(person.mobile.as_str()).filter(|mobile| !mobile.is_empty());
+            rows.push(person.texts().into_iter().chain(employee_id.or(mobile.map(|_| ""))).chain(mobile));
         }
         rows.shrink_to_fit();
         if is_any_known { Self(rows) } else { Self::default() }
     }
 
-    /// The texts of one person, and then the employee id if the file has one. `None`: nothing is known.
+    /// The texts of one person, then the employee id and the mobile number, as far as the file has them.
+    /// `None`: nothing is known.
     pub fn texts(&self, row: usize) -> Option<impl Iterator<Item = &str>> {
         if self.0.fields(row).all(str::is_empty) {
             return None;
@@ -100,6 +106,8 @@ impl People {
     }
 
     pub fn get(&self, row: usize) -> Person {
-        Person::of_texts(&mut self.0.fields(row))
+        let mut fields = self.0.fields(row);
+        let person = Person::of_texts(&mut fields);
+        Person { mobile: fields.nth(1).unwrap_or_default().to_owned(), ..person }
     }
 }

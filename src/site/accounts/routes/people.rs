@@ -67,6 +67,8 @@ struct NewPerson {
     title: String,
     #[serde(default)]
     mail: String,
+    #[serde(default)]
+    mobile: String,
 }
 
 impl RequestBody for NewPerson {
@@ -98,12 +100,14 @@ async fn add(
     Extension(identity): Extension<Identity>,
     JsonBody(new): JsonBody<NewPerson>,
 ) -> Response {
-    let NewPerson { name, device, system, password, account, user, line, partition, department, title, mail } = new;
+    let NewPerson { name, device, system, password, account, user, line, partition, department, title, mail, mobile } =
+        new;
     if !password.is_empty() && identity.role < Role::Administrator {
         return problem(StatusCode::FORBIDDEN, "a password creates an account; this requires the role administrator");
     }
     let backend = state.backend();
-    let entry = EnteredUser { user, line, device, partition, system, is_licensed: true, name, department, title, mail };
+    let entry =
+        EnteredUser { user, line, device, partition, system, is_licensed: true, name, department, title, mail, mobile };
     let adding = async {
         let node = backend.clone();
         let user = run_blocking(move || checked_user(&*node, entry)).await?;

@@ -14,7 +14,7 @@ use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 use lyncpin_proto::text::plural::listed;
 
 use super::identities::{Identities, Sides};
@@ -471,6 +471,7 @@ impl Diff<'_> {
             if is_replaced {
                 entry.person.name.clear();
                 entry.person.mail.clear();
+                entry.person.mobile.clear();
             }
         }
 
@@ -479,18 +480,16 @@ impl Diff<'_> {
         let mut emptied = Vec::with_capacity(rows.len());
         for &at in &rows {
             let ImportedRow { user: ListedUser { appearance, person, .. }, absent, .. } = &mut self.rows[at];
-            emptied
-                .push([!absent.department && person.department.is_empty(), !absent.title && person.title.is_empty()]);
+            emptied.push(details(person, *absent).map(|(text, is_absent)| !is_absent && text.is_empty()));
             imported.push((mem::replace(appearance, Appearance::new("", "", "")), mem::take(person)));
         }
         let import = UserImport::compare(&inheritable, imported);
         let by_id: BTreeMap<&String, &ListedUser> = user.entered.iter().map(|entry| (&entry.id, entry)).collect();
-        for ((at, mut after), [has_no_department, has_no_title]) in rows.into_iter().zip(import.users).zip(emptied) {
-            if has_no_department {
-                after.person.department.clear();
-            }
-            if has_no_title {
-                after.person.title.clear();
+        for ((at, mut after), emptied) in rows.into_iter().zip(import.users).zip(emptied) {
+            for ((text, _), is_emptied) in details(&mut after.person, self.rows[at].absent).into_iter().zip(emptied) {
+                if is_emptied {
+                    text.clear();
+                }
             }
             if let Some(&before) = by_id.get(&after.id) {
                 complete(&mut after.appearance, self.rows[at].absent, &before.appearance);
@@ -618,6 +617,15 @@ fn complete(appearance: &mut Appearance, absent: Absent, before: &Appearance) {
     if absent.system {
         appearance.system.clone_from(&before.system);
     }
+}
+
+/// The details that an empty cell deletes, each with whether the file lacks its column. Names and addresses are keys.
+fn details(person: &mut Person, absent: Absent) -> [(&mut String, bool); 3] {
+    [
+        (&mut person.department, absent.department),
+        (&mut person.title, absent.title),
+        (&mut person.mobile, absent.mobile),
+    ]
 }
 
 fn is_among(row: &ImportedRow, entries: &[ListedUser]) -> bool {
