@@ -56,6 +56,12 @@ pub(super) struct CallTracker {
     pub last_queue: String,
     /// The caller has passed a ring group or a queue of FreePBX, which may have rung no phone.
     pub has_passed_group: bool,
+    /// The queue whose list has shown the caller since the last answer.
+    pub listed_in: String,
+    /// Asterisk has answered a question for the call's group while the call lasted.
+    pub is_group_read: bool,
+    /// Several phones or lines were called at the same time.
+    has_called_together: bool,
     /// That question was about the caller, and no person has answered since.
     pub is_waiting: bool,
     /// See [`WholeCall::sent_to`], which is only reported with the end.
@@ -178,6 +184,9 @@ impl CallTracker {
             queue_step: String::new(),
             last_queue: String::new(),
             has_passed_group: false,
+            listed_in: String::new(),
+            is_group_read: false,
+            has_called_together: false,
             is_waiting: false,
             sent_to: String::new(),
             sent_by: String::new(),
@@ -330,6 +339,8 @@ impl CallTracker {
         let is_after_answer = self.answer_after(&channel.id, member.since).is_none();
         if was_called && is_after_answer && !matches!(member.lending, Lending::Lent) {
             self.unanswered_at.insert(device_of(channel).to_owned());
+            // The caller's channel, this one, and a further one.
+            self.has_called_together |= self.channels.len() > 2;
         }
 
         self.channels.remove(&channel.id);
@@ -412,15 +423,27 @@ impl CallTracker {
         again_at
     }
 
-    /// Names the queue or ring group of an unanswered call if it has rung no phone, and the caller has left it at once.
+    /// Whether an outside caller was sent to several phones, which have refused before their group could be read.
+    fn is_refused_by_group(&self) -> bool {
+        // A phone has its own number as its caller ID.
+        let is_from_line = self.call.origin != self.call.origin_extension;
+        let has_several = is_from_line && self.unanswered_at.len() > 1 && !self.call.has_called_line;
+        has_several && (self.has_called_together || !self.is_group_read)
+    }
+
+    /// Names the queue or ring group that the caller has left before a question could find it.
     fn name_passed_group(&mut self) {
+        if !self.listed_in.is_empty() && !(self.has_queue && self.is_waiting) {
+            self.set_queue(&self.listed_in.clone());
+            self.is_waiting = true;
+        }
         if self.call.answer.is_some() || self.has_group() {
             return;
         }
         if !self.last_queue.is_empty() {
             self.set_queue(&self.last_queue.clone());
             self.is_waiting = true;
-        } else if self.has_passed_group && self.call.called_extension.is_empty() {
+        } else if (self.has_passed_group || self.is_refused_by_group()) && self.call.called_extension.is_empty() {
             // FreePBX has erased the group's own number. Follow Me is no group, and has named its extension.
             self.call.group.clone_from(&self.call.called);
         }
@@ -664,6 +687,7 @@ impl CallTracker {
 
         // The caller has reached a person, so the earlier attempts no longer count as unanswered.
         self.is_waiting = false;
+        self.listed_in.clear();
         self.sent_to.clear();
         self.sent_by.clear();
         self.unanswered_at.clear();

@@ -95,6 +95,7 @@ impl WholeCalls {
                 }
             }
             "QueueEntry" => {
+                self.note_queue(block, channels);
                 let caller = self.queue_caller(block, channels, now);
                 if let Some(queue) = self.desk.queues.last_mut().filter(|queue| queue.callers.len() < ROWS_MAX) {
                     queue.callers.push(caller);
@@ -106,6 +107,17 @@ impl WholeCalls {
                 self.desk.open = self.desk.open.saturating_sub(1);
                 self.show_front_desk(channels);
             }
+        }
+    }
+
+    /// A caller whom the page lists gets the queue's call-back, even if no question has found that queue yet.
+    fn note_queue(&mut self, row: &Block, channels: &Channels) {
+        // The agent's answer can overtake the row.
+        if let Some(channel) = channels.get(row.get("Uniqueid")).filter(|channel| channel.bridge.is_none())
+            && let Some(caller) = caller_at(channel, channels)
+            && let Some(tracker) = self.tracker_of_caller(&caller.id)
+        {
+            row.get("Queue").clone_into(&mut tracker.listed_in);
         }
     }
 

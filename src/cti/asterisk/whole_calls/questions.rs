@@ -176,6 +176,7 @@ impl WholeCalls {
             (QUEUE, _) => {
                 let Some(tracker) = self.trackers.get_mut(&member.call) else { return outputs };
                 tracker.is_asked = false;
+                tracker.is_group_read |= block.get("Response") != "Error";
                 tracker.set_called_extension(block.variable(CALLED_EXTENSION));
                 if block.get("Application").eq_ignore_ascii_case("Queue") {
                     tracker.set_queue(block.get("Data").split(',').next().unwrap_or_default());
