@@ -7,6 +7,7 @@
 //! | a colleague answers while it rings | stays | taken |
 //! | any other device answers while it rings | stays | still rings, because that may be a mailbox |
 //! | the caller hangs up before any device has answered | stays | abandoned |
+//! | the party hangs up while this phone holds the call | stays | abandoned on hold |
 //! | the party transfers the call | the new party, or else unknown | stays |
 //! | the phone picks a call up | the caller | answered and incoming |
 //! | the colleague leaves a conference while this phone rings | the customer, as after a transfer | stays |
@@ -87,6 +88,10 @@ pub struct Leg {
     pub(super) is_covered: bool,
     /// The caller has hung up before any device has answered.
     pub(super) is_abandoned: bool,
+    /// This phone has put the call on hold.
+    pub(super) is_held: bool,
+    /// The party has hung up meanwhile.
+    pub(super) is_abandoned_on_hold: bool,
     /// A client has rejected or deflected the ringing call.
     pub(super) is_declined: bool,
     pub(super) started_at: Moment,
@@ -173,7 +178,8 @@ impl Leg {
         let Some(connection) = event.connection() else { return };
         let device = connection.device.as_str();
         let is_own = device == cx.line;
-        self.is_abandoned |= self.is_abandoned_by(event, cx);
+        self.note_hang_up(event, cx);
+        self.is_held = call.local == LocalState::Hold;
 
         match event {
             EventBody::Failed { cause, .. } if self.answered_at.is_none() && (is_own || self.is_outgoing) => {
@@ -232,6 +238,7 @@ impl Leg {
         if talks(call.local) && !self.is_covered && (!self.is_outgoing || !talking.is_empty()) {
             self.answer(cx.now);
         }
+        self.is_held = call.local == LocalState::Hold;
         self.is_conference |= talking.iter().filter(|party| is_address(party)).count() > 1;
 
         // If one other party talks in place of the known one, the call was transferred.
@@ -294,7 +301,7 @@ impl Leg {
     /// The call has left the phone with this event.
     pub(super) fn depart(&mut self, event: &EventBody, cx: Context<'_>) {
         let cause = event.cause().unwrap_or_default();
-        self.is_abandoned |= self.is_abandoned_by(event, cx);
+        self.note_hang_up(event, cx);
         let is_taken = self.is_ringing() && is_answered_elsewhere(cause);
 
         self.departure = Some(match event {
@@ -311,10 +318,17 @@ impl Leg {
         });
     }
 
-    /// Whether this event shows that the caller has given up. The end of the phone's own connection does not, because
-    /// the call may continue at a device without a monitor.
-    fn is_abandoned_by(&self, event: &EventBody, cx: Context<'_>) -> bool {
-        if !self.is_ringing() || self.is_covered || event.is_handed_on() {
+    fn note_hang_up(&mut self, event: &EventBody, cx: Context<'_>) {
+        if self.is_party_hanging_up(event, cx) {
+            self.is_abandoned |= self.is_ringing() && !self.is_covered;
+            self.is_abandoned_on_hold |= self.is_held && self.answered_at.is_some() && !self.is_conference;
+        }
+    }
+
+    /// Whether this event shows that the party has hung up. The end of the phone's own connection does not, because the
+    /// call may continue at a device without a monitor.
+    fn is_party_hanging_up(&self, event: &EventBody, cx: Context<'_>) -> bool {
+        if event.is_handed_on() {
             return false;
         }
         match event {
@@ -377,6 +391,7 @@ impl Leg {
             return;
         }
         self.is_abandoned = false;
+        self.is_abandoned_on_hold = false;
         let is_colleague = cx.is_colleague(number);
         let is_inside = !cx.is_customer(number);
         let party = OtherParty { number: number.to_owned(), is_colleague, is_inside, ..OtherParty::default() };

@@ -55,6 +55,9 @@ pub(super) struct Part {
     pub is_continued: bool,
     /// The caller has hung up while the phone rang.
     pub is_abandoned: bool,
+    /// The party has hung up while this phone held the call.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_abandoned_on_hold: bool,
     /// The trunk's call that is bound to this part was answered.
     is_answered_in_lync: bool,
     /// When a link has found that the call is gone.
@@ -180,6 +183,7 @@ impl Part {
         // Only the link that has sent the command knows this, and it may be the second one to report the end.
         self.is_declined |= leg.is_declined && leg.departure.is_some();
         self.is_abandoned |= leg.is_abandoned && leg.departure == Some(Departure::Cleared);
+        self.is_abandoned_on_hold |= leg.is_abandoned_on_hold && leg.departure == Some(Departure::Cleared);
 
         // The second report of an end needs no commit.
         if self.left.is_some() && self.has_leg(report) {

@@ -11,7 +11,7 @@
 //! | the call has left the monitored phones in any other way | `unknown` |
 //!
 //! With the last three results, the caller may have spoken to no person, and is owed a call-back. A consultation makes
-//! none.
+//! none. An outside caller who gives up on hold is owed one, too.
 //!
 //! No monitor shows a call between two phones, so its end is only assumed. If it returns later, it keeps its key, and
 //! its [`Verdict`] is revised.
@@ -41,7 +41,7 @@ const PARTS_MAX: usize = 128;
 /// What a call means for the call-backs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The party of `call` has rung the phones of `users`, and has reached no person.
+    /// The party of `call` has rung the phones of `users` and has reached no person, or has given up on hold there.
     Lost { call: Box<PhoneCall>, users: Vec<String>, system: Option<String>, is_external: bool, is_revised: bool },
     /// The call was taken for lost, but this line has answered it since.
     Reached { key: String, by: String },
@@ -285,7 +285,8 @@ impl MonitoredCall {
 
     /// Revises a lost call that has been answered since, or closes a call that is over.
     fn next_verdict(&mut self, is_over: bool, now: Moment) -> Option<Verdict> {
-        if self.is_lost && !self.parts.iter().any(|part| self.is_unreached(part) && part.left.is_some()) {
+        let is_left = |part: &Part| (self.is_unreached(part) && part.left.is_some()) || self.has_left_on_hold(part);
+        if self.is_lost && !self.parts.iter().any(is_left) {
             self.is_lost = false;
             let by = self.parts.iter().find_map(|part| self.answerer(part)).unwrap_or_default().to_owned();
             return Some(Verdict::Reached { key: self.key.clone(), by });
@@ -417,8 +418,29 @@ impl MonitoredCall {
         true
     }
 
-    /// The verdict [`Verdict::Lost`], if a caller is owed a call-back. An outside caller ranks before a colleague.
+    /// Whether the outside caller of this part has given up on hold, and had no other phone to talk to.
+    fn has_left_on_hold(&self, part: &Part) -> bool {
+        let Some(left_at) = part.left_at() else { return false };
+        let has_talked = |other: &Part| {
+            let is_with_caller = other.entry.answered_ms.is_some() && other.involves(&part.entry.number);
+            is_with_caller && !other.is_abandoned_on_hold && !other.is_sent_on() && !other.had_left_before(left_at)
+        };
+        let is_from_outside = !part.is_party_inside && (!part.entry.is_outgoing || part.is_handed_on);
+        part.is_abandoned_on_hold && is_from_outside && !self.parts.iter().any(has_talked)
+    }
+
+    /// The verdict [`Verdict::Lost`], if a caller is owed a call-back.
     fn loss(&self) -> Option<Verdict> {
+        let Some(held) = self.parts.iter().find(|part| self.has_left_on_hold(part)) else {
+            return self.loss_by_ringing();
+        };
+        let PhoneCall { number, name, users, .. } = held.entry.clone();
+        let call = Box::new(PhoneCall { number, name, result: Some(CallResult::Missed), ..self.outline()? });
+        Some(Verdict::Lost { call, users, system: self.system.clone(), is_external: true, is_revised: self.was_lost })
+    }
+
+    /// The verdict for a caller whom no phone has answered. An outside caller ranks before a colleague.
+    fn loss_by_ringing(&self) -> Option<Verdict> {
         let unreached = Vec::from_iter(self.parts.iter().filter(|part| !part.is_continued && self.is_unreached(part)));
         let last = unreached.iter().max_by_key(|part| (!part.is_party_inside, part.left_at()))?;
 

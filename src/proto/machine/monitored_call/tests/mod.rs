@@ -277,6 +277,35 @@ fn an_unanswered_consultation_makes_no_call_back() {
 }
 
 #[test]
+fn only_a_caller_who_gives_up_on_hold_is_owed_a_call_back() {
+    let (connection, device, cause) = (ConnectionId::new("1", "5101"), DeviceRef::device("5101"), String::new());
+    let held =
+        EventBody::Held { connection: connection.clone(), holding: device.clone(), local: None, cause: cause.clone() };
+    let retrieved = EventBody::Retrieved { connection, retrieving: device, local: None, cause };
+    let gives_up = leaves("1", CUSTOMER, "");
+    for (events, call_backs) in [
+        (vec![held.clone(), gives_up.clone()], 1),
+        (vec![held.clone(), leaves("1", "5101", "callCancelled")], 1),
+        (vec![held.clone(), retrieved, gives_up.clone()], 0),
+        (vec![held.clone(), leaves("1", CUSTOMER, "transfer")], 0),
+        // Another phone of the line may have taken the call.
+        (vec![held], 0),
+        (vec![gives_up], 0),
+    ] {
+        let mut site = Site::new();
+        for event in [answers("1", "5101", CUSTOMER, "5101")].into_iter().chain(events).chain([leaves("1", "5101", "")])
+        {
+            for node in [0, 1] {
+                site.event(node, "5101", event.clone());
+            }
+            site.wait(1_000);
+        }
+        site.wait(120_000);
+        assert_result(site, "Answered", call_backs);
+    }
+}
+
+#[test]
 fn a_pickup_without_dialling_is_recorded() {
     let mut site = Site::new();
     let (connection, device) = (ConnectionId::new("2", "5101"), DeviceRef::device("5101"));
