@@ -90,6 +90,7 @@ alert_names! {
         EventsRefused = "events_refused",
         EventsUndelivered = "events_undelivered",
         Mail = "mail",
+        MessageRefused = "message_refused",
         PresencePool = "presence_pool",
         PresencePerson = "presence_person",
         PresenceDelayed = "presence_delayed",

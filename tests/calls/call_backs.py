@@ -95,7 +95,7 @@ def customer_is_not_reached(office: Office) -> None:
     office.owes("+49307180", B, C, F)
     office.do(B, "call", number="0307180")
     office.owes("+49307180")
-    # B still hears the mailbox, and the end of that call settles nothing.
+    # B still hears a long greeting, and the end of that call settles nothing.
     presses_not_reached(B)
     office.hang_up(B)
     office.page_shows(B, "recent", number="tel:+49307180", result="answered")
@@ -104,6 +104,32 @@ def customer_is_not_reached(office: Office) -> None:
     presses_not_reached(B)
     calls_back(office, C, "0307180")
     office.owes("+49307180")
+
+
+def short_call_to_a_mailbox_settles_nothing(office: Office) -> None:
+    for caller in ("0307400", "0307410"):
+        misses(office, [B, C], caller, "0891234")
+        office.owes(f"+49{caller[1:]}", B, C, F)
+    office.do(B, "call", number="0307400")
+    office.page_shows(B, "calls", state="talking")
+    office.hang_up(B)
+    office.page_shows(B, calls=[])
+    # The later conversation shows that the short call would have counted by now.
+    calls_back(office, B, "0307410")
+    office.owes("+49307410")
+    office.owes("+49307400", B, C, F)
+
+
+def caller_leaves_a_queue_as_soon_as_it_is_listed(office: Office) -> None:
+    """This dial plan sets no variable that names the queue, and plays no music."""
+    office.ask("cli dialplan add extension 0891238,1,Queue(600,r) into inbound-routes")
+    for caller in (f"030742{n}" for n in range(6)):
+        office.ask(f"outside:{caller} dial 0891238")
+        until("it is listed", lambda: office.page(F, "/people")["front_desk"]["queues"][0]["callers"], every_s=0.01)
+        office.hang_up(f"outside:{caller}")
+        office.crm.gets("completed", number=f"+49{caller[1:]}", group="600")
+        office.owes(f"+49{caller[1:]}", F)
+        office.page_shows(F, "queues", callers=[])
 
 
 def colleague_answers_the_next_call(office: Office) -> None:
@@ -293,6 +319,20 @@ def busy_phones(office: Office) -> None:
     office.owes("+49307050", B, C, F)
 
 
+def every_phone_of_a_group_refuses_at_once(office: Office) -> None:
+    """The links are delayed, so each call has ended before a node can ask for its group."""
+    for phone in (B, C):
+        office.ask(f"{phone} mode busy")
+    for caller, number in [("0307430", "0891230"), ("0307440", "0891231"), ("0307450", "0891234")]:
+        with office.delayed_links():
+            office.ask(f"outside:{caller} dial {number}")
+            office.phone_is(f"outside:{caller}")
+            office.hang_up()
+        office.owes(f"+49{caller[1:]}", B, C, F)
+    for phone in (B, C):
+        office.ask(f"{phone} mode")
+
+
 def another_number_of_the_contact(office: Office) -> None:
     for name, mobile in [("Eve Lang", "0171 7070"), ("Tom Kurz", "0171 7080")]:
         contact = {"name": name, "numbers": [f"030 {mobile[5:]}", mobile, "030 7090"]}
@@ -341,8 +381,11 @@ CASES: list[Callable[[Office], None]] = [
     ringing_call_of_a_group_is_passed_on,
     ringing_call_of_a_queue_has_no_transfer,
     customer_is_not_reached,
+    short_call_to_a_mailbox_settles_nothing,
+    caller_leaves_a_queue_as_soon_as_it_is_listed,
     colleague_answers_the_next_call,
     busy_phones,
+    every_phone_of_a_group_refuses_at_once,
     another_number_of_the_contact,
     ringing_call_is_sent_away,
     empty_parking_space,

@@ -13,6 +13,8 @@ from rig import NODES, WITNESS, accepted, until
 
 CUSTOMER, ITS_NUMBER = "outside:0301234", "+49301234"
 GIVES_UP_AFTER_S = 0.8
+# An outgoing call that lasts this long counts as a conversation, and not as a mailbox.
+CONVERSATION_S = 21
 # Asterisk announces a transfer before it accepts the number.
 PROMPT_S = 1.5
 FOR_SALES = {"called": "tel:600;phone-context=dialstring", "called_name": "Sales", "group": "Sales"}
@@ -98,6 +100,7 @@ def mobile_confirms(office: Office) -> None:
 def calls_back(office: Office, phone: str, number: str) -> None:
     office.do(phone, "call", number=number)
     office.page_shows(phone, "calls", state="talking")
+    time.sleep(CONVERSATION_S)
     office.hang_up(phone)
 
 

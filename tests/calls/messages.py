@@ -7,7 +7,7 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
-from office import PAGE, A, B, C, F, Office
+from office import PAGE, A, B, C, D, E, F, Office
 from postfix import PORT, Postfix
 from rig import NODES, VOTERS, exchange, insist, until
 
@@ -105,10 +105,66 @@ def each_message_is_settled_by_itself(office: Office) -> None:
     message(office, F, "none either", is_pending=True)
 
     message(office, B, "ü" * 200, number="tel:+491718010", is_pending=True)
+    office.do(B, "see_missed")
     office.do(B, "call", number="01718010")
     message(office, F, "ü" * 200, is_pending=False)
     office.hang_up(B)
     assert not any(row["message"] for row in office.page(C)["recent"])
+
+
+def reaches(office: Office, caller: str, phone: str) -> None:
+    office.ask(f"outside:{caller} dial {phone}")
+    office.picks_up(phone)
+    office.hang_up(f"outside:{caller}")
+    office.page_shows(phone, calls=[])
+
+
+def unread_text_needs_done(office: Office) -> None:
+    call = answers(office, "0308060")
+    for text in ("The meeting is at ten", ""):
+        takes(office, call, D, text=text)
+        message(office, D, text, number="tel:+49308060")
+    office.hang_up("outside:0308060")
+    reaches(office, "0308060", D)
+    # One commit would settle both.
+    message(office, D, "", number="tel:+49308060", is_pending=False)
+    message(office, D, "The meeting is at ten", is_pending=True, is_new=True)
+    message(office, F, "The meeting is at ten", is_pending=True)
+
+
+def corrected_number_keeps_the_caller(office: Office) -> None:
+    for name, number in [("Frank Ott", "030 8070"), ("Erin Berg", "030 8090")]:
+        office.pair.admin("POST", "contacts", {"name": name, "numbers": [number]})
+    call = answers(office, "0308070")
+    office.page_shows(F, "calls", name="Frank Ott")
+    for number in ("030 8090", "+49 30 8100 x12"):
+        takes(office, call, E, caller=number)
+    office.hang_up("outside:0308070")
+    for phone in (E, F):
+        message(office, phone, "", number="tel:+49308090", name="Frank Ott")
+
+    for caller in ("0308090", "0308100"):
+        reaches(office, caller, E)
+    office.owes("+49308100;ext=12", E, F)
+    office.do(E, "call", number="tel:+49308100;ext=12")
+    office.owes("+49308100;ext=12")
+    office.hang_up(E)
+    office.page_shows(E, calls=[])
+    office.owes("+49308090", E, F)
+    office.do(E, "call", number="0308090")
+    office.owes("+49308090")
+    office.hang_up(E)
+
+
+def reply_goes_to_the_sender_and_a_mailed_text_needs_no_done(office: Office) -> None:
+    with mail_server(office) as postfix:
+        postfix.start()
+        request = {"call": "ended", "number": C, "caller": "0308080", "text": "to be answered"}
+        insist("POST", f"{PAGE}/api/v1/phone/call-back", request, office.tokens[A])
+        assert postfix.gets(C, "to be answered")["reply-to"] == f"{A}@contoso.com"
+        message(office, A, "to be answered", is_mail_waiting=False)
+        reaches(office, "0308080", C)
+        message(office, A, "to be answered", is_pending=False)
 
 
 def mail_survives_a_stopped_server_and_a_killed_node(office: Office) -> None:
@@ -123,7 +179,7 @@ def mail_survives_a_stopped_server_and_a_killed_node(office: Office) -> None:
             takes(office, call, C, text=text)
         mail = postfix.gets(C, TEXT)
         assert (mail["subject"], mail["to"]) == ("Please call back +49308020", f"{C}@contoso.com")
-        assert mail.get_content_type() == "text/plain"
+        assert (mail.get_content_type(), mail["reply-to"]) == ("text/plain", None)
         for_everybody, with_account, origin = mail.get_content().strip().split("\n\n")[2:]
         assert for_everybody == "Call from this device: tel:+49308020"
         assert with_account.endswith("/#dial=tel:+49308020")
@@ -167,9 +223,15 @@ def waiting_mail_goes_to_the_present_address(office: Office) -> None:
         set_mail_address(office, A, "mistyped@contoso.com")
         takes(office, call, A, caller="0308050", text="address corrected")
         until("Postfix rejects it", lambda: "550 5.1.1 <mistyped@" in (postfix.folder / "log").read_text())
+        message(office, F, "address corrected", is_mail_refused=True)
+        until(
+            "the status names the address",
+            lambda: "mistyped@contoso.com" in office.pair.command("ctl", "status").stdout,
+        )
         set_mail_address(office, A, f"{C}@contoso.com")
         postfix.gets(C, "address corrected")
-        message(office, F, "address corrected", is_mail_waiting=False)
+        message(office, F, "address corrected", is_mail_waiting=False, is_mail_refused=False)
+        until("the alert has ended", lambda: "mistyped@" not in str(status(office)))
 
         postfix.stop()
         takes(office, call, A, caller="0308050", text="address deleted")
@@ -209,6 +271,9 @@ def rollback_keeps_a_message(office: Office) -> None:
 
 CASES: list[Callable[[Office], None]] = [
     each_message_is_settled_by_itself,
+    unread_text_needs_done,
+    corrected_number_keeps_the_caller,
+    reply_goes_to_the_sender_and_a_mailed_text_needs_no_done,
     mail_survives_a_stopped_server_and_a_killed_node,
     waiting_mail_goes_to_the_present_address,
 ]

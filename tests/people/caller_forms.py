@@ -112,10 +112,9 @@ def optional_outside_line(office: Office) -> None:
     office.lab.ask(f"{PHONE} dial 2065550122")
     office.lab.picks_up("outside:2065550122")
     office.lab.phone_is(PHONE, "up")
+    until("the call-back is done", lambda: [row["is_pending"] for row in office.recent("+12065550122")] == [False])
     office.hang_up(PHONE)
-    until(
-        "the call-back is done", lambda: [row["is_pending"] for row in office.recent("+12065550122")] == [False, False]
-    )
+    until("both calls are listed", lambda: len(office.recent("+12065550122")) == 2)
 
 
 def caller_with_two_readings(office: Office) -> None:

@@ -595,6 +595,7 @@ class Steps:
             return [call["name"] for call in self.as_olive("")["recent"] if call["is_pending"]]
 
         until("Olive owes Anna one call", lambda: owed() == ["Anna Sommer"])
+        assert exchange("POST", f"{PAGE}/api/v1/phone/command", {"do": "see_missed"}, self.olives_token)[0] == 200
         office.ask(f"{WITHOUT_REMOTE_CONTROL} dial {CUSTOMERS['Anna Sommer']}")
         until("her call settles it", lambda: not owed())
         page.lacks(CALL_BACK)
@@ -650,9 +651,30 @@ class Steps:
         page.shows("#message-title", "Kenji Sato")
         page.has("document.getElementById('message-number').value", "0307770")
         page.run("document.getElementById('message-number').select()")
-        page.paste("+49 30 555128 ext. 12", ENTER)
+        page.paste("+49 30 555128 ext. 12")
+        page.shows("#message-reading", "+49 30 555128 ext. 12 · Dialled as 030555128")
+        page.press(ENTER)
         page.has_texts("#sent-call-backs [data-pending] .caller > *", "Uma Roth", "+49 30 555128 ext. 12")
         page.check("message-after-the-call")
+
+    def call_shows_its_message(self) -> None:
+        """The phone system knows neither the caller's name nor the extension behind the switchboard."""
+        page = self.page
+        self.clear_recent()
+        until("Olive's page is ready", lambda: self.as_olive("")["status"] == "ready")
+        caller = self.office.customer_dials("Anna Sommer", WITHOUT_REMOTE_CONTROL)
+        until("it rings", lambda: self.as_olive("")["calls"])
+        [call] = self.as_olive("")["calls"]
+        request = {"call": call["id"], "number": GRACE, "caller": "+49 30 555120 x12", "text": "At ten"}
+        assert exchange("POST", f"{PAGE}/api/v1/phone/call-back", request, self.olives_token)[0] == 200
+        self.hang_up(caller)
+        page.shows("#own-call-backs", "At ten")
+        page.use("#own-call-backs [data-pending] .person")
+        page.shows("[data-state=talking] h2", "Anna Sommer")
+        page.shows("[data-state=talking]", "+49 30 555120 ext. 12")
+        page.lacks("#own-call-backs [data-pending]")
+        page.shows("[data-state=talking] h2", "Anna Sommer")
+        self.hang_up(GRACE)
 
     def list_at_its_top_shows_a_new_row(self) -> None:
         """The mouse rests on a row."""
@@ -1336,6 +1358,7 @@ DAILY = [
     Steps.keys_of_a_closed_dialog_dial_nothing,
     Steps.transferred_call_names_both_parties,
     Steps.new_password_is_shown,
+    Steps.call_shows_its_message,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.rows_name_the_team, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]

@@ -135,6 +135,9 @@ class Desk:
     def recent(self, call: str) -> list[dict[str, Any]]:
         return [row for row in self.page.ask()["recent"] if row["id"] == call]
 
+    def open_call_backs(self, party: Party) -> list[dict[str, Any]]:
+        return [row for row in self.page.ask()["recent"] if row["is_pending"] and bare(row["number"]) == party.number]
+
     def calls_on_page(self) -> list[tuple[str, str, str]]:
         return [(bare(call["number"]), call["name"], call["state"]) for call in self.page.ask()["calls"]]
 
@@ -156,6 +159,9 @@ class Desk:
         begin()
         becomes("the call on the page", self.calls_on_page, [(party.number, party.name, state)])
         becomes("the call in Lync", lambda: list(self.lync.view().values()), [state])
+        if not is_missed:
+            # Only a call that lasts settles a call-back.
+            becomes("the open call-backs of this party", partial(self.open_call_backs, party), [])
         self.lab.ask(f"{caller} hangup")
         becomes("the calls in Lync", self.lync.view, {})
         becomes(f"the {role} in Lync", partial(self.numbers_in_lync, role), {party.number})

@@ -195,6 +195,14 @@ pub struct MessageView {
     pub text: String,
     /// The mail server has not accepted its mail yet.
     pub is_mail_waiting: bool,
+    /// The mail server has refused the colleague's address.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_mail_refused: bool,
+    /// The colleague was removed, so this person has the message instead.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_returned: bool,
 }
 
 /// How a call in the call history has ended.

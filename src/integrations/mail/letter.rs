@@ -15,11 +15,14 @@ const LATE_MINUTES: usize = 5;
 pub(super) struct Letter {
     pub subject: String,
     pub body: String,
+    /// `None`: a reply goes to `[mail] from`.
+    pub reply_to: Option<String>,
 }
 
 impl Letter {
     fn new(subject: &str, body: String) -> Self {
-        Self { subject: subject.replace(char::is_control, " ").chars().take(SUBJECT_CHARS_MAX).collect(), body }
+        let subject = subject.replace(char::is_control, " ").chars().take(SUBJECT_CHARS_MAX).collect();
+        Self { subject, body, reply_to: None }
     }
 }
 
@@ -63,7 +66,8 @@ pub(super) fn message(call_back: &CallBack, page_url: Option<&str>, now_ms: u64)
     let sender = if message.sender_name.is_empty() { "A colleague".to_owned() } else { written(&message.sender_name) };
     paragraphs.push(format!("{sender} took this message{}.", lateness(now_ms.saturating_sub(call.started_ms))));
     paragraphs.retain(|paragraph| !paragraph.is_empty());
-    Letter::new(&subject, paragraphs.join("\n\n") + "\n")
+    let reply_to = Some(message.sender_mail).filter(|address| !address.is_empty());
+    Letter { reply_to, ..Letter::new(&subject, paragraphs.join("\n\n") + "\n") }
 }
 
 /// The node that writes.

@@ -28,7 +28,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(10);
 /// The service for which Entra ID issues the token.
 const EXCHANGE_ONLINE: &str = "https://outlook.office365.com";
-const REASON_CHARS_MAX: usize = 300;
+pub(super) const REASON_CHARS_MAX: usize = 300;
 
 /// The purpose of a connection.
 pub(super) enum Request {

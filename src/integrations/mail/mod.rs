@@ -26,12 +26,14 @@ use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert_name::AlertName;
+use parking_lot::Mutex;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::info;
 
 use self::debounce::Debounce;
 use self::ledger::Ledger;
 use self::mailer::{Mailer, Request};
+use self::messages::Refusals;
 
 /// A seat for each node that has a mail server.
 const ROSTER: Roster<{ RecordType::MailSeat as u8 }> = Roster { prefix: RecordType::MailSeat.prefix() };
@@ -51,6 +53,8 @@ pub struct Mail {
     ledger_file: Option<PathBuf>,
     /// The address of the phone page. `None`: it is off.
     page_url: Option<String>,
+    /// Only the node that sends the messages has any.
+    refusals: Mutex<Refusals>,
 }
 
 impl Feature for Mail {
@@ -62,7 +66,7 @@ impl Feature for Mail {
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
-        self.mailer.trouble().into_iter().collect()
+        self.mailer.trouble().into_iter().chain(self.refused_messages()).collect()
     }
 }
 
@@ -75,6 +79,7 @@ impl Mail {
             backend: context.backend.clone(),
             ledger_file: context.data_dir().map(|folder| folder.join(FILE)),
             page_url: context.config.phone_page.url(context.config.sip.fqdn.as_str()),
+            refusals: Mutex::default(),
         })
     }
 

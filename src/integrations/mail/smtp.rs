@@ -213,7 +213,7 @@ fn expect(reply: Response, wanted: Severity) -> Result<(), MailError> {
     if reply.code().severity == wanted { Ok(()) } else { Err(MailError::Unexpected(reply)) }
 }
 
-fn message(settings: &Mail, Letter { subject, body }: Letter) -> Result<Message, MailError> {
+fn message(settings: &Mail, Letter { subject, body, reply_to }: Letter) -> Result<Message, MailError> {
     let from: Mailbox = settings.from.as_deref().unwrap_or_default().parse()?;
     let id = format!("<lyncpin.{}@{}>", since_epoch().as_nanos(), from.email.domain());
     // Prevents out-of-office replies (RFC 3834).
@@ -221,6 +221,10 @@ fn message(settings: &Mail, Letter { subject, body }: Letter) -> Result<Message,
     let mut builder = Message::builder().from(from).subject(subject).message_id(Some(id)).raw_header(automatic);
     for recipient in &settings.to {
         builder = builder.to(recipient.parse()?);
+    }
+    // A sender's invalid address must not stop the mail.
+    if let Some(Ok(address)) = reply_to.map(|address| address.parse::<Mailbox>()) {
+        builder = builder.reply_to(address);
     }
     Ok(builder.header(MIME_VERSION_1_0).header(ContentType::TEXT_PLAIN).body(body)?)
 }

@@ -15,6 +15,7 @@ use lyncpin_proto::machine::device::is_same_number;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 
+use super::privacy::Privacy;
 use super::writer::AT_ONCE;
 use super::{CALL_BACKS, CallFeed, PhoneCall};
 use crate::actor::personal_phone;
@@ -76,16 +77,22 @@ pub fn call_back_key(call: &PhoneCall) -> Arc<str> {
     format!("{CALL_BACKS}{}", call.key).into()
 }
 
-/// Whether the site's privacy setting allows call-backs.
-pub fn keeps_call_backs(feed: &CallFeed) -> bool {
-    feed.privacy.keeps_call_backs
+/// Whether the site's privacy setting allows new call-backs.
+pub fn accepts_call_backs(feed: &CallFeed) -> bool {
+    feed.privacy.accepts_call_backs
+}
+
+/// An open call-back for this call, without owners.
+pub fn new_call_back(feed: &CallFeed, call: PhoneCall) -> CallBack {
+    CallBack { call, days_max: Some(feed.privacy.days_max), ..CallBack::default() }
 }
 
 /// Applies the site's privacy setting, but keeps the number while it may be needed. False: the record must go.
 pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
     let now = feed.clock.now();
     if call_back.is_pending() || now.0.saturating_sub(call_back.last_ms()) < CORRECTION_MS {
-        return keeps_call_backs(feed) && !feed.has_expired(call_back.call.last_ms());
+        let days_max = feed.privacy.days_max.max(call_back.days_max.unwrap_or(0));
+        return !Privacy { days_max, ..feed.privacy }.has_expired(call_back.call.last_ms(), now);
     }
     if feed.list() == CallRecords::Masked {
         call_back.settled_by = Some(String::new());
@@ -122,7 +129,7 @@ impl CallFeed {
 
     /// The same for a link that may lack the caller's number. [`take_call_back`] decides.
     pub(crate) fn propose_call_back(&self, lost: LostCall) -> Option<CallBack> {
-        if !self.has_page || !keeps_call_backs(self) {
+        if !self.has_page || !accepts_call_backs(self) {
             return None;
         }
         let owed_by = self.team(&lost);
@@ -144,7 +151,7 @@ impl CallFeed {
             whole: None,
             ..lost.call
         };
-        Some(CallBack { call, owed_by, accounts, ..CallBack::default() })
+        Some(CallBack { owed_by, accounts, ..new_call_back(self, call) })
     }
 
     fn team(&self, lost: &LostCall) -> Vec<Owner> {
@@ -205,11 +212,12 @@ impl CallFeed {
             if !keep_call_back(self, &mut tidy) || tidy != stored.value {
                 untidy.insert(stored.key, true);
             } else if tidy.is_pending() {
-                pending.push((Reverse(tidy.call.started_ms), stored.key, tidy.caller().to_owned(), tidy.owed_by));
+                let rank = (tidy.message.is_none(), Reverse(tidy.call.started_ms));
+                pending.push((rank, stored.key, tidy.caller().to_owned(), tidy.owed_by));
             }
         }
 
-        // The newest call-backs get the room first.
+        // Messages get the room first, and then the newest calls.
         pending.sort();
         let mut room = Room::default();
         for stored in self.records.load_partial::<PersonalPhone, PersonalPhone>(personal_phone::PREFIX).flatten() {
@@ -347,6 +355,19 @@ mod tests {
                 call_back.settled_ms = settled_ms;
                 call_back.settled_by = settled_ms.map(|_| "Bob".to_owned());
                 assert_eq!(keep_call_back(&feed, &mut call_back), is_kept, "{history}");
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn no_later_setting_ends_an_open_call_back_before_its_age() {
+        const DAY_MS: u64 = 24 * 3_600_000;
+        let mut call_back = feed(FRONT_DESK, "full").await.call_back(lost("tel:5102")).unwrap();
+        for setting in ["list = 'off'", "days_max = 1"] {
+            let feed = feed_with(FRONT_DESK, setting).await;
+            for (days, is_kept) in [(29, true), (31, false)] {
+                call_back.call.started_ms = feed.clock.now().0 - days * DAY_MS;
+                assert_eq!(keep_call_back(&feed, &mut call_back), is_kept, "{setting} after {days} days");
             }
         }
     }

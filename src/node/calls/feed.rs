@@ -268,11 +268,6 @@ impl CallFeed {
         calls
     }
 
-    /// Whether the site no longer keeps a call that ended at this time.
-    pub(crate) fn has_expired(&self, ended_ms: u64) -> bool {
-        self.privacy.has_expired(ended_ms, self.clock.now())
-    }
-
     /// The detail of [`Self::recent`].
     pub fn list(&self) -> CallRecords {
         self.privacy.list

@@ -26,7 +26,7 @@ pub use lyncpin_proto::machine::call_journal::{CallEvent, PhoneCall, Stage};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::call_backs::LostCall;
-pub use self::call_backs::{call_back_key, keep_call_back, keeps_call_backs};
+pub use self::call_backs::{accepts_call_backs, call_back_key, keep_call_back, new_call_back};
 pub use self::feed::CallFeed;
 pub use self::payload::{CallEventBody, EventPerson, payload};
 pub(crate) use self::privacy::anonymous;

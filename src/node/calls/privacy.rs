@@ -14,14 +14,14 @@ const DAY_MS: u64 = 24 * 3_600_000;
 pub(super) struct Privacy {
     pub list: CallRecords,
     /// False only if the site has turned the list off itself. A list that is off by default must lose no caller.
-    pub keeps_call_backs: bool,
-    days_max: u32,
+    pub accepts_call_backs: bool,
+    pub days_max: u32,
 }
 
 impl Privacy {
     pub fn from_config(config: &Config) -> Self {
-        let keeps_call_backs = config.calls.list != Some(CallRecords::Off);
-        Self { list: config.call_list(), keeps_call_backs, days_max: config.calls.days_max }
+        let accepts_call_backs = config.calls.list != Some(CallRecords::Off);
+        Self { list: config.call_list(), accepts_call_backs, days_max: config.calls.days_max }
     }
 
     /// Removes what may not be kept. False: the whole call must go.
@@ -62,7 +62,7 @@ mod tests {
 
     #[test]
     fn a_masked_party_cannot_be_recognised() {
-        let privacy = Privacy { list: CallRecords::Masked, keeps_call_backs: true, days_max: 1 };
+        let privacy = Privacy { list: CallRecords::Masked, accepts_call_backs: true, days_max: 1 };
         for (party, stored) in [
             ("tel:+14255550102", "+xxxxxxxxx02"),
             ("tel:+14255550102;ext=5102", "+xxxxxxxxxxx;ext=xx02"),
@@ -86,7 +86,7 @@ mod tests {
     #[test]
     fn no_call_is_kept_too_long_or_without_a_list() {
         let is_kept = |list, now| {
-            Privacy { list, keeps_call_backs: true, days_max: 1 }.keep(&mut PhoneCall::default(), Moment(now))
+            Privacy { list, accepts_call_backs: true, days_max: 1 }.keep(&mut PhoneCall::default(), Moment(now))
         };
         assert!(is_kept(CallRecords::Full, 0) && !is_kept(CallRecords::Full, DAY_MS) && !is_kept(CallRecords::Off, 0));
     }

@@ -15,9 +15,9 @@ settings! {
         watch_contact_centre: bool = false;
         /// What each person's list of recent calls stores. off: nothing; masked: the last two digits of the other number;
         /// full: number and name, for redialling. Default: as much as the history stores. A call-back keeps its unmasked
-        /// number while it is open. Call-backs are stopped and deleted only if this key itself is set to off.
+        /// number while it is open. If this key itself is set to off, there are no new call-backs, and the open ones stay.
         list: Option<CallRecords> = None;
-        /// Calls are deleted from these lists after this number of days.
+        /// Calls are deleted from these lists after this number of days. A lower number does not apply to open call-backs.
         days_max: u32 = 30, 1 to 366;
     }
 }

@@ -5,6 +5,8 @@
 //!                                           ▲                                   │
 //!                                           └──────────────Reopen───────────────┘
 //! ```
+//!
+//! Otherwise only its age ends an open one. If its last owner is removed, it [passes on](CallBack::pass_on).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +18,8 @@ use super::personal_phone::{MISSED_MAX, OPEN_CALL_BACKS_MAX};
 
 /// For this time, a settled call-back stays on the page with its whole number, so that a person can reopen it.
 pub const CORRECTION_MS: u64 = 3_600_000;
+/// An outgoing call is a conversation only if it lasts this long, because a mailbox answers like a person.
+pub const CONVERSATION_MS: u64 = 20_000;
 /// The longest text of a [`Message`].
 pub const MESSAGE_CHARS_MAX: usize = 200;
 
@@ -40,6 +44,9 @@ pub struct CallBack {
     /// When a person last pressed Reopen.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reopened_ms: Option<u64>,
+    /// `[calls] days_max` when it was made. A lower setting does not shorten its time while it is open.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub days_max: Option<u32>,
     /// `Some`: a person has talked to the caller, and asks the owners to call back. The number may be empty then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<Box<Message>>,
@@ -52,10 +59,37 @@ pub struct Message {
     /// The person who has taken it. `None`: that person was removed.
     pub sender: Option<PersonId>,
     pub sender_name: String,
+    /// The sender's mail address, for a reply. Empty: there is none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub sender_mail: String,
     /// One line, which may be empty. It must not be logged.
     pub text: String,
     /// The mail addresses for which the mail server has not accepted it yet.
     pub unsent_to: Vec<String>,
+    /// The addresses that the mail server has refused permanently.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub refused_to: Vec<String>,
+    /// The mail server has accepted it for an address.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_mailed: bool,
+    /// The sender has typed a number that the phone book has for another party. So it does not identify the caller.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_number_foreign: bool,
+    /// Its recipient was removed, so the sender or the front desk has it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_returned: bool,
+}
+
+impl Message {
+    /// Whether its text would be lost if it left the list of open call-backs now.
+    pub fn is_text_undelivered(&self) -> bool {
+        !self.text.is_empty() && (!self.is_mailed || !self.unsent_to.is_empty())
+    }
+
+    /// Whether the mail server has refused an address for which the mail still waits.
+    pub fn is_mail_refused(&self) -> bool {
+        self.unsent_to.iter().any(|address| self.refused_to.contains(address))
+    }
 }
 
 /// Who sees a call-back, and can settle it.
@@ -86,6 +120,11 @@ impl CallBack {
     /// The person who has taken the message.
     pub fn sender(&self) -> Option<&PersonId> {
         self.message.as_ref()?.sender.as_ref()
+    }
+
+    /// See [`Message::is_number_foreign`].
+    pub fn has_foreign_number(&self) -> bool {
+        self.message.as_ref().is_some_and(|message| message.is_number_foreign)
     }
 
     /// What a [`Shortlist`] counts as its caller. No later call replaces a message, so each has its own.
@@ -136,7 +175,7 @@ impl CallBack {
         }
     }
 
-    /// Deletes these people's ids and names. The record must be deleted if no owner is left.
+    /// Deletes these people's ids and names. It may leave no owner.
     pub fn remove_people(&mut self, is_removed: impl Fn(&PersonId) -> bool) {
         self.owed_by.retain(|owner| !matches!(owner, Owner::Person(person) if is_removed(person)));
         self.accounts.retain(|_, person| !is_removed(person));
@@ -145,11 +184,28 @@ impl CallBack {
         {
             message.sender = None;
             message.sender_name.clear();
+            message.sender_mail.clear();
         }
         if self.settler.as_ref().is_some_and(is_removed) {
             self.settler = None;
             self.settled_by = Some(String::new());
         }
+    }
+
+    /// Gives an open call-back without an owner to the sender of its message, or else to the front desk. Returns whether
+    /// it was such a one.
+    pub fn pass_on(&mut self) -> bool {
+        if !self.owed_by.is_empty() || !self.is_pending() {
+            return false;
+        }
+        self.owed_by.push(self.sender().cloned().map_or(Owner::FrontDesk, Owner::Person));
+        if let Some(message) = &mut self.message {
+            message.is_returned = true;
+            message.is_mailed = false;
+            message.unsent_to.clear();
+            message.refused_to.clear();
+        }
+        true
     }
 }
 
@@ -199,6 +255,28 @@ mod tests {
         call_back.remove_people(|person| *person == anna);
         assert!(!format!("{call_back:?}").contains("anna") && !call_back.is_pending());
         assert_eq!(call_back.owed_by, [Owner::FrontDesk]);
+    }
+
+    #[test]
+    fn an_open_message_of_a_removed_person_passes_to_its_sender_and_then_to_the_front_desk() {
+        let [anna, bert] = ["sip:anna@contoso.com", "sip:bert@contoso.com"]
+            .map(|address| PersonId { first_address: Address::of(address), generation: 0 });
+        let unsent_to = vec!["bert@contoso.com".to_owned()];
+        let message = Message { sender: Some(anna.clone()), text: "At ten".into(), unsent_to, ..Message::default() };
+        let mut call_back = CallBack { message: Some(Box::new(message)), ..CallBack::default() };
+        call_back.owed_by.push(Owner::Person(bert.clone()));
+        assert!(!call_back.pass_on());
+
+        for (removed, heir) in [(&bert, Owner::Person(anna.clone())), (&anna, Owner::FrontDesk)] {
+            call_back.remove_people(|person| person == removed);
+            assert!(call_back.pass_on() && !format!("{call_back:?}").contains("bert"));
+            assert_eq!(call_back.owed_by, [heir]);
+        }
+        assert!(call_back.message.is_some_and(|message| message.is_returned && message.is_text_undelivered()));
+
+        let mut settled = CallBack::default();
+        settled.settle(&Settlement::default());
+        assert!(!settled.pass_on());
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use lyncpin_admin::NotDone;
 use lyncpin_node::actor::personal_phone::{self, PREFIX};
-use lyncpin_node::calls::{CALL_BACKS, CallFeed, PhoneCall, call_back_key, keep_call_back};
+use lyncpin_node::calls::{CALL_BACKS, CallFeed, PhoneCall, accepts_call_backs, call_back_key, keep_call_back};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
@@ -212,8 +212,9 @@ impl Conversion {
         }
         call_back.settled_by = self.settled_by(&call_back.call.key).or(call_back.settled_by);
         let key = call_back_key(&call_back.call);
+        let is_kept = accepts_call_backs(&self.feed) && keep_call_back(&self.feed, &mut call_back);
         // An unreadable record would stop the commit of all others.
-        if keep_call_back(&self.feed, &mut call_back) && self.register.0.load::<CallBack>(&key).is_ok() {
+        if is_kept && self.register.0.load::<CallBack>(&key).is_ok() {
             let call_back = self.call_backs.entry(key).or_insert(call_back);
             call_back.owed_by.push(owner);
             call_back.accounts.extend(account.map(|(account, person)| (account.to_owned(), person.clone())));

@@ -9,7 +9,7 @@ use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::{FrontDeskView, ParkedCallView, PhoneCommand, PhoneError, QueueView, WaitingCallerView};
 use lyncpin_node::actor::node::phone_links;
 use lyncpin_node::actor::personal_phone::key;
-use lyncpin_node::calls::keeps_call_backs;
+use lyncpin_node::calls::accepts_call_backs;
 use lyncpin_proto::config::front_desk::{EVERYONE, is_dialable};
 use lyncpin_proto::config::{self, Cti};
 use lyncpin_proto::machine::call_back::Owner;
@@ -63,7 +63,7 @@ impl PhonePage {
         if can("clearConnection") && can_decline(link) {
             commands.push("decline".to_owned());
         }
-        if keeps_call_backs(&self.node.call_feed) {
+        if accepts_call_backs(&self.node.call_feed) {
             commands.push("ask_call_back".to_owned());
         }
         commands

@@ -26,6 +26,8 @@ struct Row {
     settled_ms: Option<u64>,
     is_for_front_desk: bool,
     message: Option<MessageView>,
+    /// The number is another party's, so it does not name the caller.
+    is_number_foreign: bool,
 }
 
 impl Row {
@@ -45,6 +47,7 @@ impl Row {
         self.is_pending = call_back.is_pending();
         self.is_settled = !self.is_pending;
         self.settled_ms = call_back.settled_ms;
+        self.is_number_foreign = call_back.has_foreign_number();
         // The journal may have a masked number, or the colleague who has transferred the caller.
         if self.call.number != call_back.call.number {
             self.call.number = call_back.call.number;
@@ -139,7 +142,7 @@ impl PhonePage {
 
     fn row_view(&self, user: &str, record: &PersonalPhone, row: Row) -> RecentCallView {
         let is_sent = row.is_sent();
-        let Row { call, is_pending, is_settled, settled_ms, is_for_front_desk, message } = row;
+        let Row { call, is_pending, is_settled, settled_ms, is_for_front_desk, message, is_number_foreign } = row;
         let result = match call.result() {
             CallResult::Answered => RecentResult::Answered,
             CallResult::Missed => RecentResult::Missed,
@@ -162,6 +165,7 @@ impl PhonePage {
         // A colleague's number may have passed to a successor, whereas a contact's name may have been corrected.
         let is_outside = || Tel::parse(&call.number).is_ok_and(|tel| !is_colleague(&tel));
         let current_name = match record.contacts.get(&call.number) {
+            _ if is_number_foreign => String::new(),
             Some(personal) => personal.clone(),
             None if can_redial && (call.name.is_empty() || is_outside()) => self.name_of(&call.number),
             None => String::new(),

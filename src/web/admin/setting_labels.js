@@ -260,7 +260,7 @@ const USUAL = {
   "calls.watch_contact_centre": ["Also at PureConnect", "This logs its users in, so they may get ACD calls."],
   "calls.list": [
     "People's recent calls",
-    "Redialling needs unmasked numbers. Open call-backs have them, unless you turn this off. By default as in the history.",
+    "Redialling needs unmasked numbers. Open call-backs have them. Turning this off stops new call-backs, and keeps the open ones. By default as in the history.",
   ],
   "calls.days_max": ["Days to keep", ""],
   "history.days_max": ["Days to keep", "With 0, nothing is recorded."],

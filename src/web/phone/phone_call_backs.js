@@ -46,6 +46,18 @@ export const listed_keys = () => listed.map(key_of);
 /** The rows of the callers whom this person owes a call. */
 export const pending = () => open_rows().filter((call) => !is_sent(call));
 
+/**
+ * An outgoing call with the name and the extension of the message that it answers. The phone system shows neither.
+ * @param {Api.PhoneCallView} call
+ */
+export function with_message(call) {
+  const is_answered = (/** @type {Api.RecentCallView} */ one) =>
+    one.message && !is_sent(one) && [one.number, one.number.split(";ext=")[0]].includes(call.number);
+  const [first, ...others] = call.is_outgoing && call.number ? listed.filter(is_answered) : [];
+  if (!first || others.some(({ name, number }) => name !== first.name || number !== first.number)) return call;
+  return { ...call, name: first.name || call.name, number: first.number, message: first.message };
+}
+
 function open_rows() {
   /** @type {Map<string, CallBack>} */
   const callers = new Map();
@@ -74,8 +86,9 @@ function about({ at_ms, count, route, result, is_pending, is_for_front_desk, ans
   if (!is_pending) return dotted(t("call_back_done"), name_or_number(answered_by));
   const day = day_text(at_ms) !== day_text(Date.now()) && day_text(at_ms);
   if (message) {
-    const mail = message.recipient !== null && message.is_mail_waiting && t("message_mail_waiting");
-    return dotted(day, time_text(at_ms), message_origin(message), mail);
+    const is_waiting = message.recipient !== null && message.is_mail_waiting;
+    const mail = is_waiting && t(message.is_mail_refused ? "message_mail_refused" : "message_mail_waiting");
+    return dotted(day, time_text(at_ms), message_origin(message), message.is_returned && t("message_returned"), mail);
   }
   const doubt = result === "unknown" && t("possibly_missed");
   const calls = count > 1 && t("call_back_count", { count });
@@ -149,7 +162,7 @@ export function remove_expired() {
   for (const [key, last_ms] of used_ms) {
     const element = by("call-backs").querySelector(`li[data-key="${CSS.escape(key)}"]`);
     const number = listed.find((call) => key_of(call) === key)?.number;
-    const is_in_call = shown.phone?.calls.some((call) => call.number === number);
+    const is_in_call = shown.phone?.calls.some((call) => with_message(call).number === number);
     if (is_in_call || element?.matches(":hover, :has(:focus-visible)")) {
       used_ms.set(key, performance.now());
     } else if (performance.now() - last_ms > SETTLED_SHOWN_MS) {

@@ -3,6 +3,7 @@
 import { by, el, set_text } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, in_progress, shown } from "./phone_actions.js";
+import { with_message } from "./phone_call_backs.js";
 import { clock } from "./phone_clock.js";
 import { now_ms } from "./phone_events.js";
 import { is_back_from_parking } from "./phone_front_desk.js";
@@ -241,7 +242,7 @@ export function show() {
     if ([dialog.dataset.call, dialog.dataset.active].some((id) => id && !seen.has(id))) close_unasked(dialog);
   const sorted = [...seen.keys()].flatMap((id) => calls.filter((call) => call.id === id));
   current = (talking() ?? in_progress())?.id;
-  update(by("calls"), sorted.map(card));
+  update(by("calls"), sorted.map(with_message).map(card));
   follow_calls();
   update(by("call-failed"), failed && calls.every(({ state }) => state === "held") ? failure_note(failed) : []);
   set_text(by("calls-spoken"), sorted.map((call) => `${who(call)} ${state_text(call)}`).join(", "));

@@ -149,6 +149,8 @@ export const de = {
   message_for: "für {who}",
   message_settled_by: "erledigt von {who}",
   message_mail_waiting: "E-Mail noch nicht gesendet",
+  message_mail_refused: "die E-Mail wurde abgelehnt",
+  message_returned: "der Empfänger wurde entfernt",
   message_notification: "Bitte zurückrufen: {who}",
   messages_sent: "Ihre Nachrichten für Kollegen",
   recent_earlier: "Frühere Anrufe anzeigen",

@@ -149,6 +149,8 @@ export const en = {
   message_for: "for {who}",
   message_settled_by: "settled by {who}",
   message_mail_waiting: "mail not sent yet",
+  message_mail_refused: "the mail was refused",
+  message_returned: "its recipient was removed",
   message_notification: "Please call back: {who}",
   messages_sent: "Your messages for colleagues",
   recent_earlier: "Show earlier calls",

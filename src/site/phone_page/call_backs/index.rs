@@ -63,10 +63,11 @@ impl CallBackIndex {
         let mut keys = BTreeSet::new();
         for owner in owners {
             let Some(places) = self.by_owner.get(owner) else { continue };
-            let (mut owed, mut sent) = (Shortlist::default(), Shortlist::default());
+            // Missed calls displace no message.
+            let mut lists: BTreeMap<(bool, bool), Shortlist> = BTreeMap::new();
             for (.., key) in places.range(&first_pending..).rev() {
                 let call_back = &self.by_key[key];
-                let list = if call_back.owed_by.contains(owner) { &mut owed } else { &mut sent };
+                let list = lists.entry((call_back.owed_by.contains(owner), call_back.message.is_some())).or_default();
                 if list.admit(call_back.caller()) {
                     keys.insert(key);
                 }
@@ -81,6 +82,20 @@ impl CallBackIndex {
     pub fn of_caller(&self, number: &str) -> Vec<Arc<CallBack>> {
         let found = self.by_caller.range((number.to_owned(), "".into())..).take_while(|(other, _)| other == number);
         found.map(|(_, key)| self.by_key[key].clone()).collect()
+    }
+
+    /// The messages whose numbers are extensions behind this one.
+    pub fn behind_switchboard(&self, number: &str) -> Vec<Arc<CallBack>> {
+        let prefix = format!("{number};ext=");
+        let found =
+            self.by_caller.range((prefix.clone(), "".into())..).take_while(|(other, _)| other.starts_with(&prefix));
+        found.map(|(_, key)| self.by_key[key].clone()).filter(|one| one.message.is_some()).collect()
+    }
+
+    /// The queues that have had call-backs, whether or not the settings still list them.
+    pub fn queues(&self) -> Vec<Owner> {
+        let first = Owner::Queue { system: None, name: String::new() };
+        self.by_owner.range(first..Owner::FrontDesk).map(|(queue, _)| queue.clone()).collect()
     }
 
     pub fn all(&self) -> Vec<Arc<CallBack>> {

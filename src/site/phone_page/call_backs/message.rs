@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use lyncpin_admin::{AccountStore, MessageView, PhoneCallView, PhoneError, PhoneProblem};
 use lyncpin_node::actor::personal_phone::key;
-use lyncpin_node::calls::{PhoneCall, call_back_key, keeps_call_backs};
+use lyncpin_node::calls::{PhoneCall, accepts_call_backs, call_back_key, new_call_back};
 use lyncpin_node::runtime::polls;
 use lyncpin_proto::config::is_mail_address;
 use lyncpin_proto::machine::call_back::{CallBack, MESSAGE_CHARS_MAX, Message, Owner};
@@ -93,6 +93,8 @@ impl PhonePage {
         // same key.
         let content = format!("{user} {} {number} {} {text}", request.call, colleagues.join(" "));
         let key = format!("{:016x}", fingerprint(content.as_bytes()));
+        let listed = self.name_of(&number);
+        let is_number_foreign = !listed.is_empty() && listed != name;
         // Only a conversation that begins later settles it, so the present one does not.
         let now_ms = self.node.clock.now().0;
         let missed = PhoneCall {
@@ -109,11 +111,15 @@ impl PhonePage {
         let message = Message {
             sender: Some(self.people.register.person_at(&Address::of(user))),
             sender_name: self.name_or_line(user),
+            sender_mail: self.mail_addresses(&[user.to_owned()]).pop().unwrap_or_default(),
             text,
             unsent_to: self.mail_addresses(&colleagues),
+            is_number_foreign,
+            ..Message::default()
         };
 
-        let mut call_back = CallBack { call: missed, message: Some(Box::new(message)), ..CallBack::default() };
+        let mut call_back = new_call_back(&self.node.call_feed, missed);
+        call_back.message = Some(Box::new(message));
         for colleague in &colleagues {
             let person = self.people.register.person_at(&Address::of(colleague));
             if let Some(account) = self.record(colleague).domain_holder() {
@@ -131,7 +137,8 @@ impl PhonePage {
         edit(&self.node, &call_back_key(&call_back.call), &store).await
     }
 
-    /// The number and the name of the person to call back. The caller may hang up while the message is typed.
+    /// The number and the name of the person to call back. The caller may hang up while the message is typed, and keeps
+    /// the name at a corrected number.
     fn caller_of(
         &self,
         user: &str,
@@ -147,18 +154,19 @@ impl PhonePage {
             None => feed.open_of(user).into_iter().chain(feed.recent(user)).find(is_meant),
         };
         let entry = entry.unwrap_or_default();
+        let of_call = shown.unwrap_or(&entry.number);
         let number = match request.caller.as_deref().map(str::trim) {
             None => shown.ok_or_else(|| PhoneProblem::CallEnded.refused())?.to_owned(),
-            Some(typed) if typed.is_empty() || typed == shown.unwrap_or(&entry.number) => typed.to_owned(),
+            Some(typed) if typed.is_empty() || typed == of_call => typed.to_owned(),
             Some(typed) => self.typed_party(user, typed)?,
         };
-        let listed = self.name_of(&number);
-        Ok((number, if listed.is_empty() { entry.name } else { listed }))
+        let names = [self.name_of(of_call), entry.name.clone(), self.name_of(&number)];
+        Ok((number, names.into_iter().find(|name| !name.is_empty()).unwrap_or_default()))
     }
 
     /// The users of the phone that `user` reaches with this number.
     fn recipients(&self, user: &str, number: &str) -> Result<Vec<String>, PhoneError> {
-        if !keeps_call_backs(&self.node.call_feed) {
+        if !accepts_call_backs(&self.node.call_feed) {
             return Err(PhoneProblem::NotSupported.refused());
         }
         self.users_at(user, number).ok_or_else(|| PhoneProblem::UnknownUser.refused())
@@ -199,6 +207,7 @@ impl PhonePage {
             if let Some(addresses) = self.corrected_addresses(call_back)
                 && let Some(message) = &mut call_back.message
             {
+                message.refused_to.retain(|refused| addresses.contains(refused));
                 message.unsent_to = addresses;
             }
         };
@@ -251,6 +260,8 @@ impl PhonePage {
             recipient: (!is_owed).then(recipient),
             text: message.text.clone(),
             is_mail_waiting: !message.unsent_to.is_empty(),
+            is_mail_refused: message.is_mail_refused(),
+            is_returned: message.is_returned,
         })
     }
 }

@@ -9,12 +9,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_admin::PhoneError;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::{CALL_BACKS, keep_call_back};
+use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_node::store::changes::Changed;
 use lyncpin_proto::machine::call_back::{CallBack, Owner};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::text::plural::counted;
+use parking_lot::Mutex;
 use tokio::time::sleep;
 
 pub(super) use self::index::CallBackIndex;
@@ -97,6 +101,7 @@ impl PhonePage {
         owners.extend(self.queue_members.lock().get(&key(user)).cloned().unwrap_or_default());
         if self.is_front_desk(user) {
             owners.push(Owner::FrontDesk);
+            owners.extend(self.call_backs.lock().queues());
         }
         let record = self.record(user);
         let marks = &record.marks;
@@ -153,20 +158,42 @@ impl PhonePage {
         self.changed(None);
     }
 
-    /// Deletes each removed person from the call-backs. Returns when the store is closed.
+    /// Deletes each removed person from the call-backs, and passes the open ones on. Returns when the store is closed.
     async fn follow_removed_people(&self) {
-        let remove = |one: &mut CallBack| one.remove_people(|person| self.people.register.is_forgotten(person));
         loop {
             // One search covers all earlier changes, so each round follows only the later ones.
             let mut changes = self.node.records.follow(register::PREFIX);
             let (people, all) = (self.people.register.clone(), self.call_backs.lock().all());
             let found = run_blocking(move || naming_removed_people(&people, all)).await;
-            let is_done = self.change_call_backs(&found, &remove).await.is_ok();
+            let is_done = self.remove_people_from(&found).await.is_ok();
             sleep(REMOVALS_GAP).await;
             if is_done && changes.next().await.is_none() {
                 return;
             }
         }
+    }
+
+    /// The history tells the administrator of those that the front desk gets, because a site may have none.
+    async fn remove_people_from(&self, call_backs: &[Arc<CallBack>]) -> Result<(), PhoneError> {
+        let passed = Mutex::new(BTreeSet::new());
+        let remove = |one: &mut CallBack| {
+            one.remove_people(|person| self.people.register.is_forgotten(person));
+            if one.pass_on() && one.owed_by == [Owner::FrontDesk] {
+                passed.lock().insert(one.call.key.clone());
+            }
+        };
+        self.change_call_backs(call_backs, &remove).await?;
+
+        let count = passed.into_inner().len();
+        if count > 0 {
+            let text = format!("passed {} of removed people to the front desk", counted(count, "open call-back"));
+            self.node.history.record(if self.people.rights.front_desk().is_empty() {
+                Entry::problem(Kind::Change, format!("{text}, which has no people: add one to it"))
+            } else {
+                Entry::new(Kind::Change, text)
+            });
+        }
+        Ok(())
     }
 
     fn keys_of_people(&self, owner: &Owner) -> Vec<String> {
@@ -177,7 +204,8 @@ impl PhonePage {
             },
             Owner::Queue { .. } => {
                 let members = self.queue_members.lock();
-                members.iter().filter(|(_, queues)| queues.contains(owner)).map(|(key, _)| key.clone()).collect()
+                let keys = members.iter().filter(|(_, queues)| queues.contains(owner)).map(|(key, _)| key.clone());
+                keys.chain(self.keys_of_people(&Owner::FrontDesk)).collect()
             }
             Owner::FrontDesk => self.people.rights.front_desk().iter().cloned().collect(),
         }

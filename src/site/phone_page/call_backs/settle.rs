@@ -1,8 +1,8 @@
 //! Settles and reopens call-backs. Both nodes act on each conversation, so each step can be repeated.
 //!
 //! A conversation with the caller settles the call-backs of the person's teams, those of the group that the caller has now
-//! reached, and those that only the front desk has. The PBX cannot tell a mailbox from a person, so people correct that
-//! with Reopen.
+//! reached, and those that only the front desk has. The PBX cannot tell a mailbox from a person, so an outgoing call
+//! counts only after [`CONVERSATION_MS`]. A text that has not reached its reader needs Done.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::calls::{PhoneCall, call_back_key};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::site::Edit;
-use lyncpin_proto::machine::call_back::{CallBack, Owner, Settlement};
+use lyncpin_proto::machine::call_back::{CONVERSATION_MS, CallBack, Owner, Settlement};
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::party::is_uncertain;
 use lyncpin_proto::machine::person_id::Address;
@@ -71,13 +71,40 @@ fn conversation_ms(call: &PhoneCall) -> Option<u64> {
     Some(call.answered_ms?.max(changed_ms))
 }
 
+/// Whether an outgoing call that was answered at this time is known to have lasted longer than a mailbox's greeting.
+fn has_lasted(call: &PhoneCall, began_ms: u64) -> bool {
+    !call.is_estimated && call.ended_ms.is_some_and(|ended_ms| ended_ms >= began_ms + CONVERSATION_MS)
+}
+
 impl PhonePage {
     /// Settles the call-backs that this call has answered, if any.
     pub(in crate::phone_page) fn note_conversation(&self, call: &PhoneCall) {
-        if conversation_ms(call).is_some() {
-            self.conversations.lock().add(call);
-            self.settle_by_conversation(call);
+        let Some(began_ms) = conversation_ms(call) else { return };
+        if !call.is_outgoing || has_lasted(call, began_ms) {
+            self.count_conversation(call);
+        } else if call.ended_ms.is_none() {
+            self.count_if_it_lasts(call, began_ms);
         }
+    }
+
+    fn count_conversation(&self, call: &PhoneCall) {
+        self.conversations.lock().add(call);
+        self.settle_by_conversation(call);
+    }
+
+    /// Does not wait for the end of the call, because a colleague might call the same customer meanwhile.
+    fn count_if_it_lasts(&self, call: &PhoneCall, began_ms: u64) {
+        let Some(user) = call.users.first().cloned() else { return };
+        let left_ms = (began_ms + CONVERSATION_MS).saturating_sub(self.node.clock.now().0);
+        let (itself, id) = (self.itself.clone(), call.id.clone());
+        spawn_task(async move {
+            sleep(Duration::from_millis(left_ms)).await;
+            let Some(page) = itself.upgrade() else { return };
+            let is_same = |open: &PhoneCall| open.id == id && conversation_ms(open) == Some(began_ms);
+            if let Some(open) = page.node.call_feed.open_of(&user).into_iter().find(is_same) {
+                page.count_conversation(&open);
+            }
+        });
     }
 
     /// Settles a new call-back if its caller has been reached in the meantime.
@@ -93,8 +120,19 @@ impl PhonePage {
         if call.number.is_empty() {
             return;
         }
+        let is_due = |one: &CallBack| one.is_pending() && one.is_answered_at(at_ms) && self.is_for_team_of(call, one);
         let mut answered = self.call_backs_of_contact(&call.number);
-        answered.retain(|one| one.is_pending() && one.is_answered_at(at_ms) && self.is_for_team_of(call, one));
+        // A call from a borrowed number is its owner's.
+        answered.retain(|one| !one.has_foreign_number() || (call.is_outgoing && one.call.number == call.number));
+        if call.is_outgoing {
+            let mut behind = self.call_backs.lock().behind_switchboard(&call.number);
+            behind.retain(|one| is_due(one));
+            // The call does not show which extension the person has asked for.
+            if behind.iter().all(|one| one.call.number == behind[0].call.number) {
+                answered.append(&mut behind);
+            }
+        }
+        answered.retain(|one| is_due(one) && !self.has_unread_text(call, one));
         if answered.is_empty() {
             return;
         }
@@ -121,6 +159,16 @@ impl PhonePage {
                 sleep(RETRY.delay(attempt)).await;
             }
         });
+    }
+
+    /// Whether the person in this call may not have read the call-back's text. One who has looked at the list and then
+    /// calls the number has read it.
+    fn has_unread_text(&self, call: &PhoneCall, call_back: &CallBack) -> bool {
+        let has_seen = |user: &String| {
+            self.record(user).marks.seen_ms >= call_back.call.last_ms() && self.teams_of(user).owe(call_back)
+        };
+        call_back.message.as_ref().is_some_and(|message| message.is_text_undelivered())
+            && !(call.is_outgoing && call.users.iter().any(has_seen))
     }
 
     /// Whether a conversation in this call counts for the team that owes the call-back.
