@@ -60,7 +60,7 @@ pub use self::routes::log_level::{LogLevelRequest, LogLevelView};
 pub use self::server::{AdminServer, StartError, check_certificate, check_secret};
 pub use self::verdict::phones::missing_links;
 pub use self::verdict::{promises_survival, stop};
-pub use self::view::backup::{BackupView, RestoredView, SkippedView};
+pub use self::view::backup::{BackupView, RestoreTerms, RestoredView, SkippedView};
 pub use self::view::figures::Figures;
 pub use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, Verdict};
 pub use self::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};

@@ -126,9 +126,22 @@ impl UserList {
         users: FileUsers,
         read: FileRead,
     ) -> Arc<Self> {
+        let list = Self::unmerged(records, config, node, is_shared, &users);
+        list.take_file(users, read).await;
+        list
+    }
+
+    /// This list on a copy of its records, for the preview of a restore. It is never merged.
+    pub fn on_copy(&self, copy: Records) -> Arc<Self> {
+        let list = Self::unmerged(copy, &self.config, self.node.clone(), false, &FileUsers::default());
+        list.in_use.store(self.in_use());
+        list
+    }
+
+    fn unmerged(records: Records, config: &Config, node: String, is_shared: bool, users: &FileUsers) -> Arc<Self> {
         let file = LocalFile::new(users.clone());
         let nothing = InUse::new(users.directory.clone(), BTreeMap::new(), Basis::default());
-        let list = Arc::new(Self {
+        Arc::new(Self {
             records,
             config: config.clone(),
             node,
@@ -144,9 +157,7 @@ impl UserList {
             book: BookSlot::default(),
             phone_names: PhoneNames::default(),
             dial_plan: OnceLock::new(),
-        });
-        list.take_file(users, read).await;
-        list
+        })
     }
 
     pub fn in_use(&self) -> Arc<InUse> {

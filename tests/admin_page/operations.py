@@ -79,9 +79,11 @@ def certificates_and_backups_are_shown(site: Company, page: Page) -> None:
     page.activate("#backup")
     page.shows("#backup-outcome", "The browser saves it as lyncpin-")
     page.upload("#restore-file", "pair.backup", "x")
-    page.shows("#confirm-says", "pair.backup")
+    page.shows("#restoring-file", "pair.backup")
+    page.shows_all("#restoring-outcome", "No preview: ", "backup")
+    page.has("document.getElementById('restoring-yes').disabled")
     page.is_legible("restore")
-    page.confirm("Restore this backup?", "Not done: ", "backup")
+    page.activate("#restoring-no")
 
 
 def phone_is_tested(site: Company, page: Page) -> None:

@@ -15,7 +15,7 @@ from gateway import Gateway, page_token
 from rig import PASSWORD, PROGRAM, accepted, control, exchange, until
 
 ADMIN, PAGE = "http://127.0.0.1:8481", "http://127.0.0.1:8080"
-SETTINGS = {
+SETTINGS: dict[str, Any] = {
     "cti": [{"name": "pbx", "address": "csta://127.0.0.1:8800"}],
     "calls": {"watch": True, "list": "full"},
     "phone_page": {"listen": ["tcp://0.0.0.0:8080"], "trusted_peers": ["127.0.0.0/8"]},

@@ -1,8 +1,9 @@
 """Call-backs through a restore, a removal, and a stricter privacy setting."""
 
 from collections.abc import Callable
+from typing import Any
 
-from installation import Person, Site
+from installation import SETTINGS, Person, Site
 from rig import NotYet, until
 
 FIRST, SECOND, THIRD, FOURTH = (f"+493055501{n}" for n in range(4))
@@ -47,14 +48,40 @@ def call_backs_follow_a_restore_a_removal_and_the_privacy_setting(site: Site) ->
     assert "2 call-backs" in restored.stdout, restored
     anna = Person("5101")
     owes(anna, SECOND)
-    assert stored_call_backs(site) == 2
-    site.remove("5102")
-    until("Bert's call-back has ended with him", lambda: stored_call_backs(site) == 1)
+    assert anna.callers() == [SECOND], "the cleared list stays cleared"
 
-    site.configure({"calls": {"watch": True, "list": "off"}})
-    until("no call-back is stored", lambda: stored_call_backs(site) == 0)
-    site.restore()
-    assert (stored_call_backs(site), anna.page()["missed"]) == (0, [])
+    site.remove("5102")
+    until("the history names Bert's call-back", lambda: "passed 1 open call-back" in str(site.admin("GET", "history")))
+    site.configure({"phone_page": SETTINGS["phone_page"] | {"callers_shown_to": [site.entry("5101")["user"]]}})
+    owes(anna, SECOND, THIRD)
+
+    site.configure({"calls": {"watch": True, "list": "off", "days_max": 1}})
+    anna.is_at("5101")
+    site.phone_system(op="ring", device="5101", **{"from": FOURTH})
+    until("it rings", lambda: anna.page()["calls"])
+    site.phone_system(op="hangup", device=FOURTH)
+    site.skip_days(2)
+    owes(anna, SECOND, THIRD)
+    until("only the open ones are stored", lambda: stored_call_backs(site) == 2)
+    site.configure({"calls": SETTINGS["calls"]})
+    owes(anna, SECOND, THIRD)
+
+
+def message_for_a_removed_person_returns_to_its_sender(site: Site) -> None:
+    def messages() -> list[Any]:
+        return [row["message"] for row in anna.page()["recent"] if row["is_pending"]]
+
+    site.add("Anna", "5101")
+    site.add("Bert", "5102")
+    anna = Person("5101")
+    anna.is_at("5101")
+    anna.page("POST", "/call-back", {"call": "ended", "number": "5102", "caller": FIRST, "text": "At ten"})
+    until("she has sent it", lambda: [message["recipient"] for message in messages()] == ["Bert"])
+    site.remove("5102")
+    until("it has returned", lambda: [message["is_returned"] for message in messages()] == [True])
+    assert [(message["text"], message["recipient"]) for message in messages()] == [("At ten", None)]
+    presses(anna, "done", FIRST)
+    owes(anna)
 
 
 def a_site_without_a_history_keeps_its_call_backs(site: Site) -> None:
@@ -85,6 +112,7 @@ def a_caller_who_gets_through_at_once_is_owed_no_call(site: Site) -> None:
 
 CASES: list[Callable[[Site], None]] = [
     call_backs_follow_a_restore_a_removal_and_the_privacy_setting,
+    message_for_a_removed_person_returns_to_its_sender,
     a_site_without_a_history_keeps_its_call_backs,
     a_caller_who_gets_through_at_once_is_owed_no_call,
 ]

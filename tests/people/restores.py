@@ -2,9 +2,13 @@
 
 import re
 import shutil
+import subprocess
 from collections.abc import Callable
+from typing import Any
 
-from installation import SETTINGS, Person, Site
+from browser import Browser
+from crm import PORT, Crm
+from installation import ADMIN, SETTINGS, Person, Site, new_browser
 from questions import CALLER, with_account
 from rig import PASSWORD, until
 
@@ -47,6 +51,106 @@ def restore_without_the_key(site: Site) -> None:
     put_key_back(site)
     assert site.restore().returncode == 0
     assert site.admin("GET", "settings")["sections"] == saved
+
+
+def changes(site: Site) -> list[Any]:
+    return [(entry["at_ms"], entry["says"]) for entry in site.admin("GET", "history?kind=change")["entries"]]
+
+
+def restore_brings_calls_changes_and_webhooks_back(site: Site) -> None:
+    crm = Crm()
+    crm.is_down = True
+    site.configure({"webhooks": {"receivers": [RECEIVER | {"url": f"http://127.0.0.1:{PORT}/"}]}})
+    site.admin("POST", "accounts", {"name": "mallory", "role": "administrator", "password": PASSWORD})
+    site.add("Anna", "5101", "a@contoso.com")
+    site.add("Bert", "5102", "b@contoso.com")
+    anna = Person("5101")
+    anna.misses_call(site, "5101", CALLER)
+    until("it is open", lambda: anna.page()["recent"][0]["is_pending"])
+    anna.page("POST", "/done", {name: anna.page()["recent"][0][name] for name in ("number", "at_ms")})
+    anna.dials_from(site, "5101")
+    Person("5102").misses_call(site, "5102", CALLER)
+    until("both calls are listed", lambda: len(anna.page()["recent"]) == 2)
+    calls, saved = anna.page("GET", "/recent"), changes(site)
+    assert any("mallory" in says for _, says in saved)
+
+    site.lose_machine()
+    crm.is_down = False
+    site.add("Bea", "5103", "b@contoso.com")
+    put_key_back(site)
+    for is_first in (True, False):
+        restored = site.restore()
+        assert ("2 recent calls" in restored.stdout, "The history has" in restored.stdout) == (is_first,) * 2, restored
+        assert Person("5101").page("GET", "/recent") == calls
+        assert [change for change in changes(site) if change in saved] == saved
+    assert Person("5103").page("GET", "/recent") == [], "Bea has only Bert's address"
+    crm.gets("ended", "5101", number=CALLER)
+
+    # The next backup has the restored changes, too.
+    shutil.rmtree(site.folder / "keys")
+    site.lose_machine()
+    site.restore()
+    assert [change for change in changes(site) if change in saved] == saved
+
+
+def chooses_backup(site: Site) -> Browser:
+    site.admin("POST", "accounts", {"name": "rescue", "role": "administrator", "password": PASSWORD})
+    browser = new_browser()
+    browser.open(f"{ADMIN}/#settings/backup")
+    browser.type("#account", "rescue")
+    browser.type("#password", PASSWORD + "\n")
+    browser.shows("#restore")
+    browser.type("#restore-file", str(site.folder / "backup"))
+    return browser
+
+
+def page_previews_a_restore_and_takes_the_key(site: Site) -> None:
+    site.configure(MORE)
+    site.add("Anna Berg", "5101")
+    saved = site.admin("GET", "settings")["sections"]
+    archive = site.folder / "files.tar.gz"
+    subprocess.run(["tar", "-C", site.folder, "-czf", archive, "node1/data/settings"], check=True)
+    site.lose_machine()
+    browser = chooses_backup(site)
+    browser.shows("#restoring-report [data-level=bad]:first-child", "unreadable without the recovery key")
+    browser.shows("#restoring-report", "Will be added: 1 account, 1 entered user")
+    browser.shows("#restoring-report", "will be replaced by those of the backup")
+    assert (site.admin("GET", "users")["users"], site.admin("GET", "settings")["version"]) == ([], 1)
+    assert not any("restored" in says for _, says in changes(site))
+
+    browser.click("#restoring-yes")
+    browser.shows("#restoring-report [data-level=bad]:first-child", "Not all is back")
+    browser.lacks("#restoring-report [data-level=ok]")
+    site.until_settled()
+    [other_key] = (site.folder / "node1/data/settings/keys").iterdir()
+    browser.type("#restoring-key", str(other_key))
+    browser.shows("#restoring-outcome", "not the recovery key of the backup")
+    browser.type("#restoring-key", str(archive))
+    browser.lacks("#restoring-key")
+    browser.click("#restoring-yes")
+    browser.shows("#restoring-report [data-level=ok]", "All is back")
+    assert site.admin("GET", "settings")["sections"] == saved
+
+
+def page_restores_a_removed_person(site: Site) -> None:
+    site.add("Anna Berg", "5101")
+    assert site.ctl("backup", str(site.folder / "backup")).returncode == 0
+    site.remove("5101")
+    until("her account has ended", lambda: site.admin("GET", "accounts") == [])
+    browser = chooses_backup(site)
+    report = browser.sees("#restoring-report", "1 entered user (Anna Berg at 5101): removed after the backup")
+    assert "lyncpin.invalid" not in report and "--" not in report, report
+    browser.click("#restoring-removed")
+    browser.shows("#restoring-report", "Will be added: 1 account and 1 entered user")
+
+    site.configure({"dial_plan": {"country_code": "1"}})
+    browser.click("#restoring-yes")
+    browser.shows("#restoring-outcome", "changed after the preview")
+    browser.shows("#restoring-report", "Dial plan: changed at this site")
+    assert site.admin("GET", "users")["users"] == []
+    browser.click("#restoring-yes")
+    browser.shows("#restoring-report", "Added: 1 account and 1 entered user")
+    Person("5101").is_at("5101")
 
 
 def recovery_key(site: Site) -> None:
@@ -134,6 +238,9 @@ def empty_settings_file(site: Site) -> None:
 CASES: list[Callable[[Site], None]] = [
     restore_after_the_set_up,
     restore_without_the_key,
+    restore_brings_calls_changes_and_webhooks_back,
+    page_previews_a_restore_and_takes_the_key,
+    page_restores_a_removed_person,
     recovery_key,
     restore_of_people,
     restore_beside_successors,

@@ -34,7 +34,7 @@ use self::domain_check::DomainCheck;
 use self::not_ready::NotReady;
 use self::phone::PhoneBackend;
 use self::refusal::Refusal;
-use super::view::backup::RestoredView;
+use super::view::backup::{RestoreTerms, RestoredView};
 use super::view::figures::Figures;
 use super::view::history::{HistoryFiguresView, HistoryView};
 use super::view::link_test::LinkTestView;
@@ -334,9 +334,8 @@ pub trait Backend: Send + Sync + 'static {
     /// All records at one moment, for a backup file.
     fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>>;
 
-    /// Adds what a backup has and this site lacks. `also_removed`: including accounts and users that were removed
-    /// after the backup.
-    fn restore(&self, _file: BackupParts, _also_removed: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
+    /// Adds what a backup has and this site lacks.
+    fn restore(&self, _file: BackupParts, _terms: RestoreTerms) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
         Box::pin(async { Err(Refusal::TakesNoBackup.into()) })
     }
 

@@ -7,7 +7,7 @@ use axum::response::Response;
 use super::response::problem;
 
 /// The only routes with a preview.
-const IMPORTS: [&str; 2] = ["/api/v1/users/import", "/api/v1/contacts/import"];
+const WITH_PREVIEW: [&str; 3] = ["/api/v1/users/import", "/api/v1/contacts/import", "/api/v1/restore"];
 
 /// The parameters that are `dry_run` in any spelling, such as `dry-run` or `dryRun`, with their values.
 fn parameters(uri: &Uri) -> Vec<(String, String)> {
@@ -18,7 +18,7 @@ fn parameters(uri: &Uri) -> Vec<(String, String)> {
 
 /// Whether the request only shows what it would change.
 pub(crate) fn is_preview(uri: &Uri) -> bool {
-    IMPORTS.contains(&uri.path())
+    WITH_PREVIEW.contains(&uri.path())
         && matches!(&parameters(uri)[..], [(name, value)] if name == "dry_run" && value == "true")
 }
 
@@ -27,7 +27,7 @@ pub(crate) fn refusal(method: &Method, uri: &Uri) -> Option<Response> {
     let is_refused = !method.is_safe() && parameters(uri).iter().any(|(_, value)| value != "false") && !is_preview(uri);
     is_refused.then(|| {
         let reason =
-            format!("nothing was changed: only POST {} has a preview, with ?dry_run=true", IMPORTS.join(" or "));
+            format!("nothing was changed: only POST {} has a preview, with ?dry_run=true", WITH_PREVIEW.join(" or "));
         problem(StatusCode::BAD_REQUEST, reason)
     })
 }

@@ -1,7 +1,7 @@
 //! A node's nightly backups, and the report of a restore.
 
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 
 use super::Done;
 use super::schema;
@@ -14,6 +14,22 @@ pub struct BackupView {
     /// When the newest was written, in milliseconds since 1970. `None`: there is none yet.
     #[schema(required)]
     pub newest_at_ms: Option<u64>,
+}
+
+/// How a backup is restored.
+#[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct RestoreTerms {
+    /// Also restore accounts and entered users that were removed after the backup.
+    #[serde(default)]
+    #[param(default = false)]
+    pub also_removed: bool,
+    /// Only show the result, without the sessions. Nothing is changed.
+    #[serde(default)]
+    #[param(default = false)]
+    pub dry_run: bool,
+    /// The `base` of the preview. If the settings have changed since, the restore is refused.
+    pub base: Option<u64>,
 }
 
 /// The result of a restore. The numbers count what was added.
@@ -32,6 +48,21 @@ pub struct RestoredView {
     pub choices: usize,
     #[schema(required)]
     pub sessions: usize,
+    /// Changes by administrators that are back in the history.
+    #[schema(required)]
+    pub changes: usize,
+    /// All that was added, except the settings: `2 accounts`, `310 recent calls`.
+    #[schema(required)]
+    pub restored: Vec<String>,
+    /// The sections of the settings that were replaced by those of the backup.
+    #[schema(required)]
+    pub sections: Vec<String>,
+    /// The version of the settings before the restore.
+    #[schema(required)]
+    pub base: u64,
+    /// The ids of the recovery keys that the backup needs, and that this node lacks.
+    #[schema(required)]
+    pub missing_keys: Vec<String>,
     #[schema(required)]
     pub skipped: Vec<SkippedView>,
 }
@@ -48,6 +79,10 @@ pub struct SkippedView {
     pub count: usize,
     /// The first of them.
     pub names: Vec<String>,
+    /// Their number and the first names, as in `1 account (anna)`.
+    #[serde(default)]
+    #[schema(required)]
+    pub subject: String,
     /// All this in one sentence.
     pub says: String,
     /// They should have come back: the restore is incomplete.

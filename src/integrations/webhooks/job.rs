@@ -18,6 +18,8 @@ use super::status::{Status, Stored};
 pub(super) const ROSTER: Roster<{ RecordType::WebhookSeat as u8 }> =
     Roster { prefix: RecordType::WebhookSeat.prefix() };
 const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
+/// A restored event waits this long for the restored settings, which have its receivers.
+const RESTORED_KEPT_MS: u64 = 600_000;
 
 pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, network: &dyn Network) -> ! {
     let seat = records.node_of(records.incarnation()).unwrap_or_default();
@@ -25,7 +27,7 @@ pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, ne
         loop {
             sleep(SWEEP_INTERVAL).await;
             if network.may_act()
-                && let Err(error) = sweep(records, &seat, clock.now().0.saturating_sub(settings.keep_ms())).await
+                && let Err(error) = sweep(records, &seat, clock.now().0, settings.keep_ms()).await
             {
                 debug!(reason = %error, "the events of former webhook receivers are not removed yet");
             }
@@ -36,7 +38,7 @@ pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, ne
 }
 
 /// Empties the outbox once no node has receivers. While a node with receivers is down, only expired events are removed.
-async fn sweep(records: &Records, seat: &str, expired_before_ms: u64) -> Stored {
+async fn sweep(records: &Records, seat: &str, now_ms: u64, keep_ms: u64) -> Stored {
     if records.store().read(&format!("{}{seat}", ROSTER.prefix)).is_some() {
         // An earlier incarnation holds it.
         ROSTER.enter(records, seat).await?;
@@ -49,8 +51,11 @@ async fn sweep(records: &Records, seat: &str, expired_before_ms: u64) -> Stored 
         return Ok(());
     }
     for keys in outbox::keys(records).chunks(BATCH_MAX) {
-        let before_ms = if is_abandoned() { u64::MAX } else { expired_before_ms };
-        let is_due = |key: &str| outbox::load(records, key).is_some_and(|queued| queued.event.at_ms() < before_ms);
+        let before_ms = if is_abandoned() { u64::MAX } else { now_ms.saturating_sub(keep_ms) };
+        let is_due = |key: &str| {
+            let Some(queued) = outbox::load(records, key) else { return false };
+            queued.event.at_ms() < before_ms && queued.restored_ms.is_none_or(|at_ms| at_ms + RESTORED_KEPT_MS < now_ms)
+        };
         let batch: Vec<_> = keys.iter().filter(|key| is_due(key)).map(|key| (key.clone(), None)).collect();
         if batch.is_empty() {
             break;

@@ -64,11 +64,7 @@ impl Site {
             let now = self.clock.now().0;
             let call = PhoneCall { id: now.to_string(), started_ms: now, ended_ms: Some(now), ..PhoneCall::default() };
             for stage in [Stage::Ringing, Stage::Ended] {
-                let queued = QueuedEvent {
-                    event: CallEvent { stage, call: call.clone() },
-                    people: Vec::new(),
-                    done: Vec::new(),
-                };
+                let queued = QueuedEvent::new(CallEvent { stage, call: call.clone() });
                 node.commit(&format!("{OUTBOX}{}", queued.event.id()), 0, Claims::default(), &queued).await.unwrap();
                 ids.push(queued.event.id());
             }
@@ -116,7 +112,7 @@ async fn a_node_that_begins_to_send_keeps_the_order_of_a_call_whose_party_has_ch
     for (stage, count) in stages.into_iter().zip([0, 1, 1, 2, 2]) {
         let change = Some(PartyChange { count, at_ms: now });
         let call = PhoneCall { id: "call".into(), started_ms: now, change, ..PhoneCall::default() };
-        let queued = QueuedEvent { event: CallEvent { stage, call }, people: Vec::new(), done: Vec::new() };
+        let queued = QueuedEvent::new(CallEvent { stage, call });
         node.commit(&queued.key(), 0, Claims::default(), &queued).await.unwrap();
         ids.push(queued.event.id());
     }

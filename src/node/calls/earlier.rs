@@ -25,7 +25,7 @@ const RECORDS_MAX: usize = WEEK_CALLS_MAX / RECENT_MAX;
 /// The calls that have left a journal together, oldest first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct EarlierCalls {
-    calls: Vec<PhoneCall>,
+    pub calls: Vec<PhoneCall>,
 }
 
 impl RecordBody for EarlierCalls {
@@ -103,7 +103,7 @@ impl CallFeed {
     }
 
     /// `None`: no call may be kept, or all are older than a week.
-    fn kept(&self, mut calls: Vec<PhoneCall>) -> Option<EarlierCalls> {
+    pub(super) fn kept(&self, mut calls: Vec<PhoneCall>) -> Option<EarlierCalls> {
         let now = self.clock.now();
         calls.retain_mut(|call| self.privacy.keep(call, now));
         calls.iter().any(|call| now.ms_from(Moment(call.last_ms())) < WEEK_MS).then_some(EarlierCalls { calls })

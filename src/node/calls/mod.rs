@@ -17,6 +17,7 @@ mod links;
 mod monitored;
 mod payload;
 mod privacy;
+mod restore;
 mod upkeep;
 mod writer;
 
@@ -61,6 +62,9 @@ pub struct QueuedEvent {
     /// The receivers that no longer need it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub done: Vec<String>,
+    /// When a restore has brought it back. The settings with its receivers follow later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored_ms: Option<u64>,
 }
 
 impl RecordBody for QueuedEvent {
@@ -69,6 +73,10 @@ impl RecordBody for QueuedEvent {
 }
 
 impl QueuedEvent {
+    pub fn new(event: CallEvent) -> Self {
+        Self { event, people: Vec::new(), done: Vec::new(), restored_ms: None }
+    }
+
     pub fn key(&self) -> String {
         format!("{OUTBOX}{:015}-{}-{}", self.event.at_ms(), self.event.stage as u8, self.event.id())
     }

@@ -259,7 +259,7 @@ impl CallFeed {
         }
         if self.has_outbox {
             for event in events.into_iter().filter(|event| !event.call.is_only_for_history()) {
-                let queued = QueuedEvent { people: self.people_of(&event.call), event, done: Vec::new() };
+                let queued = QueuedEvent { people: self.people_of(&event.call), ..QueuedEvent::new(event) };
                 outbox.extend(self.records.creation(&queued.key(), &queued)?);
             }
         }

@@ -33,6 +33,10 @@ pub(super) struct Limits {
     pub bytes_max: u64,
 }
 
+pub(super) fn segment_path(folder: &Path, first_ms: u64) -> PathBuf {
+    folder.join(format!("{first_ms:013}.{EXTENSION}"))
+}
+
 /// The files in a folder, oldest first. A folder that does not exist has none.
 pub(super) fn segments(folder: &Path) -> io::Result<Vec<Segment>> {
     let files = match fs::read_dir(folder) {
@@ -64,14 +68,14 @@ pub(super) fn segments(folder: &Path) -> io::Result<Vec<Segment>> {
     Ok(found)
 }
 
-fn read(segment: &Segment) -> io::Result<Vec<u8>> {
+pub(super) fn read(segment: &Segment) -> io::Result<Vec<u8>> {
     let mut text = Vec::new();
     File::open(&segment.path)?.take(segment.bytes).read_to_end(&mut text)?;
     Ok(text)
 }
 
 /// The entries of a file, newest first. A damaged line is left out.
-fn entries(text: &[u8]) -> impl Iterator<Item = Entry> {
+pub(super) fn entries(text: &[u8]) -> impl Iterator<Item = Entry> {
     text.rsplit(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok())
 }
 
@@ -136,7 +140,7 @@ pub(super) fn append(
     let is_usable = |last: &Segment| last.bytes + more <= bytes_max && last.first_ms / DAY_MS == now_ms / DAY_MS;
     if !segments.last().is_some_and(is_usable) {
         let first_ms = segments.last().map_or(now_ms, |last| now_ms.max(last.first_ms + 1));
-        let path = folder.join(format!("{first_ms:013}.{EXTENSION}"));
+        let path = segment_path(folder, first_ms);
         segments.push(Segment { path, first_ms, last_ms: now_ms, bytes: 0 });
     }
     let Some(last) = segments.last_mut() else { return Ok(()) };

@@ -12,6 +12,7 @@ mod filter;
 mod log;
 mod recorder;
 mod repeats;
+mod restored;
 #[cfg(test)]
 mod tests;
 

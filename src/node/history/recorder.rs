@@ -15,6 +15,7 @@ use super::figures_file;
 use super::filter::Filter;
 use super::log::{self, Limits, Segment};
 use super::repeats::Repeats;
+use super::restored;
 use crate::actor::node::NameOf;
 use crate::calls::anonymous;
 use crate::clock::{now_ms, wall_ms};
@@ -204,9 +205,23 @@ impl History {
         let fitting = waiting.iter().rev().filter(|entry| filter.fits(entry)).take(query.max);
         let mut found: Vec<Entry> = fitting.map(|entry| (**entry).clone()).collect();
         let Some(folder) = &self.shared.folder else { return Ok(found) };
-        let select = move |_: &Path| log::select(&segments, &filter, &mut found).map(|()| found);
+        let select = move |folder: &Path| {
+            log::select(&segments, &filter, &mut found)?;
+            restored::select(folder, &filter, &mut found).map(|()| found)
+        };
         files::attempt(folder, files::BULK_TIMEOUT, select)
             .map_err(|error| format!("its history cannot be read: {error}"))
+    }
+
+    /// False: the history is off, or only in memory.
+    pub fn has_files(&self) -> bool {
+        self.shared.folder.is_some()
+    }
+
+    /// Adds entries of a backup, with their own times. Writes files, so call it on a thread that may wait.
+    pub fn restore(&self, entries: Vec<Entry>) -> io::Result<()> {
+        let Some(folder) = &self.shared.folder else { return Ok(()) };
+        files::attempt(folder, files::BULK_TIMEOUT, move |folder| restored::add(folder, entries))
     }
 
     /// The points of a graph that ends at `now_ms`, oldest first.
@@ -363,6 +378,8 @@ impl Writer {
         };
         if is_due {
             self.pruned = Some(Instant::now());
+            // Err: the next round tries again.
+            let _ = restored::prune(&self.folder, self.shared.limits, recording_ms());
         }
         written
     }

@@ -59,10 +59,11 @@ pub struct Tally {
 }
 
 impl Tally {
+    /// `name`: empty if the thing has none that people know.
     pub fn skip(&mut self, reason: Skip, name: &str) {
         let (count, names) = self.skipped.entry(reason).or_default();
         *count += 1;
-        if names.len() < NAMED_MAX {
+        if !name.is_empty() && names.len() < NAMED_MAX {
             names
                 .push(name.chars().take(NAME_CHARS_MAX).map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect());
         }

@@ -1,12 +1,11 @@
-//! Restores the open call-backs that are missing here, without the people who have been removed since.
+//! Restores the call-backs that are missing here. An open one passes on if its owners do not return.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_node::actor::node::Node;
-use lyncpin_node::calls::{CALL_BACKS, keep_call_back};
+use lyncpin_node::calls::{CallFeed, keep_call_back};
 use lyncpin_node::store::site::{Edit, EditError};
-use lyncpin_node::store::{Record, part_of};
+use lyncpin_node::store::{Record, Records, part_of};
 use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 
@@ -15,38 +14,43 @@ use super::people::SavedPeople;
 /// Records in one change.
 const BATCH: usize = 64;
 
-pub(super) async fn restore(node: &Node, saved: Vec<Record>, people: &SavedPeople) -> Result<Tally, EditError<!>> {
+/// The tally counts the open ones. A settled one is only a mark at its recent call.
+pub(super) async fn restore(
+    records: &Records,
+    feed: &CallFeed,
+    saved: Vec<Record>,
+    people: &SavedPeople,
+) -> Result<Tally, EditError<!>> {
     let mut tally = Tally::default();
     for some in saved.chunks(BATCH) {
-        let mut pending: BTreeMap<Arc<str>, CallBack> = BTreeMap::new();
+        let mut kept: BTreeMap<Arc<str>, CallBack> = BTreeMap::new();
         for record in some {
-            let name = record.key.trim_start_matches(CALL_BACKS);
             let Ok(mut call_back) = part_of::<CallBack, CallBack>(record) else {
-                tally.skip(Skip::Unreadable, name);
+                tally.skip(Skip::Unreadable, "");
                 continue;
             };
-            call_back
-                .remove_people(|person| people.address_of(person).is_none_or(|address| people.is_left_out(&address)));
-            if call_back.is_pending()
-                && !call_back.owed_by.is_empty()
-                && keep_call_back(&node.call_feed, &mut call_back)
-            {
-                pending.insert(record.key.clone(), call_back);
+            call_back.remove_people(|person| people.is_gone(person));
+            call_back.pass_on();
+            if !call_back.owed_by.is_empty() && keep_call_back(feed, &mut call_back) {
+                kept.insert(record.key.clone(), call_back);
             }
         }
-        let keys: Vec<Arc<str>> = pending.keys().cloned().collect();
+        let keys: Vec<Arc<str>> = kept.keys().cloned().collect();
         let mut present = BTreeSet::new();
         let decide = |key: &str, stored: Option<&CallBack>| {
             if stored.is_some() {
                 present.insert(key.to_owned());
                 return Ok(Edit::Keep);
             }
-            Ok(Edit::Put(pending[key].clone()))
+            Ok(Edit::Put(kept[key].clone()))
         };
-        node.records.edit_all(&keys, decide).await?;
-        tally.restored += keys.len() - present.len();
-        for key in present {
-            tally.skip(Skip::Present, key.trim_start_matches(CALL_BACKS));
+        records.edit_all(&keys, decide).await?;
+        for key in keys.iter().filter(|key| kept[*key].is_pending()) {
+            if present.contains(&**key) {
+                tally.skip(Skip::Present, "");
+            } else {
+                tally.restored += 1;
+            }
         }
     }
     Ok(tally)

@@ -123,6 +123,8 @@ fn merged(
     }
     phone.chosen = phone.chosen.or_else(|| saved.chosen.clone());
     phone.marks.holder_since_ms = phone.marks.holder_since_ms.max(saved.marks.holder_since_ms);
+    phone.marks.cleared_ms = phone.marks.cleared_ms.max(saved.marks.cleared_ms);
+    phone.marks.seen_ms = phone.marks.seen_ms.max(saved.marks.seen_ms);
     phone.add_contacts(&saved.contacts);
     if phone.favourites.is_empty() {
         phone.favourites = saved.favourites.clone();

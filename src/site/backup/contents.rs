@@ -1,20 +1,21 @@
 //! Reads a backup as it arrives, and keeps only the records that a restore can use.
 
+use std::collections::BTreeSet;
 use std::io;
 
 use futures_util::TryStreamExt;
 use lyncpin_admin::BackupParts;
 use lyncpin_node::actor::{personal_phone, record};
-use lyncpin_node::calls::CALL_BACKS;
+use lyncpin_node::calls::{CALL_BACKS, OUTBOX};
 use lyncpin_node::store::backup::{Reader, bytes_of};
-use lyncpin_node::store::kinds::{ENTERED_CONTACTS, READ_TOKENS_KEY};
+use lyncpin_node::store::kinds::{ENTERED_CONTACTS, READ_TOKENS_KEY, RecordType};
 use lyncpin_node::store::{Record, removals};
 use lyncpin_proto::machine::alone::RecordKind;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_users::UserList;
 use lyncpin_users::waiting::QUESTIONS;
 
-use super::store_mark;
+use super::{history, store_mark};
 use crate::accounts;
 use crate::migration::held_import;
 use crate::page_certificate;
@@ -27,7 +28,10 @@ use crate::setup::issued_tokens;
 const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
 /// Memory for sessions and calls. Further ones are skipped: their clients sign in again.
 const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// State that the nodes build again by themselves, idempotency keys, join tokens, and past calls.
+/// Memory for past calls, and again for webhooks. The budget of a site with 100,000 phones is smaller.
+const CALLS_BYTES_MAX: usize = 256 * 1024 * 1024;
+const PAST_CALLS: [&str; 2] = [RecordType::CallJournal.prefix(), RecordType::EarlierCalls.prefix()];
+/// State that the nodes build again by themselves, idempotency keys, and join tokens.
 const REBUILT: [&str; 9] = [
     dialling::PREFIX,
     issued_tokens::KEY,
@@ -64,21 +68,26 @@ pub(super) struct Contents {
     pub contacts: Vec<Record>,
     pub choices: Vec<Record>,
     pub call_backs: Vec<Record>,
+    pub calls: Bounded,
+    pub webhooks: Bounded,
+    /// The changes in the history.
+    pub changes: Vec<Record>,
     pub removals: Vec<Record>,
     pub mark: Option<Record>,
     /// The newest version.
     pub settings: Option<Record>,
-    pub dialogs: Dialogs,
+    /// Sessions, and calls of the trunk.
+    pub dialogs: Bounded,
     /// Records of a kind that this version does not have.
     pub others: Tally,
     site_bytes: usize,
 }
 
-/// Sessions, and calls of the trunk.
+/// Records whose excess does not prevent the restore of all others.
 #[derive(Default)]
-pub(super) struct Dialogs {
+pub(super) struct Bounded {
     pub records: Vec<Record>,
-    /// The dialogs for which there was no room.
+    /// The records for which there was no room.
     pub tally: Tally,
     bytes: usize,
 }
@@ -117,12 +126,17 @@ impl Contents {
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(CALL_BACKS) => self.call_backs.push(record),
+            key if key.starts_with(history::PREFIX) => self.changes.push(record),
             key if key.starts_with(removals::PREFIX) => self.removals.push(record),
             key if key.starts_with(record::WATCHES) => return Ok(()),
             key => {
                 match RecordKind::of(key) {
-                    RecordKind::Session | RecordKind::Call => self.dialogs.add(record, bytes),
+                    RecordKind::Session | RecordKind::Call => self.dialogs.add(record, DIALOGS_BYTES_MAX, Skip::Ended),
                     RecordKind::Imported => {}
+                    _ if key.starts_with(OUTBOX) => self.webhooks.add(record, CALLS_BYTES_MAX, Skip::Limit),
+                    _ if PAST_CALLS.iter().any(|prefix| key.starts_with(prefix)) => {
+                        self.calls.add(record, CALLS_BYTES_MAX, Skip::Limit);
+                    }
                     _ if REBUILT.iter().any(|prefix| key.starts_with(prefix)) => {}
                     _ => self.others.skip(Skip::Unreadable, key),
                 }
@@ -132,12 +146,21 @@ impl Contents {
         self.site_bytes += bytes;
         if self.site_bytes > SITE_BYTES_MAX { Err(ReadError::TooLarge) } else { Ok(()) }
     }
+
+    /// The ids of the recovery keys that have encrypted its secrets.
+    pub fn key_ids(&self) -> BTreeSet<String> {
+        let files = self.settings.as_ref().and_then(versions::decode).unwrap_or_default().files;
+        let of_certificate = self.certificate.as_ref().and_then(page_certificate::recovery_key_id);
+        files.into_values().map(|sealed| sealed.key).chain(of_certificate).collect()
+    }
 }
 
-impl Dialogs {
-    fn add(&mut self, record: Record, bytes: usize) {
-        if self.bytes + bytes > DIALOGS_BYTES_MAX {
-            return self.tally.skip(Skip::Ended, &record.key);
+impl Bounded {
+    /// `beyond`: the reason that is reported for a record without room.
+    fn add(&mut self, record: Record, bytes_max: usize, beyond: Skip) {
+        let bytes = bytes_of(&record);
+        if self.bytes + bytes > bytes_max {
+            return self.tally.skip(beyond, "");
         }
         self.bytes += bytes;
         self.records.push(record);

@@ -89,7 +89,7 @@ impl NightlyBackups {
         self.state.lock()
     }
 
-    pub(super) async fn run(self: Arc<Self>, node: &Node) -> ! {
+    pub(super) async fn run(self: Arc<Self>, node: &Arc<Node>) -> ! {
         loop {
             let failure = self.write_if_due(node).await.err().map(|error| error.to_string());
             let previous = std::mem::replace(&mut self.state().failure, failure.clone());
@@ -101,7 +101,7 @@ impl NightlyBackups {
         }
     }
 
-    async fn write_if_due(self: &Arc<Self>, node: &Node) -> io::Result<()> {
+    async fn write_if_due(self: &Arc<Self>, node: &Arc<Node>) -> io::Result<()> {
         let this = self.clone();
         let is_due = move || files::watch(&this.folder, files::WRITE_TIMEOUT, || this.is_due(wall_ms()));
         if !spawn_blocking(is_due).await?? {

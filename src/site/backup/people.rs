@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_node::calls::PhoneCall;
 use lyncpin_node::store::Record;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
@@ -78,6 +79,21 @@ impl SavedPeople {
     /// new site cannot tell that person from the one who has the address now, or gets it later.
     pub fn is_left_out(&self, address: &Address) -> bool {
         self.returning.get(address) == Some(&false)
+    }
+
+    /// Whether this person of the backup is not at the site after the restore.
+    pub fn is_gone(&self, person: &PersonId) -> bool {
+        self.address_of(person).is_none_or(|address| self.is_left_out(&address))
+    }
+
+    /// Removes the people who are gone from a call, so that no successor sees it. False: no person is left.
+    pub fn admit(&self, call: &mut PhoneCall) -> bool {
+        if call.people.is_empty() {
+            call.users.retain(|user| !self.is_left_out(&Address::of(user)));
+            return !call.users.is_empty();
+        }
+        call.people.retain(|person| !self.is_gone(person));
+        !call.people.is_empty()
     }
 
     /// The new id of the backup's person of this address, who has been removed since. Err: the person stays removed.

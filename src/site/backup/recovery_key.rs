@@ -2,17 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::State;
+use axum::extract::{Path, State};
 use axum::response::Response;
-use lyncpin_admin::http::response::json_or_problem;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
-use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::{NotDone, Role};
+use lyncpin_admin::{Done, NotDone, Role};
+use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
+use lyncpin_proto::config::files;
+use lyncpin_proto::config::site::KeyRing;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -34,6 +38,7 @@ impl RecordBody for SavedKeys {
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(state), Role::Administrator, Audit::None);
     table.add(routes!(download), Access::Secrets, Audit::Change("downloaded the recovery key"));
+    table.add(routes!(add), Role::Administrator, Audit::Change("added the recovery key"));
 }
 
 #[derive(Serialize, ToSchema)]
@@ -49,7 +54,46 @@ struct KeyFileView {
     content: String,
 }
 
+/// A saved recovery key.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct KeyRequest {
+    /// The text of one or more key files.
+    content: String,
+}
+
+impl RequestBody for KeyRequest {
+    const EXAMPLE: &str = r#"{"content": "the text of the key's file"}"#;
+}
+
+/// Why a recovery key was not added.
+#[derive(Debug, thiserror::Error)]
+enum KeyRefusal {
+    #[error("this is not the recovery key of the backup, whose file is named {id}.key")]
+    Other { id: String },
+    #[error("this node stores no settings, so it needs no recovery key")]
+    NoSettings,
+}
+
 impl Backups {
+    /// Those of these keys that this node lacks.
+    pub(super) fn missing_keys(&self, ids: BTreeSet<String>) -> Vec<String> {
+        let Some(settings) = &self.settings else { return Vec::new() };
+        let present = settings.in_use().file.settings_folder().keys().ids();
+        ids.into_iter().filter(|id| !present.contains(id)).collect()
+    }
+
+    /// Adds no other key of the text, because any key of this node may encrypt the next password.
+    async fn add_key(&self, id: String, text: &str) -> Result<Done, NotDone> {
+        let settings = self.settings.as_ref().ok_or_else(|| NotDone::refused(KeyRefusal::NoSettings))?;
+        let found = text.split_whitespace().filter_map(KeyRing::parse).find(|key| key.ids().contains(&id));
+        let Some(key) = found else { return Err(NotDone::refused(KeyRefusal::Other { id })) };
+        let folder = settings.in_use().file.settings_folder();
+        let add = move || files::attempt(&folder.keys_path(), files::WRITE_TIMEOUT, move |_| folder.add_keys(key));
+        run_blocking(add).await.map_err(NotDone::failed)?;
+        Ok(Done::new("the recovery key is added"))
+    }
+
     fn key_files(&self) -> Vec<KeyFileView> {
         let files = self.settings.iter().flat_map(|settings| settings.in_use().file.settings_folder().key_files());
         files.map(|(name, content)| KeyFileView { name, content }).collect()
@@ -92,4 +136,16 @@ async fn download(State(state): Shared) -> Response {
         Ok::<_, NotDone>(files)
     };
     json_or_problem(downloaded.await)
+}
+
+/// Add the recovery key of a backup, so that a restore can read its passwords.
+#[utoipa::path(
+    put, path = "/api/v1/recovery-key/{id}", operation_id = "addRecoveryKey", tag = "Act",
+    params(("id" = String, Path, description = "One of the `missing_keys` of a restore.")),
+    request_body = KeyRequest,
+    responses(Executed, Refused, Failed),
+)]
+async fn add(State(state): Shared, Path(id): Path<String>, JsonBody(request): JsonBody<KeyRequest>) -> Response {
+    let added = async { state.backend().feature::<Backups>()?.add_key(id, &request.content).await };
+    answer(added.await)
 }

@@ -1,32 +1,52 @@
 //! Describes the outcome of a restore.
 
 use lyncpin_admin::{Done, RestoredView, SkippedView};
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::restore::Tally;
 use lyncpin_proto::text::plural::counted;
+use lyncpin_users::files::is_generated;
 
 use super::settings;
 
 const SECTION: &str = "section";
+const CHANGE: &str = "history change";
 /// The summary names this many types, from the first one on, even if nothing of them was restored.
 const ALWAYS_NAMED: usize = 4;
 
 /// The restored and the skipped items of each type.
+#[derive(Default)]
 pub(super) struct Report {
     pub accounts: Tally,
     pub users: Tally,
     pub contacts: Tally,
     pub choices: Tally,
     pub call_backs: Tally,
+    pub calls: Tally,
+    pub webhooks: Tally,
+    pub changes: Tally,
     pub sessions: Tally,
-    pub settings: settings::Restored,
+    pub settings: settings::Plan,
     pub certificate: Tally,
     pub tokens: Tally,
     pub others: Tally,
+    pub missing_keys: Vec<String>,
+}
+
+/// Replaces each generated address in this text by its person's name, because no administrator knows that address.
+fn readable(text: &str, name_of: &dyn Fn(&Address) -> Option<String>) -> String {
+    let readable_word = |word: &str| {
+        if !is_generated(word) {
+            return word.to_owned();
+        }
+        name_of(&Address::of(word)).unwrap_or_else(|| "a person without a name".to_owned())
+    };
+    Vec::from_iter(text.split(' ').map(readable_word)).join(" ")
 }
 
 impl Report {
-    pub fn view(self) -> RestoredView {
-        let parts = [
+    /// Each tally with the `what` of its [`SkippedView`], and the word for one of its items.
+    fn parts(&self) -> [(&'static str, &'static str, &Tally); 15] {
+        [
             ("accounts", "account", &self.accounts),
             ("users", "entered user", &self.users),
             ("choices", "chosen phone", &self.choices),
@@ -37,41 +57,65 @@ impl Report {
             ("records", "certificate", &self.certificate),
             ("records", "contact", &self.contacts),
             ("records", "call-back", &self.call_backs),
+            ("records", "recent call", &self.calls),
+            ("records", "undelivered webhook", &self.webhooks),
+            ("records", CHANGE, &self.changes),
             ("records", "token", &self.tokens),
             ("records", "record", &self.others),
-        ];
-        let mut restored = Vec::new();
-        for (at, (_, thing, tally)) in parts.iter().enumerate() {
-            if at < ALWAYS_NAMED || tally.restored > 0 {
-                restored.push(counted(tally.restored, thing));
-            }
-        }
+        ]
+    }
 
+    fn skipped(&self, name_of: &dyn Fn(&Address) -> Option<String>) -> Vec<SkippedView> {
         let mut skipped = Vec::new();
-        for (what, thing, tally) in parts {
+        for (what, thing, tally) in self.parts() {
             for (error, (count, names)) in &tally.skipped {
+                let names = Vec::from_iter(names.iter().map(|name| readable(name, name_of)));
+                let mut subject = counted(*count, thing);
+                if !names.is_empty() {
+                    let more = if *count > names.len() { ", ..." } else { "" };
+                    subject += &format!(" ({}{more})", names.join(", "));
+                }
                 let (reason, words) = error.describe();
-                let more = if *count > names.len() { ", ..." } else { "" };
-                let mut says = format!("{} ({}{more}): {words}", counted(*count, thing), names.join(", "));
+                let mut says = format!("{subject}: {words}");
                 if thing == SECTION {
                     says += &format!(
                         ". `lyncpin ctl config restore {}` uses all settings of the backup instead",
                         self.settings.saved_as
                     );
                 }
-                let what = what.to_owned();
-                let reason = reason.to_owned();
+                let (what, reason) = (what.to_owned(), reason.to_owned());
                 let is_problem = thing == SECTION || error.is_problem();
-                skipped.push(SkippedView { what, reason, count: *count, names: names.clone(), says, is_problem });
+                skipped.push(SkippedView { what, reason, count: *count, names, subject, says, is_problem });
             }
         }
+        skipped
+    }
+
+    pub fn view(self, is_preview: bool, name_of: &dyn Fn(&Address) -> Option<String>) -> RestoredView {
+        let (mut summary, mut restored) = (Vec::new(), Vec::new());
+        for (at, (what, thing, tally)) in self.parts().into_iter().enumerate() {
+            if at < ALWAYS_NAMED || (tally.restored > 0 && thing != CHANGE) {
+                summary.push(counted(tally.restored, thing));
+            }
+            if tally.restored > 0 && what != "settings" {
+                restored.push(counted(tally.restored, thing));
+            }
+        }
+
+        let skipped = self.skipped(name_of);
         let skipped_count: usize = skipped.iter().map(|skipped| skipped.count).sum();
+        let verb = if is_preview { "would be restored" } else { "restored" };
         RestoredView {
-            done: Done::new(format!("{} restored, {skipped_count} skipped", restored.join(", "))),
+            done: Done::new(format!("{} {verb}, {skipped_count} skipped", summary.join(", "))),
             accounts: self.accounts.restored,
             users: self.users.restored,
             choices: self.choices.restored,
             sessions: self.sessions.restored,
+            changes: self.changes.restored,
+            restored,
+            sections: self.settings.replaced,
+            base: self.settings.base,
+            missing_keys: self.missing_keys,
             skipped,
         }
     }

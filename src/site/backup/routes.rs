@@ -13,10 +13,8 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::view::backup::RestoredView;
+use lyncpin_admin::view::backup::{RestoreTerms, RestoredView};
 use lyncpin_admin::view::role::Role;
-use serde::Deserialize;
-use utoipa::IntoParams;
 use utoipa_axum::routes;
 
 /// Limit for a file that is read in parts.
@@ -32,7 +30,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(restore), Role::Administrator, Audit::DetailedChange("restored a backup"));
 }
 
-/// All records, as they are at one moment.
+/// All records, as they are at one moment, and the changes in the history.
 #[utoipa::path(
     get, path = "/api/v1/backup", operation_id = "backup", tag = "Look",
     responses(
@@ -53,19 +51,10 @@ async fn download(State(state): Shared) -> Response {
     }
 }
 
-#[derive(Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-struct RestoreOptions {
-    /// Also restore accounts and entered users that were removed after the backup.
-    #[serde(default)]
-    #[param(default = false)]
-    also_removed: bool,
-}
-
-/// Add the accounts, entered users, chosen phones and sessions of a backup that are missing here.
+/// Add all data of a backup that is missing here, except sign-ins, and use its settings where they were not changed here.
 #[utoipa::path(
     post, path = "/api/v1/restore", operation_id = "restore", tag = "Act",
-    params(RestoreOptions),
+    params(RestoreTerms),
     request_body(content = serde_json::Value, content_type = "application/octet-stream"),
     responses(
         (status = 200, body = RestoredView, description = "It was done."),
@@ -74,14 +63,14 @@ struct RestoreOptions {
         Failed,
     ),
 )]
-async fn restore(State(state): Shared, Query(options): Query<RestoreOptions>, body: Body) -> Response {
+async fn restore(State(state): Shared, Query(terms): Query<RestoreTerms>, body: Body) -> Response {
     if body.size_hint().lower() > FILE_BYTES_MAX {
         let reason = format!("nothing was restored: a backup has at most {} MiB; check the file", FILE_BYTES_MAX >> 20);
         return problem(StatusCode::PAYLOAD_TOO_LARGE, reason);
     }
     let limited = Body::new(http_body_util::Limited::new(body, FILE_BYTES_MAX as usize));
     let parts = limited.into_data_stream().map_err(io::Error::other).boxed();
-    match state.backend().restore(parts, options.also_removed).await {
+    match state.backend().restore(parts, terms).await {
         Ok(restored) => (Extension(AuditDetail(restored.done.done.clone())), Json(restored)).into_response(),
         Err(reason) => answer(Err(reason)),
     }

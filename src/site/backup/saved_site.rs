@@ -14,7 +14,6 @@ use ring::digest::{Context, SHA256};
 use super::contents::Contents;
 use super::store_mark;
 use crate::accounts::records::Parts;
-use crate::page_certificate;
 
 /// The site that a whole and readable backup describes.
 pub struct SavedSite {
@@ -55,12 +54,10 @@ impl SavedSite {
             Some(record) => part_of::<Version, Version>(record).map_err(io::Error::other)?,
             None => Version::default(),
         };
-        let mut key_ids: BTreeSet<String> = settings.files.values().map(|sealed| sealed.key.clone()).collect();
-        key_ids.extend(contents.certificate.as_ref().and_then(page_certificate::recovery_key_id));
         Ok(Self {
             settings,
             nodes: contents.mark.as_ref().map(store_mark::nodes).unwrap_or_default(),
-            key_ids,
+            key_ids: contents.key_ids(),
             accounts: book.accounts().len(),
             entered_users: contents.users.len(),
             checksum: checksum.finish().as_ref().to_vec(),

@@ -15,19 +15,17 @@ use lyncpin_node::store::{Change, Commit, CommitRefused, Record, Refusal, part_o
 use lyncpin_proto::machine::personal_phone::Choice;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_proto::machine::session::Session;
-use lyncpin_proto::machine::transaction::fingerprint;
 
-use super::contents::Dialogs;
+use super::contents::Bounded;
 use super::{interrupted, store_mark};
 
 /// Changes in progress at once. They share entries of the log.
 const AT_ONCE: usize = 256;
 
 /// Call it when the restored users are in the list. `mark`: that of the backup's store.
-pub(super) async fn restore(node: &Arc<Node>, saved: Dialogs, mark: Option<Record>) -> Result<Tally, NotDone> {
-    let Dialogs { records: saved, mut tally, .. } = saved;
-    let backup =
-        saved.iter().fold(0_u64, |hash, one| hash.rotate_left(7) ^ fingerprint(one.key.as_bytes()) ^ one.version);
+pub(super) async fn restore(node: &Arc<Node>, saved: Bounded, mark: Option<Record>) -> Result<Tally, NotDone> {
+    let Bounded { records: saved, mut tally, .. } = saved;
+    let backup = store_mark::hash_of(&saved);
     // A single node takes no sessions over, not even its own after a restart.
     let have_ended = node.pair.is_none() || store_mark::has_had(&node.records, mark.as_ref(), backup);
     let signed_in = signed_in_since(node, &saved);

@@ -9,15 +9,24 @@ use std::sync::Arc;
 use lyncpin_admin::NotDone;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::{Record, Records};
+use lyncpin_proto::config::Config;
 use lyncpin_proto::config::site::{ConfigFile, Merged, SECTIONS, Version, is_within, set};
 use lyncpin_proto::machine::restore::{Skip, Tally};
 
 use super::RestoreRefusal;
 use crate::settings::{NodeSettings, versions};
 
-/// The settings' part of a restore's report.
+/// What a restore does to the settings.
 #[derive(Default)]
-pub(super) struct Restored {
+pub(super) struct Plan {
+    /// The number of the version before the restore.
+    pub base: u64,
+    /// The sections that change.
+    pub replaced: Vec<String>,
+    /// This node's configuration afterwards. `None`: it stays.
+    pub config: Option<Config>,
+    /// The versions to add.
+    new: Vec<Version>,
     pub versions: Tally,
     /// The sections that were left out.
     pub sections: Tally,
@@ -27,45 +36,53 @@ pub(super) struct Restored {
     pub saved_as: u64,
 }
 
+impl Plan {
+    pub async fn store(&self, records: &Records) -> Result<(), NotDone> {
+        if self.new.is_empty() || versions::append_all(records, &self.new).await? {
+            return Ok(());
+        }
+        Err(NotDone::failed(RestoreRefusal::SettingsChanged))
+    }
+}
+
 /// `saved`: the newest version in the backup.
-pub(super) async fn restore(
-    records: &Records,
-    settings: Option<&NodeSettings>,
-    saved: Option<Record>,
-) -> Result<Restored, NotDone> {
-    let mut restored = Restored::default();
-    let Some(record) = saved else { return Ok(restored) };
-    let (Some(saved), Some(settings)) = (versions::decode(&record), settings) else {
-        restored.versions.skip(Skip::Unreadable, &record.key);
-        return Ok(restored);
-    };
+pub(super) fn plan(records: &Records, settings: Option<&NodeSettings>, saved: Option<&Record>) -> Plan {
     let stored = versions::all(records);
     let present = stored.last().cloned().unwrap_or_default();
+    let mut plan = Plan { base: present.number, ..Plan::default() };
+    let Some(record) = saved else { return plan };
+    let (Some(saved), Some(settings)) = (versions::decode(record), settings) else {
+        plan.versions.skip(Skip::Unreadable, &record.key);
+        return plan;
+    };
     let name = format!("version {}", saved.number);
     if present.sections == saved.sections {
-        restored.versions.skip(Skip::Present, &name);
-        return Ok(restored);
+        plan.versions.skip(Skip::Present, &name);
+        return plan;
     }
 
     let version = Version { at_ms: now_ms(), is_rollback: false, restored_from_ms: Some(saved.at_ms), ..saved.clone() };
     let whole = Version { number: present.number + 1, comment: format!("{name} of a backup"), ..version.clone() };
     let draft = Version { number: whole.number, comment: format!("restored {name} from a backup"), ..version };
     let mut kept = own_sections(&stored, saved.at_ms);
-    let (mut next, secrets) = merge(&draft, &present, &mut kept, &settings.in_use().file);
+    let (mut next, config, secrets) = merge(&draft, &present, &mut kept, &settings.in_use().file);
     for key in &secrets {
-        restored.secrets.skip(Skip::NoKey, key);
+        plan.secrets.skip(Skip::NoKey, key);
     }
     for section in kept {
         if present.sections.get(section) != saved.sections.get(section) {
-            restored.sections.skip(Skip::Changed, section);
+            plan.sections.skip(Skip::Changed, section);
         }
     }
 
     let is_changed = next.sections != present.sections;
-    restored.versions.restored = usize::from(is_changed);
+    plan.versions.restored = usize::from(is_changed);
+    plan.config = is_changed.then_some(config);
+    let is_replaced = |name: &&str| next.sections.get(*name) != present.sections.get(*name);
+    plan.replaced = SECTIONS.into_iter().filter(is_replaced).map(str::to_owned).collect();
     let existing = stored.iter().rfind(|version| version.sections == saved.sections);
-    restored.saved_as = existing.map_or(whole.number, |version| version.number);
-    let new = if existing.is_none() && next.sections != saved.sections {
+    plan.saved_as = existing.map_or(whole.number, |version| version.number);
+    plan.new = if existing.is_none() && next.sections != saved.sections {
         next.number += 1;
         vec![whole, next]
     } else if is_changed {
@@ -73,10 +90,7 @@ pub(super) async fn restore(
     } else {
         Vec::new()
     };
-    if !versions::append_all(records, &new).await? {
-        return Err(NotDone::failed(RestoreRefusal::SettingsChanged));
-    }
-    Ok(restored)
+    plan
 }
 
 /// The sections that were changed here by anything else than `lyncpin init`, or an earlier restore of the same settings.
@@ -105,14 +119,14 @@ fn is_own_section(name: &str, stored: &[Version], saved_ms: u64) -> bool {
     false
 }
 
-/// The saved version with the `kept` sections of the present one, and the keys of the secrets that it has lost. A saved
-/// section with which this site could not start is added to `kept`.
+/// The saved version with the `kept` sections of the present one, its configuration, and the keys of the secrets that it
+/// has lost. A saved section with which this site could not start is added to `kept`.
 fn merge(
     saved: &Version,
     present: &Version,
     kept: &mut BTreeSet<&'static str>,
     file: &Arc<ConfigFile>,
-) -> (Version, Vec<String>) {
+) -> (Version, Config, Vec<String>) {
     loop {
         let mut next = saved.clone();
         next.files.extend(present.files.clone());
@@ -122,7 +136,7 @@ fn merge(
         let secrets = next.replace_unreadable(&file.settings_folder());
         let Merged { version, checked, .. } = Merged::of(file.clone(), next);
         if !checked.has_faults() || kept.len() == SECTIONS.len() {
-            return (version, secrets);
+            return (version, checked.config, secrets);
         }
         let is_faulty =
             |name: &&str| checked.problems.iter().any(|problem| problem.is_fault() && is_within(&problem.key, name));

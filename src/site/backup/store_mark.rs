@@ -5,6 +5,7 @@ use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, RecordBody, Records, part_of};
 use lyncpin_proto::config::Machine;
+use lyncpin_proto::machine::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 
 pub(super) const KEY: &str = RecordType::StoreMark.prefix();
@@ -16,7 +17,7 @@ const RESTORED_MAX: usize = 64;
 struct StoreMark {
     /// Random.
     id: u64,
-    /// For each restored backup a hash of its sessions, the latest last.
+    /// For each restored backup a hash of its sessions and one of its webhooks, the latest last.
     #[serde(default)]
     restored: Vec<u64>,
     /// The nodes at the latest backup. A restore checks that they no longer run.
@@ -42,6 +43,11 @@ pub(super) fn nodes(record: &Record) -> Vec<Machine> {
     part_of::<StoreMark, StoreMark>(record).map(|mark| mark.nodes).unwrap_or_default()
 }
 
+/// Identifies these records of a backup.
+pub(super) fn hash_of(saved: &[Record]) -> u64 {
+    saved.iter().fold(0, |hash: u64, one| hash.rotate_left(7) ^ fingerprint(one.key.as_bytes()) ^ one.version)
+}
+
 pub(super) async fn note_restored(records: &Records, backup: u64) -> Result<(), EditError<!>> {
     let note = |mark: &mut StoreMark| {
         mark.restored.push(backup);
@@ -64,7 +70,7 @@ async fn update(records: &Records, apply: impl Fn(&mut StoreMark) + Send + Sync)
     records.edit(KEY, change).await
 }
 
-/// Whether this store has had the sessions of a backup. `saved`: its mark, if it has one.
+/// Whether this store has had the records with the hash `backup`. `saved`: its mark, if it has one.
 pub(super) fn has_had(records: &Records, saved: Option<&Record>, backup: u64) -> bool {
     let Ok(Some(stored)) = records.load::<StoreMark>(KEY) else { return false };
     if let Some(record) = saved

@@ -168,7 +168,7 @@ impl PageCertificate {
     }
 
     /// Installs the certificate of a backup, unless this site has one or the saved one has expired.
-    pub(crate) async fn restore(&self, record: &Record) -> Result<Tally, NotDone> {
+    pub(crate) async fn restore(&self, record: &Record, is_preview: bool) -> Result<Tally, NotDone> {
         let saved = part_of::<Stored, Stored>(record).map_err(NotDone::failed)?;
         let key = self.keys.as_ref().and_then(|keys| keys.open(&saved.key));
         let certificate = key.map(|key| ServerCertificate::from_pem(saved.chain.as_bytes(), &key));
@@ -179,7 +179,9 @@ impl PageCertificate {
         match certificate {
             None => tally.skip(Skip::NoKey, "of the pages"),
             Some(Ok(certificate)) if seconds_until(certificate.facts.not_after_unix_s) > 0 => {
-                self.store(Edit::Put(saved)).await?;
+                if !is_preview {
+                    self.store(Edit::Put(saved)).await?;
+                }
                 tally.restored += 1;
             }
             Some(_) => tally.skip(Skip::Expired, "of the pages"),

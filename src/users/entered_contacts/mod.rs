@@ -27,6 +27,7 @@ use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 
 use self::changes::ContactChanges;
 pub use self::view::{ContactFields, ContactView, ContactsView};
+use crate::UserList;
 use crate::contacts::{ContactBucket, ListedContact};
 use crate::feature::Users;
 use crate::files::NUMBERS_MAX;
@@ -79,13 +80,22 @@ impl Users {
         &self,
         decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
     ) -> Result<T, NotDone> {
+        self.change_contacts_in(&self.list, decide).await
+    }
+
+    /// The same for the records of this list, which may be [a copy](UserList::on_copy).
+    async fn change_contacts_in<T: Send + 'static>(
+        &self,
+        target: &Arc<UserList>,
+        decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
+    ) -> Result<T, NotDone> {
         if self.node.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
-        let records = self.list.records();
+        let records = target.records();
         records.store().catch_up().await.map_err(NotDone::failed)?;
 
-        let list = self.list.clone();
+        let list = target.clone();
         let plan = self.dial_plan();
         let deciding = run_blocking(move || {
             let mut changes = ContactChanges::new(list.listed_contacts(ENTERED_CONTACTS), plan);
@@ -114,17 +124,18 @@ impl Users {
             }
             if bucket.contacts.is_empty() { Edit::Remove } else { Edit::Put(bucket) }
         };
-        self.list.edit_many(&Vec::from_iter(by_key.keys().cloned()), BATCH, apply).await.map_err(NotDone::failed)?;
+        target.edit_many(&Vec::from_iter(by_key.keys().cloned()), BATCH, apply).await.map_err(NotDone::failed)?;
         if is_outdated.into_inner() { Err(NotDone::refused(ContactRefused::Outdated)) } else { Ok(result) }
     }
 
     /// Adds the contacts of a backup that are missing, unless they were removed after it.
     pub async fn restore_contacts(
         &self,
+        target: &Arc<UserList>,
         saved: Vec<Record>,
         is_removed: impl Fn(&str) -> bool + Send + 'static,
     ) -> Result<Tally, NotDone> {
-        self.change_contacts(move |changes| {
+        self.change_contacts_in(target, move |changes| {
             let mut tally = Tally::default();
             for record in saved {
                 let Ok(bucket) = part_of::<ContactBucket, ContactBucket>(&record) else {

@@ -124,13 +124,12 @@ let after = () => {};
  */
 const current = new Map();
 
-/** @param {Api.Done | Api.RestoredView} done */
+/** @param {Api.Done} done */
 function done_words(done) {
   const moved = done.moved > 0 ? ` ${count(done.moved, "session")} moved.` : "";
   const stayed = done.stayed > 0 ? ` ${count(done.stayed, "session")} stayed.` : "";
   const pause = done.pause_max_ms !== null && done.moved > 0 ? ` The longest pause was ${gap(done.pause_max_ms)}.` : "";
-  const skipped = "skipped" in done ? done.skipped.map(({ says }) => ` Skipped ${says}.`).join("") : "";
-  return `${sentence(done.done)}${moved}${stayed}${pause}${skipped}`;
+  return `${sentence(done.done)}${moved}${stayed}${pause}`;
 }
 
 /**

@@ -4,7 +4,8 @@ import * as actions from "./actions.js";
 import { fetch_blob, fetch_json } from "./api.js";
 import { by, el, fill, save, set_text } from "./dom.js";
 import { Refused } from "./http.js";
-import { ago, build_version, count, duration, error_text, moment } from "./labels.js";
+import { ago, build_version, count, duration, error_text } from "./labels.js";
+import * as restore from "./restore.js";
 import * as views from "./views.js";
 
 const DAY_S = 86400;
@@ -204,40 +205,11 @@ function reload(name) {
   );
 }
 
-function restore() {
-  const [file] = by("restore-file").files ?? [];
-  if (!file) return;
-  const says = [
-    { text: `${file.name}, ${(file.size / 1e6).toFixed(1)} MB, saved ${moment(file.lastModified)}.` },
-    { text: "Missing accounts, users and chosen phones are added. Existing ones are not changed." },
-    {
-      text: "Accounts and users that were removed here after the backup stay removed. Sign-ins to the pages are not restored.",
-    },
-    { text: "If the pair has lost its data, the sessions of Lync clients continue, unless they have signed in again." },
-  ];
-  actions.open(
-    {
-      id: "restore",
-      method: "POST",
-      path: "/api/v1/restore",
-      button: "Restore",
-      title: "Restore this backup?",
-      yes: "Restore it",
-      says,
-      body: file,
-    },
-    () => {},
-  );
-  // The same file may be chosen again.
-  by("restore-file").value = "";
-}
-
 /** @param {() => Api.NodeView | null} node as it was read last */
 export function begin(node) {
   views.on_open("settings", () => void read(node));
   by("backup").addEventListener("click", back_up);
-  by("restore").addEventListener("click", () => by("restore-file").click());
-  by("restore-file").addEventListener("change", restore);
+  restore.begin();
   by("log-form").addEventListener("submit", (event) => {
     event.preventDefault();
     change_level(by("log-filter").value.trim(), node);

@@ -28,7 +28,7 @@ async fn backup_of(bodies: BTreeMap<String, Vec<u8>>) -> Vec<u8> {
         let (writer, claims) = (records.incarnation(), Claims::default());
         records.propose(Change::Put { writer, key: key.into(), expected: 0, claims, body: body.into() }).await.unwrap();
     }
-    write(records.snapshot().0)
+    write(records.snapshot(Vec::new()).0)
 }
 
 /// Anna has a missed call of version 0.6. Version 0.7 has closed Bert's page, and keeps his phone's call for Carl.

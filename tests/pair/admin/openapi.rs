@@ -284,7 +284,8 @@ async fn every_command_result_matches_the_document() {
     let ended = DrainEndedView { at_ms: 1, why: "node1 does not answer".into() };
     let trouble = TroubleView { what: "users_file".into(), says: "x".into(), remedy: "y".into() };
     let (what, reason, names) = ("accounts".into(), "removed".into(), vec!["anna".into()]);
-    let skipped = SkippedView { what, reason, count: 1, names, says: "x".into(), is_problem: false };
+    let skipped =
+        SkippedView { what, reason, count: 1, names, subject: "x".into(), says: "x".into(), is_problem: false };
     for (name, value) in [
         ("RestoredView", serde_json::to_value(RestoredView { skipped: vec![skipped], ..RestoredView::default() })),
         ("BackupView", serde_json::to_value(BackupView::default())),

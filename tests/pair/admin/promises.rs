@@ -57,7 +57,8 @@ fn dry_run_changes_nothing_at_any_route_and_hides_no_change() {
             let path = route.replace(['{', '}'], "");
             for method in methods.as_object().unwrap().keys().filter(|method| *method != "get") {
                 for query in ["dry_run=true", "x=1&dry%5Frun=1", "dry-run", "dryRun=true"] {
-                    let has_preview = matches!(path.as_str(), "/api/v1/users/import" | "/api/v1/contacts/import");
+                    let has_preview =
+                        matches!(path.as_str(), "/api/v1/users/import" | "/api/v1/contacts/import" | "/api/v1/restore");
                     if !has_preview || query != "dry_run=true" {
                         let at = if path.starts_with("/api/v1/phone") { node.page } else { node.admin };
                         let (_, reply) =

@@ -5,6 +5,7 @@ use std::io::Write;
 use std::path::Path;
 
 use lyncpin_admin::RestoredView;
+use lyncpin_proto::text::plural::counted;
 
 use super::{Call, Failed, print_json, read};
 
@@ -32,13 +33,16 @@ pub(in crate::cli) fn send(
 ) -> Result<(), Failed> {
     let answer =
         call.upload(if also_removed { "/api/v1/restore?also_removed=true" } else { "/api/v1/restore" }, file)?;
-    let RestoredView { done, skipped, .. } = read(answer.clone())?;
+    let RestoredView { done, changes, skipped, .. } = read(answer.clone())?;
     if as_json {
         print_json(out, &answer)?;
     } else {
         writeln!(out, "{}", done.done)?;
         for skipped in &skipped {
             writeln!(out, "  skipped {}", skipped.says)?;
+        }
+        if changes > 0 {
+            writeln!(out, "The history has {} again.", counted(changes, "earlier change"))?;
         }
         writeln!(out, "Sign-ins at the pages are not restored. The users file and Active Directory are read again.")?;
     }

@@ -32,8 +32,9 @@ use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
     Account, AccountBook, AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn,
     DirectoryEntryView, DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView,
-    ListedUserView, NodeCommand, NodeView, NotDone, NotReady, PhoneBackend, Refusal, RefusalView, RestoredView,
-    ServiceView, SessionColumn, SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
+    ListedUserView, NodeCommand, NodeView, NotDone, NotReady, PhoneBackend, Refusal, RefusalView, RestoreTerms,
+    RestoredView, ServiceView, SessionColumn, SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn,
+    UserSourceView,
 };
 use lyncpin_integrations::mail::Mail;
 use lyncpin_node::actor::node::Node;
@@ -410,8 +411,8 @@ impl Backend for NodeBackend {
         Box::pin(self.features.backups.backup_file())
     }
 
-    fn restore(&self, file: BackupParts, also_removed: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
-        Box::pin(self.features.backups.restore_file(file, also_removed, self.memory_limits()))
+    fn restore(&self, file: BackupParts, terms: RestoreTerms) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
+        Box::pin(self.features.backups.restore_file(file, terms, self.memory_limits()))
     }
 
     fn trace(&self, mut request: TraceRequest) -> Result<Tracing, NotDone> {

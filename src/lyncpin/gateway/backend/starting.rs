@@ -8,7 +8,7 @@ use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
     AccountStore, AdminCommand, Backend, BackupParts, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend,
-    RefusalView, RestoredView, ServiceView, SessionColumn, SessionView,
+    RefusalView, RestoreTerms, RestoredView, ServiceView, SessionColumn, SessionView,
 };
 use lyncpin_admin::{Failure, MissingVoters, NotReady};
 use lyncpin_node::store::cluster_node::ClusterNode;
@@ -154,7 +154,7 @@ impl Backend for StartingBackend {
         Box::pin(async { self.not_yet() })
     }
 
-    fn restore(&self, _: BackupParts, _: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
+    fn restore(&self, _: BackupParts, _: RestoreTerms) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
         Box::pin(async { self.not_yet() })
     }
 

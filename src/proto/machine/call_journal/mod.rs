@@ -315,6 +315,9 @@ pub struct Journal {
     /// The value of `ended` at the last [`Self::archive`].
     #[serde(skip_serializing_if = "Option::is_none")]
     archived: Option<u64>,
+    /// A restore has added calls since then, which `ended` does not count.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_restored: bool,
     pub open: Vec<OpenCall>,
     /// The calls that links have ended within the last minute, whatever the site's lists keep. They stop the second
     /// node's report, and complete the event streams.
@@ -382,15 +385,24 @@ impl Journal {
         }
     }
 
+    /// Adds ended calls of a backup. They cause no event.
+    pub fn add_restored(&mut self, calls: Vec<PhoneCall>) {
+        self.recent.extend(calls);
+        self.recent.sort_by_key(PhoneCall::last_ms);
+        self.has_restored = true;
+    }
+
     /// If the limit is about to remove a call of the last week, returns all calls that it has not returned before.
     pub fn archive(&mut self, now: Moment) -> Option<Vec<PhoneCall>> {
         let count = self.ended.saturating_sub(self.archived.unwrap_or(0)) as usize;
-        let calls = &self.recent[self.recent.len().saturating_sub(count)..];
+        let first = if self.has_restored { 0 } else { self.recent.len().saturating_sub(count) };
+        let calls = &self.recent[first..];
         let newest_over_limit = calls.iter().rev().nth(RECENT_MAX)?;
         if now.ms_from(Moment(newest_over_limit.last_ms())) >= WEEK_MS {
             return None;
         }
         self.archived = Some(self.ended);
+        self.has_restored = false;
         Some(calls.to_vec())
     }
 
