@@ -55,6 +55,7 @@ impl People {
             register: Register(records),
             clock,
             serves_alone: false,
+            accepts_passwords: true,
             page_url: Some("https://phone.x.test".into()),
             registration: None,
             notices: AtomicU64::default(),
