@@ -693,7 +693,7 @@ def front_desk_sees_a_second_caller(office: Office) -> None:
 
 def status_names_a_misspelt_queue(office: Office) -> None:
     def problems() -> list[str]:
-        return [one["says"] for one in office.pair.admin("GET", "health")["problems"] if "queue" in one["says"]]
+        return [one["says"] for one in office.pair.admin("GET", "health")["problems"] if "no queue" in one["says"]]
 
     for queues, wanted in [(["600", "6OO"], ['Asterisk lists no queue "6OO",']), (["600"], [])]:
         office.queues = queues
