@@ -70,7 +70,8 @@ impl ContactFields {
             }
             numbers.push(number.trim().to_owned());
         }
-        Ok(Contact { person: Person { name, department, title, mail }, numbers, ..Contact::default() })
+        let person = Person { name, department, title, mail, ..Person::default() };
+        Ok(Contact { person, numbers, ..Contact::default() })
     }
 }
 
