@@ -106,6 +106,11 @@ impl Machine {
         fs::read_to_string(self.path(name)).unwrap()
     }
 
+    /// The log of the running service.
+    pub fn log(&self) -> String {
+        fs::read_to_string(self.service.as_ref().expect("it was started").folder().join("log")).unwrap()
+    }
+
     pub fn config(&self) -> PathBuf {
         Some(self.path("witness.toml")).filter(|path| path.exists()).unwrap_or_else(|| self.path("lyncpin.toml"))
     }

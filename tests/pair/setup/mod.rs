@@ -107,7 +107,7 @@ fn a_program_on_a_new_node_is_no_front_end_until_it_is_entered() {
         let (node, _) = Machine::set_up(&["init"]).await;
         let _phones = add_phones(&node).await;
         let sip = SocketAddr::new(node.address, 5065);
-        let is_refused = async || !answers(sip).await && node.read("log").contains("peer_not_trusted");
+        let is_refused = async || !answers(sip).await && node.log().contains("peer_not_trusted");
         POLL.until_async("the connection is refused", is_refused).await;
         let checked = std::process::Command::new(PROGRAM).arg("check-config").arg(node.config()).output().unwrap();
         let report = String::from_utf8(checked.stdout).unwrap();
