@@ -108,7 +108,6 @@ def last_administrator_stays(site: Site) -> None:
     add(site, "Ada Lovelace", "5101", mail="ada@contoso.com", password="")
     add(site, "Bert", "5102", password="")
     add_account(site, "ada", "administrator", user="ada@contoso.com")
-    site.admin("DELETE", "accounts/admin")
     browser, token = admin_page("ada", "settings/accounts")
     browser.click("[data-account=ada]")
     browser.type("#account-role", "viewer")

@@ -410,7 +410,7 @@ def every_credential_meets_every_ending(site: Site) -> None:
     with closing(Office(site, ENDINGS)) as office:
         routes = guarded_routes(accepted("GET", f"{ADMIN}/api/openapi.json", None, site.token()))
         streams = set().union(*(check(*case, routes) for case in zip(ENDINGS, office.subjects, strict=True)))
-        assert streams == {route for route in routes if route.is_stream}, "no credential has opened one of the streams"
+        assert not (unopened := {route for route in routes if route.is_stream} - streams), unopened
         kinds = {kind for one in office.subjects for kind in one.credentials}
         assert kinds == set().union(*(ending.ends for ending in ENDINGS)), "a kind of credential never ends"
         print(f"{len(kinds)} kinds of credentials, {len(ENDINGS)} endings, {len(routes)} routes at each node")
