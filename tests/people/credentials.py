@@ -16,6 +16,8 @@ from phones import Message
 from rig import NODES, until
 
 ADMIN_PORT, PAGE_PORT, SIP_PORT = 8481, 8080, 5071
+# It fills each parameter of a path.
+LINK = "pbx"
 STREAMS = {"text/event-stream", "application/x-ndjson"}
 REQUESTS = itertools.count()
 
@@ -53,7 +55,7 @@ def guarded_routes(document: Any) -> list[Route]:
                 continue
             is_stream = bool(STREAMS & operation["responses"].get("200", {}).get("content", {}).keys())
             ports = [ADMIN_PORT, PAGE_PORT] if "Phone" in operation["tags"] else [ADMIN_PORT]
-            routes += [Route(port, method.upper(), re.sub(r"\{\w+\}", "1", path), is_stream) for port in ports]
+            routes += [Route(port, method.upper(), re.sub(r"\{\w+\}", LINK, path), is_stream) for port in ports]
     return routes
 
 
@@ -101,7 +103,8 @@ class Bearer:
         for node, route in itertools.product(NODES, routes):
             if not route.is_stream:
                 continue
-            body = {"who": self.traced} if route.method == "POST" else None
+            bodies = {"/api/v1/trace": {"who": self.traced}, f"/api/v1/links/{LINK}/recording": {"for_s": 600}}
+            body = bodies.get(route.path)
             answer = send(node, route.port, route.method, route.path, self.tokens[node], body)
             if answer.status == 200:
                 opened.add(route)
