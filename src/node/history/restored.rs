@@ -17,7 +17,12 @@ use super::log::{self, DAY_MS, Limits, Segment};
 const FOLDER: &str = "restored";
 
 fn days(history: &Path) -> io::Result<Vec<Segment>> {
-    let mut days = log::segments(&history.join(FOLDER))?;
+    let folder = history.join(FOLDER);
+    // The history's own folder may be unusable, and its entries are then still shown from memory.
+    if !folder.is_dir() {
+        return Ok(Vec::new());
+    }
+    let mut days = log::segments(&folder)?;
     for day in &mut days {
         day.last_ms = day.first_ms + DAY_MS;
     }
