@@ -103,7 +103,7 @@ def mobile_of_a_colleague(site: Site) -> None:
     anna = Person("5101")
     anna.misses_call(site, "5101", mobile)
     sees_name(anna, "Bert Ulm")
-    assert mobile in json.dumps(anna.page("GET", "/people?like=bert"))
+    assert mobile in json.dumps(anna.page("GET", "/directory?search=bert"))
     site.import_users("Name,Extension,mobile\nBert Ulm,5102,\n")
     assert "mobile" not in site.entry("5102")
 
