@@ -166,7 +166,7 @@ class Invitation(Passing):
 
     def works(self, node: int) -> bool:
         """The password is looked at only if the link is valid, and this one does not use it up."""
-        body = {"token": self.token, "password": " " * 12}
+        body = {"token": self.token, "password": "short"}
         return "weak_password" in ask(node, PAGE_PORT, "POST", "/api/v1/phone/invitation", body=body)[1]
 
 

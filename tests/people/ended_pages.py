@@ -129,6 +129,8 @@ def last_administrator_stays(site: Site) -> None:
         assert status == 409 and "last administrator" in answer, (method, path, body, answer)
     assert exchange("PUT", f"{ADMIN_API}/{card}", fields | {"name": "Ada King"}, token)[0] == 200
 
+    blank = {"name": "grace", "role": "administrator", "password": " " * 12}
+    assert "12 characters" in exchange("POST", f"{ADMIN_API}/accounts", blank, token)[1]
     add_account(site, "grace", "administrator")
     assert exchange("DELETE", f"{ADMIN_API}/accounts/ada", None, token)[0] == 200
 
