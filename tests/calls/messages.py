@@ -246,14 +246,17 @@ def status(office: Office) -> list[Any]:
 
 
 def rollback_keeps_a_message(office: Office) -> None:
-    """During a call: back to LYNCPIN_PREVIOUS, which changes the record twice, and forward again. The mail goes last."""
+    """During a call: from LYNCPIN_NEXT back to LYNCPIN, which changes the record twice, and forward again. The mail goes last."""
     text = "from before the rollback"
+    # A pair that begins with the newer version has a feature level that allows no rollback.
+    previous, office.program = office.program, Path(os.environ["LYNCPIN_NEXT"]).resolve()
+    restart_voters(office, VOTERS)
     with mail_server(office) as postfix:
         takes(office, answers(office, "0308040"), C, text=text)
         office.hang_up("outside:0308040")
         office.ask(f"outside:0308041 dial {A}")
         office.picks_up(A)
-        present, office.program = office.program, Path(os.environ["LYNCPIN_PREVIOUS"])
+        present, office.program = office.program, previous
         restart_voters(office, VOTERS)
         presses(office, C, "/done", message(office, C, text, is_pending=True))
         presses(office, C, "/not-reached", message(office, C, text, can_reopen=True))

@@ -1,7 +1,7 @@
 """Customers call a real Asterisk, and a pair reports their calls to a CRM and the phone page.
 
 The case upgrade runs only if it is named: it begins with LYNCPIN, and ends with LYNCPIN_NEXT. So does
-rollback_keeps_a_message, which goes from LYNCPIN to LYNCPIN_PREVIOUS and back.
+rollback_keeps_a_message, which goes from LYNCPIN_NEXT to LYNCPIN and back.
 """
 
 import tempfile

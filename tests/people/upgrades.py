@@ -4,10 +4,12 @@ import os
 from pathlib import Path
 
 from answers import company, failure, open_kinds, save_list
-from installation import Person, Site
+from installation import ADMIN, Person, Site
 from missed_calls import FIRST, FOURTH, SECOND, THIRD, owes, presses, stored_call_backs
+from providers import OidcProvider
 from questions import users
-from rig import PROGRAM, until
+from rig import PASSWORD, PROGRAM, accepted, until
+from single_sign_on import PAGES, at_admin_page, at_phone, is_operator, settings
 
 
 def newer() -> Path:
@@ -62,4 +64,23 @@ def mixed_pair(site: Site) -> None:
     assert stored_call_backs(site) == len(callers)
 
 
-CASES = [upgrade, mixed_pair]
+def sign_ins_outlast_an_upgrade(site: Site) -> None:
+    """The pair is set up as the guides say, and is upgraded one machine at a time."""
+    site.add("Anna", "5101", "anna@contoso.com", password="")
+    site.add("Bert", "5102", "bert@contoso.com")
+    linked = {"name": "boss", "role": "administrator", "password": PASSWORD}
+    site.admin("POST", "accounts", linked | {"user": "bert@contoso.com"})
+    provider = OidcProvider(site, PAGES)
+    site.configure(settings(provider))
+    site.grow()
+    people = {"5101": at_phone(provider, "anna", "5101"), "5102": Person("5102")}
+    boss = accepted("POST", f"{ADMIN}/api/v1/sign-in", {"name": "boss", "password": PASSWORD})["token"]
+    admins = [boss, at_admin_page(provider, "anna")]
+    for voter in (3, 2, 1):
+        site.restart_in_pair(voter, newer())
+        assert all(map(is_operator, admins)), f"after voter {voter}"
+        for phone, person in people.items():
+            person.dials_from(site, phone)
+
+
+CASES = [upgrade, mixed_pair, sign_ins_outlast_an_upgrade]
