@@ -200,12 +200,12 @@ def take_people_with_their_mail_addresses(site: NewSite, page: CheckedPage, aste
 
 def tick_the_front_desk(site: NewSite, page: CheckedPage) -> None:
     page.activate("#guide-next")
-    page.shows(f"#guide-{PEOPLE}-choices", "Phone 5103 (5103)")
+    page.shows(f"#guide-{PEOPLE}-choices", "Ada Byron (5101)")
     page.enter(f"#guide-{PEOPLE}", "5102")
     until("only she is offered", lambda: page.text(f"#guide-{PEOPLE}-choices") == "Phone 5102 (5102)")
     page.activate(f"#guide-{PEOPLE}-0")
     page.enter(f"#guide-{PEOPLE}", "")
-    page.shows(f"#guide-{PEOPLE}-choices", "Phone 5103 (5103)")
+    page.shows(f"#guide-{PEOPLE}-choices", "Ada Byron (5101)")
     page.is_legible("guide-desk")
     page.shows("#guide-desk .says + .says", "Watch all phones")
     page.shows("#guide-calls-watch")
