@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::stages::{ACTS, Act, ClientOutcome, Fault, Moment, Stage, asks, names};
 use crate::support::lines::{Cue, Line, exchange};
-use crate::support::pair::{self, Pair, account, answers, device, until};
+use crate::support::pair::{self, Beside, Pair, account, answers, device, until};
 use crate::support::retry::{insist, sign_in};
 use crate::support::wait::{WAIT, accept_if, until_async};
 
@@ -242,7 +242,8 @@ async fn all_is_well(pair: &Pair, lines: &[Rc<Line>]) {
 fn at_every_boundary(fault: Fault) {
     pair::run(async move {
         let moments = [Moment::Sent, Moment::Asked, Moment::Answered, Moment::Delivered];
-        let pair = Pair::start_at("wan", moments.len() * ACTS.len(), fault == Fault::CutOff).await;
+        let beside = Beside { has_no_standby: true, ..Beside::default() };
+        let pair = Pair::start_beside("wan", moments.len() * ACTS.len(), fault == Fault::CutOff, None, beside).await;
         let target = Rc::new(Cell::new(1));
         let mut lines = Vec::new();
         for (moment, victim) in moments.into_iter().zip([1, 2, 1, 2]) {
