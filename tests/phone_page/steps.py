@@ -652,7 +652,7 @@ class Steps:
         page.has("document.getElementById('message-number').value", "0307770")
         page.run("document.getElementById('message-number').select()")
         page.paste("+49 30 555128 ext. 12")
-        page.shows("#message-reading", "+49 30 555128 ext. 12 · Dialled as 030555128")
+        page.shows("#message-reading", "+49 30 555128 ext. 12 · Ask for the extension")
         page.press(ENTER)
         page.has_texts("#sent-call-backs [data-pending] .caller > *", "Uma Roth", "+49 30 555128 ext. 12")
         page.check("message-after-the-call")
