@@ -4,12 +4,15 @@ Three teams take calls at the same time. One member of each has the phone page, 
 shift, people use their phones and their clients. In the next shift a node fails, and they use only their phones, because an interrupted
 command has no certain result.
 
+At Asterisk, each caller whom nobody has answered must still be in exactly one open list after a long weekend, and after a restore.
+
 SEED draws the calls and the doubles' events. FAILOVERS is the number of such pairs of shifts. With 0, the day is one calm shift without
 standby monitors, so each node sees only a part of a call.
 """
 
 import json
 import os
+import shutil
 import signal
 import tempfile
 import time
@@ -27,7 +30,7 @@ from day_team import Story, Team, stories
 from lync import Client
 from office import ASTERISK_KEYS, Office, Page, shows
 from phone_systems import PHONES, SYSTEMS, A, Avaya, Cisco, Csta, Genesys, RealAsterisk
-from rig import NODES, NotYet, until
+from rig import NODES, VOTERS, NotYet, until
 from suite import run_cases
 
 # The freeze is longer than a lease. Afterwards the node has time to report what it has missed.
@@ -35,6 +38,8 @@ FREEZE_S, AWAKE_S = 8.0, 2.0
 # This story can be over within a second. Its events differ from call to call, so it is repeated.
 PICKED_UP: Story = [Team.direct, Team.pick_up, Team.blind_transfer, Team.answer, Team.customer_leaves]
 PICKUP_ROUNDS = 3
+# Longer than a sign-in at the phone page lasts without use.
+WEEKEND_DAYS = 4
 
 
 class Day:
@@ -119,6 +124,55 @@ class Day:
         process.send_signal(signal.SIGCONT)
         time.sleep(AWAKE_S)
 
+    def restart_site(self, change: Callable[[], None]) -> None:
+        """No Lync client signs in again, because only the pages have call-backs."""
+        for voter in VOTERS:
+            self.office.services.stop(voter)
+        change()
+        self.office.services.start_missing()
+
+    def sign_in(self) -> None:
+        self.office.until_whole()
+        for phone, page in self.pages.items():
+            self.pages[phone] = Page(self.office.front_end, phone, page.node)
+
+    def long_weekend(self) -> None:
+        def skip_days() -> None:
+            [library] = Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")
+            later = [f"LD_PRELOAD={library}", f"FAKETIME=+{WEEKEND_DAYS}d", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
+            for launcher in self.office.services.launchers.values():
+                launcher += ["env", *later]
+
+        print(f"{time.strftime('%T')} the weekend begins")
+        self.restart_site(skip_days)
+        self.office.until_whole()
+        self.until_monitored()
+        for team in self.teams:
+            team.play([Team.direct, Team.give_up])
+        self.sign_in()
+
+    def until_monitored(self) -> None:
+        def has_monitors() -> bool:
+            return len({session["device"] for session in self.sessions()}) >= len(PHONES)
+
+        until("each phone is monitored", has_monitors)
+
+    def restore(self) -> None:
+        services = self.office.services
+        backup, keys = services.folder / "backup", services.folder / "keys"
+
+        def lose_disks() -> None:
+            shutil.move(services.folder / "data1/settings/keys", keys)
+            for voter in VOTERS:
+                shutil.rmtree(services.folder / f"data{voter}")
+            shutil.copytree(keys, services.folder / "data1/settings/keys")
+
+        print(f"{time.strftime('%T')} the site is lost")
+        services.command("ctl", "backup", str(backup)).check_returncode()
+        self.restart_site(lose_disks)
+        until("the backup is restored", lambda: services.command("ctl", "restore", str(backup)).returncode == 0)
+        self.sign_in()
+
     def record(self) -> dict[str, LoggedCall]:
         return self.phones.record()
 
@@ -170,7 +224,15 @@ class Day:
             self.kill(NODES[0])
             self.until_ready()
         judge.until_right(judge.call_back_faults)
-        for customer in lost[1::2]:
+
+        if type(self.office.system) is RealAsterisk:
+            self.long_weekend()
+            settled, judge = judge.settled, self.judge()
+            judge.settled = settled
+            judge.until_right(judge.crm_faults, judge.call_back_faults)
+            self.restore()
+            judge.until_right(judge.call_back_faults)
+        for customer in {customer for customer, call in judge.calls.items() if call.owed_by()} - judge.settled:
             judge.press_done(customer)
         judge.until_right(judge.crm_faults, judge.call_back_faults)
 
