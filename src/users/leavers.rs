@@ -45,7 +45,7 @@ impl Leavers {
         self.marks.is_empty()
     }
 
-    pub(crate) fn has(&self, row: &Description) -> bool {
+    pub fn has(&self, row: &Description) -> bool {
         !self.marks_of(row).is_empty()
     }
 
@@ -105,7 +105,7 @@ pub(crate) fn still_out(rows: usize, first: &Description) -> Problem {
 
 impl UserList {
     /// The leavers of all imports. Call it on a thread that serves no session.
-    pub(crate) fn leavers(&self) -> Leavers {
+    pub fn leavers(&self) -> Leavers {
         let buckets = self.records().load_all::<Leavers>(LEAVERS).flatten();
         Leavers { marks: buckets.flat_map(|bucket| bucket.value.marks).collect() }
     }

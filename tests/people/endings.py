@@ -287,7 +287,7 @@ ENDINGS = [
     Ending("removed by an import", "entered", "local", WITHOUT_ROW, ALL),
     Ending("removed, with single sign-on", "entered", "provider", remove_on_card, {*PHONE, *LISTED}),
     Ending("a successor is typed over", "entered", "local", type_over, ALL - {"Lync"}),
-    Ending("missing from the users file", "file", "local", WITHOUT_ROW, ALL, WITH_ROW, ALL),
+    Ending("missing from the users file", "file", "local", WITHOUT_ROW, ALL, WITH_ROW, ALL - {"admin page"}),
     Ending(
         "May sign in is cleared",
         "entered",
@@ -297,8 +297,8 @@ ENDINGS = [
         partial(tick, may_sign_in=True),
         {*PASSWORDS, "Lync"},
     ),
-    Ending("a leaver's status in an import", "entered", "local", LEAVER, ALL),
-    Ending("a leaver's status in the file", "file", "local", LEAVER, ALL),
+    Ending("a leaver's status in an import", "entered", "local", LEAVER, ALL, WITH_ROW, {*PASSWORDS, *LISTED}),
+    Ending("a leaver's status in the file", "file", "local", LEAVER, ALL, WITH_ROW, {*PASSWORDS, *LISTED}),
     Ending("blocked in the file", "file", "local", BLOCKED, ALL - {"front desk"}, WITH_ROW, {*PASSWORDS, "Lync"}),
     Ending("blocked, with single sign-on", "entered", "provider", BLOCKED, {*PHONE, "Lync"}, WITH_ROW, {"Lync"}),
     Ending(

@@ -76,7 +76,7 @@ impl Features {
         let users =
             all.add(Users::new(context, user_list, users_file, Box::new(move |records| presences.all(records))));
         let accounts = all.add(Accounts::new(context, &users.list));
-        let people = all.add(People::new(context, &users.list, &accounts));
+        let people = all.add(People::new(context, &users, &accounts));
         users.register.get_or_init(|| people.clone());
         all.add(LyncAccess::new(context, &people));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));

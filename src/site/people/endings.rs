@@ -2,6 +2,7 @@
 //!
 //! [`decide`] refuses such a credential at once. It is also removed here, so that it does not return with its person.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use lyncpin_admin::{Account, AccountBook, AccountStore, NotDone, Role, SignIn};
@@ -66,32 +67,46 @@ impl People {
         decide(Credential::AdminPage(role), AccountStatus::Valid, person, Action::Read(Role::Viewer))
     }
 
-    /// Ends the sign-ins, tokens and invitations of the people whom the list in use blocks. Their passwords stay.
-    pub(super) async fn end_access_of_blocked(&self) -> Result<(), NotDone> {
+    /// Ends the sign-ins, tokens and invitations of the people whom the list blocks or marks as having left. Their
+    /// passwords stay. A person who is only missing keeps the phone page, because a table may lack a row by mistake.
+    ///
+    /// `is_new_list`: a block counts only then, because a list that this node has reviewed before may be outdated.
+    pub(super) async fn end_withdrawn_access(&self, is_new_list: bool) -> Result<(), NotDone> {
         let stakes = self.last_review.lock().stakes.clone();
-        let (register, list) = (self.register.clone(), self.list.in_use().directory.clone());
-        let blocked = run_blocking(move || {
-            let is_blocked = |address: &&Address| {
-                PersonStatus::in_list(&list, address.as_str()) == PersonStatus::Blocked
-                    && register.status(&list, address) == PersonStatus::Blocked
+        let (register, list, file) = (self.register.clone(), self.list.clone(), self.file.clone());
+        let withdrawn = run_blocking(move || {
+            let (in_use, leavers) = (list.in_use(), LazyCell::new(|| list.leavers()));
+            let is_withdrawn = |address: &&Address| match PersonStatus::in_list(&in_use.directory, address.as_str()) {
+                PersonStatus::Blocked => {
+                    is_new_list && register.status(&in_use.directory, address) == PersonStatus::Blocked
+                }
+                PersonStatus::Missing => {
+                    let Holder { left_ms, description, .. } = register.address_record(address).holder;
+                    left_ms.and(description).is_some_and(|rows| leavers.has(&rows) || file.has_leaver(&rows))
+                }
+                _ => false,
             };
-            Vec::from_iter(stakes.0.iter().filter(is_blocked).cloned())
+            Vec::from_iter(stakes.0.iter().filter(is_withdrawn).cloned())
         });
         let mut with_access = Vec::new();
-        for address in blocked.await {
+        for address in withdrawn.await {
             self.end_invitation(&address).await?;
             let phone = self.record_at(&address)?;
             if phone.sign_ins(now_ms()).next().is_some() || !phone.tokens.is_empty() {
-                info!(user = address.as_str(), "this person may not sign in, so the sign-ins and tokens end");
+                info!(user = address.as_str(), "this person may no longer sign in, so the sign-ins and tokens end");
                 with_access.push(address);
             }
         }
         self.end_sign_ins_and_tokens(&with_access, |_| true).await?;
 
+        // The admin page forgets a refused sign-in, so none needs to rest.
         let book = self.accounts.load()?;
-        let denied =
-            book.sign_ins(now_ms()).filter(|(one, role)| self.admits(&book, one, *role) == Err(Denial::Blocked));
-        let denied: BTreeSet<&str> = denied.map(|(sign_in, _)| sign_in.id.as_str()).collect();
+        let is_denied = |(sign_in, role): &(&SignIn, Role)| match self.admits(&book, sign_in, *role) {
+            Err(Denial::Blocked) => is_new_list,
+            decision => decision == Err(Denial::Missing),
+        };
+        let denied: BTreeSet<&str> =
+            book.sign_ins(now_ms()).filter(is_denied).map(|(one, _)| one.id.as_str()).collect();
         end_admin_sign_ins(&*self.accounts, |sign_in| denied.contains(sign_in.id.as_str())).await?;
         Ok(())
     }

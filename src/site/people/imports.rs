@@ -117,6 +117,8 @@ impl People {
         waiting::remove_questions(&self.list, outdated, &identities.waiting).await.map_err(not_done)?;
         self.list.rebuild().await;
         self.carry_out(others).await?;
+        // The plan has stored its leavers only after their entries were removed.
+        self.request_review();
         self.review().await
     }
 }

@@ -46,6 +46,8 @@ use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::polls;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::machine::person_id::Address;
+use lyncpin_users::feature::Users;
+use lyncpin_users::files::DirectoryWatch;
 use lyncpin_users::{InUse, UserList};
 use tokio::time::{sleep, timeout_at};
 use tracing::{debug, warn};
@@ -78,6 +80,7 @@ pub struct People {
     pub(crate) migration: Migration,
     names: Arc<Names>,
     pub(crate) list: Arc<UserList>,
+    file: Arc<DirectoryWatch>,
     accounts: Arc<SiteAccounts>,
     pub(crate) calls: Arc<CallFeed>,
     pub(crate) clock: Clock,
@@ -138,7 +141,7 @@ impl Feature for People {
 }
 
 impl People {
-    pub fn new(context: &Context<'_>, list: &Arc<UserList>, accounts: &Accounts) -> Self {
+    pub fn new(context: &Context<'_>, Users { list, file, .. }: &Users, accounts: &Accounts) -> Self {
         let Context { config, node, .. } = *context;
         let register = Register(node.records.clone());
         let for_calls = register.clone();
@@ -154,6 +157,7 @@ impl People {
             migration: Migration::new(&node.records, node.serves_alone),
             names: accounts.names.clone(),
             list: list.clone(),
+            file: file.clone(),
             accounts: accounts.local.clone(),
             calls: node.call_feed.clone(),
             clock: node.clock,
@@ -256,8 +260,8 @@ impl People {
                 if !self.compare(&mut decisions).await? {
                     continue;
                 }
-                if !inputs.list.ptr_eq(&reviewed.list) {
-                    self.end_access_of_blocked().await?;
+                if !inputs.differs_at_most_in_callers(&reviewed) {
+                    self.end_withdrawn_access(!inputs.list.ptr_eq(&reviewed.list)).await?;
                 }
             }
             if inputs.differs_at_most_in_callers(&reviewed) || self.review_rights().await? {

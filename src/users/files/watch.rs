@@ -18,6 +18,7 @@ use super::loss::Loss;
 use super::seen_file::{PollOutcome, SeenFile, pair_ms};
 use super::skipped::ROWS_SKIPPED;
 use super::status::today;
+use crate::identity::Description;
 use crate::leavers::Leavers;
 
 /// Result of one check of the file.
@@ -211,6 +212,11 @@ impl DirectoryWatch {
 
     pub fn current(&self) -> Arc<Directory> {
         self.current.load().directory.clone()
+    }
+
+    /// Whether the file marks this person as having left.
+    pub fn has_leaver(&self, person: &Description) -> bool {
+        self.leavers.lock().has(person)
     }
 
     /// The present user list, and the people in it.

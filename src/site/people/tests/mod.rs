@@ -50,6 +50,7 @@ impl People {
             migration: Migration::new(&records, false),
             names: Arc::new(Names::new(list.clone())),
             list,
+            file: Arc::new(DirectoryWatch::open(&Config::default(), &Default::default()).unwrap().0),
             accounts: Arc::new(SiteAccounts::new(records.clone())),
             calls: CallFeed::new(records.clone(), clock, config),
             register: Register(records),
