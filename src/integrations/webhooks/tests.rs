@@ -137,11 +137,22 @@ async fn the_outbox_is_emptied_when_no_node_has_its_receiver_any_more() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_end_of_a_call_outlasts_an_outage_of_four_weeks() {
+    let site = Site::new();
+    let node = site.join("node1").await;
+    let ids = site.call(&node, 1).await;
+    sleep(Duration::from_hours(28 * 24)).await;
+    site.is_up.set(true);
+    site.serve(&node, &["crm"], 5).await;
+    assert_eq!(site.accepted.borrow()[0], ids[1..]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_dropped_end_is_an_alert_for_an_hour() {
     let site = Site::new();
     let node = site.join("node1").await;
     site.call(&node, 1).await;
-    sleep(Duration::from_secs(72 * 3_600)).await;
+    sleep(Duration::from_hours(30 * 24)).await;
     site.serve(&node, &["crm"], 5).await;
     let alerts = |ms| Status::load(&node, &receiver("crm")).alerts("crm", site.clock.now().after_ms(ms));
     assert_eq!(alerts(0)[0].says, "the webhook receiver crm has lost 1 ended call");
