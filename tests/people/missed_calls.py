@@ -110,9 +110,29 @@ def a_caller_who_gets_through_at_once_is_owed_no_call(site: Site) -> None:
     until("the call-back is settled", lambda: any(row["can_reopen"] for row in anna.page()["recent"]))
 
 
+def a_caller_who_gives_up_on_hold_is_owed_a_call(site: Site) -> None:
+    def is_in(*states: str) -> None:
+        until(f"the calls are {states}", lambda: tuple(call["state"] for call in anna.page()["calls"]) == states)
+
+    site.add("Anna", "5101")
+    anna = Person("5101")
+    anna.is_at("5101")
+    for caller, is_held in [(FIRST, False), (SECOND, True)]:
+        site.phone_system(op="ring", device="5101", **{"from": caller})
+        site.phone_system(op="answer", device="5101")
+        is_in("talking")
+        if is_held:
+            anna.page("POST", "/command", {"do": "hold", "call": anna.page()["calls"][0]["id"]})
+            is_in("held")
+        site.phone_system(op="hangup", device=caller)
+        is_in()
+    owes(anna, SECOND)
+
+
 CASES: list[Callable[[Site], None]] = [
     call_backs_follow_a_restore_a_removal_and_the_privacy_setting,
     message_for_a_removed_person_returns_to_its_sender,
     a_site_without_a_history_keeps_its_call_backs,
     a_caller_who_gets_through_at_once_is_owed_no_call,
+    a_caller_who_gives_up_on_hold_is_owed_a_call,
 ]
