@@ -106,18 +106,22 @@ pub(crate) fn still_out(rows: usize, first: &Description) -> Problem {
 impl UserList {
     /// The leavers of all imports. Call it on a thread that serves no session.
     pub fn leavers(&self) -> Leavers {
-        let buckets = self.records().load_all::<Leavers>(LEAVERS).flatten();
+        self.marks_under(LEAVERS)
+    }
+
+    pub(crate) fn marks_under(&self, prefix: &'static str) -> Leavers {
+        let buckets = self.records().load_all::<Leavers>(prefix).flatten();
         Leavers { marks: buckets.flat_map(|bucket| bucket.value.marks).collect() }
     }
 
-    pub(crate) async fn store_leavers(&self, leavers: Leavers) -> Result<(), UserRefused> {
+    pub(crate) async fn store_marks(&self, prefix: &'static str, leavers: Leavers) -> Result<(), UserRefused> {
         let divide = move || {
             let mut buckets: BTreeMap<Arc<str>, Leavers> = BTreeMap::new();
             for mark in leavers.marks {
-                buckets.entry(format!("{LEAVERS}{:03x}", mark.0 % BUCKETS).into()).or_default().marks.insert(mark);
+                buckets.entry(format!("{prefix}{:03x}", mark.0 % BUCKETS).into()).or_default().marks.insert(mark);
             }
             buckets
         };
-        self.write_buckets(LEAVERS.to_owned(), divide).await.map(drop)
+        self.write_buckets(prefix.to_owned(), divide).await.map(drop)
     }
 }

@@ -14,6 +14,7 @@
 //! | `contacts/000` … | people of Active Directory without remote call control, for the phone book |
 //! | `contacts-file/000` … | people of the contacts file |
 //! | `leavers/000` … | hashes of the people whom an import has marked as having left |
+//! | `blocked/000` … | hashes of the people who were blocked when an import removed them |
 //! | `waiting/…`, `held/…`, `answered/…` | open questions with their rows, an import that is held back, and answers that can be undone |
 //! | `head/file`, `head/active-directory`, `head/contacts-file` | when a source was read, by which node, and why it cannot be read now |
 //!

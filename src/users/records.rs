@@ -19,6 +19,8 @@ pub(super) const CONTACTS: &str = "site/users/contacts/";
 pub(super) const CONTACTS_FILE: &str = "site/users/contacts-file/";
 /// The hashes by which an import recognises the people who have left.
 pub(super) const LEAVERS: &str = "site/users/leavers/";
+/// The same for the people who were blocked when an import removed them.
+pub(super) const BLOCKED: &str = "site/users/blocked/";
 /// Records of one source. With 200,000 users each has about 50, so a changed user costs about 10 kB.
 const BUCKETS: u64 = 4096;
 

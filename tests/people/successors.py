@@ -1,11 +1,10 @@
 """A leaver loses the phone and does not get it back, in whichever way the list shows that."""
 
-import json
 from collections.abc import Callable
 
 from bad_rows import entries, run_import
 from installation import PAGE, Person, Site
-from questions import CALLER, open_users, users, with_account
+from questions import CALLER, open_users, with_account
 from rig import PASSWORD, exchange, until
 
 HEADER = "sip,line,device,name,employee_id,"
@@ -73,14 +72,19 @@ def statuses(site: Site, publish: Callable[[str], object]) -> None:
 def statuses_in_an_import(site: Site) -> None:
     site.import_users(f"{HEADER}Status\n{ANNA}Active\n{BERT}Active\n")
     statuses(site, lambda table: run_import(site, table).check_returncode())
-    refused = run_import(site, f"{HEADER}Termination Date\n{ANNA}\n{BERT}in March\n", "--replace")
-    assert refused.returncode == 1 and "Termination Date" in refused.stdout, refused
-    assert len(json.loads(users(site, "list", "--json"))["users"]) == 2
+    done = run_import(site, f"{HEADER}Termination Date\n{ANNA}1/0/1900\n{BERT}in March\n,,,,,2\n", "--replace")
+    assert done.returncode == 0 and "in March" in done.stdout, done
+    assert entries(site) == ["Anna Berg 5101"]
 
 
 def statuses_in_the_users_file(site: Site) -> None:
     site.use_table("file", f"{HEADER}Status\n{ANNA}Active\n{BERT}Active\n")
     statuses(site, site.save_users_file)
+    site.save_users_file(f"{HEADER}Terminated\n{ANNA}Yes\n{BERT}No\n")
+    until("she has left", lambda: not signs_in("anna"))
+    done = run_import(site, f"{HEADER}Remark\n{ANNA}\ncarl@contoso.com,tel:5103,5103,Carl Kern,9,\n")
+    assert done.returncode == 0 and "stay without access" in done.stdout, done
+    assert sorted(entries(site)) == ["Bert Ulm 5102", "Carl Kern 5103"] and not signs_in("anna")
 
 
 CASES: list[Callable[[Site], None]] = [

@@ -142,7 +142,9 @@ fn find_changes(
         let stays = match (here, &identified_at, &holder.description) {
             (None, ..) => false,
             (Some(_), Some(other), _) => other == address,
-            (Some(here), None, Some(before)) => *before == here.description || holder.state == State::Unchecked,
+            (Some(here), None, Some(before)) => {
+                *before == here.description.clone().or_names_of(before) || holder.state == State::Unchecked
+            }
             (Some(here), None, None) => holder.has_rows(&here.marks),
         };
         if stays {

@@ -196,7 +196,10 @@ impl Draft {
             holder.since_ms = self.now_ms;
         }
         holder.left_ms = None;
-        let (description, entries) = rows.own_part(holder);
+        let (mut description, entries) = rows.own_part(holder);
+        if let Some(before) = &holder.description {
+            description = description.or_names_of(before);
+        }
         let domain = rows.marks.domain.clone().or(holder.marks.domain.take());
         holder.marks = Marks { domain, entries, ..rows.marks.clone() };
         holder.description = Some(description);

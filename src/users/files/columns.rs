@@ -116,7 +116,10 @@ pub(super) const COLUMNS: [Column; HIRED_ON + 1] = [
     ]),
     column(&["objectGUID", "Guid", "Object ID", "entryUUID", "UUID", "id"]),
     column(&["Account Enabled", "Is Enabled", "Active", "Is Active", "Activated", "Aktiv", "Aktiviert", "Actif", "Activo"]),
-    column(&["Disabled", "Account Disabled", "Is Disabled", "Suspended", "Inactive", "Block credential", "Deaktiviert"]),
+    column(&[
+        "Disabled", "Account Disabled", "Is Disabled", "Suspended", "Inactive", "Block credential", "Deaktiviert",
+        "Deactivated", "Is Inactive", "Inaktiv", "Archived",
+    ]),
     column(&[
         "Account Status", "User Status", "Employee Status", "Employment Status", "Status [READ ONLY]", "Status",
         "Worker Status", "Position Status", "Emp. Status",
@@ -126,6 +129,11 @@ pub(super) const COLUMNS: [Column; HIRED_ON + 1] = [
         "Date of Leaving", "Date Left", "Left On", "Exit Date", "Separation Date", "Departure Date",
         "Employment End Date", "Last Day", "Last Working Day", "Last Day of Work", "Last Day Worked", "End Date",
         "Austrittsdatum", "Austritt", "Ausgeschieden am", "Date de sortie", "Fecha de baja", "退職日", "退職年月日",
+    ]),
+    column(&[
+        "Terminated", "Is Terminated", "Termination", "Termination Flag", "Left", "Has Left", "Left Company",
+        "Left the Company", "Leaver", "Is Leaver", "Former Employee", "Ex-Employee", "Separated", "Departed", "Exited",
+        "Offboarded", "Resigned", "Retired", "Ausgeschieden", "Ausgetreten", "退職", "退職済", "退職済み",
     ]),
     column(&[
         "Rehire Date", "Most Recent Hire Date", "Hire Date", "Date of Hire", "Start Date", "Wiedereintritt",
@@ -177,8 +185,10 @@ pub(super) const ACCOUNT_ENABLED: usize = 46;
 pub(super) const ACCOUNT_DISABLED: usize = 47;
 pub(super) const STATUS: usize = 48;
 pub(super) const LEFT_ON: usize = 49;
+/// Its cells are `Yes` and `No`, or dates.
+pub(super) const HAS_LEFT: usize = 50;
 /// A person who was hired again may still have the former date of leaving.
-pub(super) const HIRED_ON: usize = 50;
+pub(super) const HIRED_ON: usize = 51;
 
 pub const SIP_COLUMN: Column = Column { is_required: true, ..COLUMNS[SIP] };
 pub const LINE_COLUMN: Column = Column { is_required: true, ..COLUMNS[LINE] };

@@ -102,7 +102,7 @@ pub(super) fn read_rows(
     let mut disabled = Vec::new();
     let mut left_out = 0;
     let (mut phoneless_lines, mut total_lines) = (Vec::new(), Vec::new());
-    let mut statuses = Statuses::new(&status::today());
+    let mut statuses = Statuses::new(&status::today(), &table);
     let mut numbers = BusinessNumbers::default();
     let (mut without_mail, mut faulty_count) = (None, 0);
     let unended_line = (!text.ends_with('\n')).then(|| text.lines().count());
@@ -111,7 +111,7 @@ pub(super) fn read_rows(
         problems.extend(swallowed_rows(&record, &table).map(in_file));
 
         let person = Person { mobile: person::short(table.value(&record, MOBILE)), ..person::read(&record, &table) };
-        if is_total(&record, &person.name) {
+        if is_total(&record, &table, &person.name) {
             total_lines.push(record.line);
             continue;
         }
@@ -122,10 +122,7 @@ pub(super) fn read_rows(
         let status = match (is_shifted, open_cell) {
             (true, Some(_)) => Status::Unstated,
             (true, None) => status::of_shifted_row(&record, &table),
-            (false, _) => match statuses.read(&record, &table) {
-                Ok(status) => status,
-                Err(fault) => return (Vec::new(), vec![in_file(*fault)]),
-            },
+            (false, _) => statuses.read(&record, &table),
         };
         let is_disabled = status.is_disabled();
         let (appearance, fault) = match shift.map(Box::new).map_or_else(|| user(&record, &table, phones), Err) {

@@ -3,7 +3,7 @@
 //! * `load` merges the `[[user]]` tables with a CSV or TOML users file, and `watch` reloads it after each change.
 //! * `import` reads a file that an administrator sends, and `export` writes one.
 //! * `contacts` reads people for the phone book, and `dial_plan` the rules for numbers.
-//! * `columns` names the columns of all these tables, and `person`, `phone` and `status` read their cells.
+//! * `columns` names the columns of all these tables, and `person`, `phone`, `status` and `dates` read their cells.
 //!   `vcard` reads cards.
 //! * `decoding` has the remedies for a list in another encoding than UTF-8.
 //! * `records` and `table` parse separated text, and `workbook` converts Excel and LibreOffice files to it.
@@ -17,6 +17,7 @@ mod completion;
 mod contacts;
 mod copy;
 mod csv;
+mod dates;
 mod decoding;
 mod dial_plan;
 mod employee_id;
@@ -64,6 +65,7 @@ pub use lyncpin_node::memory_limit::MemoryLimit;
 pub use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory};
 pub use lyncpin_proto::machine::refusal::Refusal;
 pub use lyncpin_proto::text::csv_cell::csv_cell;
+pub(crate) use person::is_no_name;
 pub use records::Record;
 pub use row::Absent;
 pub(crate) use skipped::{CUT_OFF, word_for_phone};

@@ -6,6 +6,7 @@ use super::columns::{
     CUCM_LABELS, DEPARTMENT, DISPLAY_NAME, FIRST_NAME, FULL_NAME, JOB_TITLE, LAST_NAME, MAIL, NAME, TITLE, values,
 };
 use super::records::Record;
+use super::spreadsheet::is_error_value;
 use super::table::{Table, folded};
 
 pub(super) fn read(record: &Record, table: &Table<'_>) -> Person {
@@ -18,11 +19,24 @@ pub(super) fn read(record: &Record, table: &Table<'_>) -> Person {
     }
 }
 
+/// Whether a cell stands for a missing name, such as `#N/A` or `-`. A look-up of an empty cell gives `0`.
+pub(crate) fn is_no_name(cell: &str) -> bool {
+    is_error_value(cell)
+        || cell.chars().all(|c| "-–—._0".contains(c))
+        || matches!(cell, "?" | "N/A" | "n/a" | "NULL" | "null" | "NaN")
+}
+
 fn name(record: &Record, table: &Table<'_>) -> String {
-    if let Some(whole) = table.first_value(record, [DISPLAY_NAME, FULL_NAME]) {
+    let mut wholes = [DISPLAY_NAME, FULL_NAME].into_iter().map(|column| table.value(record, column));
+    if let Some(whole) = wholes.find(|cell| !is_no_name(cell)) {
         return whole.to_owned();
     }
-    match [NAME, FIRST_NAME, LAST_NAME].map(|column| table.value(record, column)) {
+    let parts = [NAME, FIRST_NAME, LAST_NAME].map(|column| table.value(record, column));
+    // Half a name would replace the stored one.
+    if is_no_name(parts[0]) && parts[1..].iter().copied().any(is_error_value) {
+        return String::new();
+    }
+    match parts.map(|cell| if is_no_name(cell) { "" } else { cell }) {
         ["", "", ""] => table.first_value(record, CUCM_LABELS).unwrap_or_default().to_owned(),
         ["", first, last] => whole_name(first, last),
         // `Name` is the last name beside `Vorname`, and the first name beside `Surname`.

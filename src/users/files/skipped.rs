@@ -7,10 +7,12 @@ use lyncpin_proto::config::{Problem, Severity};
 use lyncpin_proto::machine::directory::{Appearance, Directory, EntryFault, Fault, user_hash};
 use lyncpin_proto::text::plural::counted;
 
+use super::columns::{HAS_LEFT, LEFT_ON, MAIL};
 use super::file_users::FileUsers;
 use super::load::problem_of;
 use super::records::Record;
 use super::row::{Place, REMARK_SIGNS, Row};
+use super::table::Table;
 use crate::identity::{Description, Key, Resemblances};
 
 /// The rule of the warning that counts the skipped rows.
@@ -127,7 +129,14 @@ impl Skipped {
 }
 
 /// Whether a row is a sum such as `Total,,2`, wherever its label stands. `name`: its cells in the columns of the name.
-pub(super) fn is_total(record: &Record, name: &str) -> bool {
+/// A row without a label has only numbers, and one of them counts the mail addresses or the leavers.
+pub(super) fn is_total(record: &Record, table: &Table<'_>, name: &str) -> bool {
+    let is_count =
+        |column: usize, min: u32| table.value(record, column).parse::<u32>().is_ok_and(|n| (min..10_000).contains(&n));
+    let has_count = is_count(MAIL, 1) || is_count(LEFT_ON, 1) || is_count(HAS_LEFT, 2);
+    if has_count && !record.fields.iter().any(|cell| cell.contains(char::is_alphabetic)) {
+        return true;
+    }
     let is_in = |list: &str, word: &str| list.split(' ').any(|known| known == word);
     let words = |cell: &str| {
         Vec::from_iter(cell.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty()).map(str::to_lowercase))

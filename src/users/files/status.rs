@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 
 use lyncpin_node::clock::{now_ms, utc};
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::{Problem, Severity};
 use lyncpin_proto::text::plural::listed;
 
 use super::boolean::parse_boolean;
-use super::columns::{ACCOUNT_DISABLED, ACCOUNT_ENABLED, COLUMNS, ENABLED, HIRED_ON, LEFT_ON, STATUS};
+use super::columns::{ACCOUNT_DISABLED, ACCOUNT_ENABLED, COLUMNS, ENABLED, HAS_LEFT, HIRED_ON, LEFT_ON, STATUS};
 use super::csv::{in_cell, nearest};
+use super::dates::{Date, Order, YEAR_MIN, readings};
 use super::person::short;
 use super::records::Record;
-use super::spreadsheet::Damage;
+use super::spreadsheet::is_error_value;
 use super::table::{Table, folded};
 
 /// Folded words for a person who is employed.
@@ -25,13 +26,14 @@ const LEFT: &str = "disabled deactivated inactive suspended archived terminated 
     formeremployee retired resigned deaktiviert inaktiv ausgeschieden ausgetreten 退職";
 /// The columns in which a word states the status.
 const WORD_COLUMNS: [usize; 3] = [ENABLED, ACCOUNT_ENABLED, STATUS];
+/// The columns that mark only the leavers, by a word such as `Yes` or by a date.
+const MARK_COLUMNS: [usize; 3] = [ACCOUNT_DISABLED, LEFT_ON, HAS_LEFT];
+/// Folded words that mark no leaver in these columns.
+const NO_MARK: &str = "na nan nat null none nil undefined active aktiv employed";
+/// Further ones in a column of dates.
+const NO_END: &str = "tbd open current present ongoing permanent indefinite offen unbefristet";
 /// Unknown words that a message names.
 const NAMED_MAX: usize = 10;
-/// Programs write an earlier date, such as 1900-01-01, for none.
-const YEAR_MIN: u16 = 1971;
-
-/// Year, month and day.
-type Date = [u16; 3];
 
 /// The status of a row. If its cells differ, the last of these counts.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,15 +65,32 @@ impl Status {
     }
 }
 
+/// A cell in a column that marks the leavers. If several cells differ, the last of these counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Mark {
+    Stays,
+    /// The cell stands for a missing value, such as `#N/A`.
+    Missing,
+    /// The order of day and month decides whether the date is past.
+    Ambiguous,
+    Unreadable,
+    Left,
+}
+
 /// Reads the statuses of one table, and collects what its warnings name.
 pub(super) struct Statuses {
     today: Date,
+    order: Order,
     rows_count: usize,
     active_count: usize,
     unknown_count: usize,
     unknown_words: BTreeSet<String>,
     first_unknown_line: Option<usize>,
     unread: Option<Problem>,
+    /// The rows that have no access only because of an unreadable date.
+    unreadable_count: usize,
+    /// The warning of the first uncertain date that matters.
+    uncertain: Option<Problem>,
 }
 
 /// The present date in UTC, as `2026-05-10`.
@@ -80,32 +99,40 @@ pub(super) fn today() -> String {
 }
 
 impl Statuses {
-    pub fn new(today: &str) -> Self {
+    /// Looks at all dates of the table first, because any row may show the order of day and month.
+    pub fn new(today: &str, table: &Table<'_>) -> Self {
+        let dates = |row: Record| [LEFT_ON, HAS_LEFT, HIRED_ON].map(|column| table.value(&row, column).to_owned());
+        let has_dates = table.has(LEFT_ON) || table.has(HAS_LEFT);
         Self {
-            today: readings(today).pop().unwrap_or_default(),
+            today: readings(today, Order::Unknown).pop().unwrap_or_default(),
+            order: if has_dates { Order::shown_by(table.rows_ahead().flat_map(dates)) } else { Order::Unknown },
             rows_count: 0,
             active_count: 0,
             unknown_count: 0,
             unknown_words: BTreeSet::new(),
             first_unknown_line: None,
             unread: None,
+            unreadable_count: 0,
+            uncertain: None,
         }
     }
 
-    /// An `Err` refuses the whole table.
-    pub fn read(&mut self, record: &Record, table: &Table<'_>) -> Result<Status, Box<Problem>> {
+    /// If a date is uncertain, the row's status decides. Without a status, it gives no access, like an unknown word.
+    pub fn read(&mut self, record: &Record, table: &Table<'_>) -> Status {
         let words = WORD_COLUMNS.map(|column| Status::of_word(table.value(record, column)));
-        let is_past = self.has_past_date(record, table)?;
-        let cell = table.value(record, ACCOUNT_DISABLED);
-        let is_marked = !cell.is_empty() && parse_boolean(cell) != Some(false);
+        let stated = words.into_iter().max().unwrap_or(Status::Unstated);
+        let marks = MARK_COLUMNS.map(|column| (self.mark(record, table, column), column));
+        let (mark, column) = marks.into_iter().max().unwrap_or((Mark::Stays, LEFT_ON));
+        if matches!(mark, Mark::Ambiguous | Mark::Unreadable) && !stated.is_disabled() {
+            self.unreadable_count += usize::from(mark == Mark::Unreadable && stated == Status::Unstated);
+            self.uncertain.get_or_insert_with(|| uncertain_date(record, table, column));
+        }
         // A column that marks only the leavers states all other people as active.
-        let marks_leavers = table.has(ACCOUNT_DISABLED) || table.has(LEFT_ON);
-        let status = if is_past || is_marked {
-            Status::Left
-        } else if marks_leavers && !WORD_COLUMNS.into_iter().any(|column| table.has(column)) {
-            Status::Active
-        } else {
-            words.into_iter().max().unwrap_or(Status::Unstated)
+        let has_any = |columns: [usize; 3]| columns.into_iter().any(|column| table.has(column));
+        let status = match (mark, stated) {
+            (Mark::Left, _) | (Mark::Ambiguous | Mark::Unreadable, Status::Unstated) => Status::Left,
+            (Mark::Stays, _) if has_any(MARK_COLUMNS) && !has_any(WORD_COLUMNS) => Status::Active,
+            (_, stated) => stated,
         };
 
         self.rows_count += 1;
@@ -121,35 +148,49 @@ impl Statuses {
             Status::Unstated if self.unread.is_none() => self.unread = unread_status(record, table),
             Status::Unstated | Status::Left => {}
         }
-        Ok(status)
+        status
     }
 
-    /// Whether the date of leaving is before today, and the person was not hired again after it.
-    fn has_past_date(&self, record: &Record, table: &Table<'_>) -> Result<bool, Box<Problem>> {
-        let cell = table.value(record, LEFT_ON);
-        let is_blank = !cell.contains(|c: char| c.is_alphanumeric() && c != '0');
-        if is_blank || Damage::find_in_text(cell) == Some(Damage::Placeholder) {
-            return Ok(false);
+    /// A date marks a leaver if it is before today, and the person was not hired again after it.
+    fn mark(&self, record: &Record, table: &Table<'_>, column: usize) -> Mark {
+        let cell = table.value(record, column);
+        if cell == "?" || is_error_value(cell) || is_among(cell, "unknown") {
+            return Mark::Missing;
         }
-        let hired = readings(table.value(record, HIRED_ON)).into_iter().min();
+        let is_blank = cell.chars().all(|c| c.is_whitespace() || "-–—./:0".contains(c));
+        let is_open_ended = column == LEFT_ON && is_among(cell, NO_END);
+        if is_blank || parse_boolean(cell) == Some(false) || is_among(cell, NO_MARK) || is_open_ended {
+            return Mark::Stays;
+        }
+
+        let dates = readings(cell, self.order);
+        if dates.is_empty() {
+            let is_marked = column != LEFT_ON || parse_boolean(cell) == Some(true) || is_among(cell, LEFT);
+            return if is_marked { Mark::Left } else { Mark::Unreadable };
+        }
+        let hired = readings(table.value(record, HIRED_ON), self.order).into_iter().min();
         let is_past =
-            |date: &Date| date[0] >= YEAR_MIN && *date < self.today && hired.is_none_or(|hired| hired <= *date);
-        let verdicts = BTreeSet::from_iter(readings(cell).iter().map(is_past));
-        if verdicts.len() == 1 {
-            return Ok(verdicts.contains(&true));
+            |date: &&Date| date[0] >= YEAR_MIN && **date < self.today && hired.is_none_or(|hired| hired <= **date);
+        match dates.iter().filter(is_past).count() {
+            0 => Mark::Stays,
+            count if count == dates.len() => Mark::Left,
+            _ => Mark::Ambiguous,
         }
-        let heading = table.field(LEFT_ON).map_or("", |field| &table.header[field]);
-        let fault = Problem::fault("leaving_date", "left_on")
-            .value(format!("{:?}", short(cell)))
-            .allowed(format!("the column {heading:?} states who has left, but this cell is no certain date"))
-            .remedy("write its dates as 2026-05-31; if it means something else, rename it or leave it out (--columns left_on=)");
-        Err(in_cell(fault, record, table, LEFT_ON).into())
     }
 
     /// The warnings, or the fault that the table has its own word for active people. That would lock all of them out.
     pub fn finish(self) -> Result<Vec<Problem>, Box<Problem>> {
         let words = listed(&Vec::from_iter(self.unknown_words));
-        if self.active_count == 0 && self.unknown_count > 1 && self.unknown_count * 2 > self.rows_count {
+        let locks_out = |count: usize| self.active_count == 0 && count > 1 && count * 2 > self.rows_count;
+        if locks_out(self.unreadable_count)
+            && let Some(warning) = self.uncertain
+        {
+            let fault = Problem { severity: Severity::Fault, ..warning }
+                .allowed("this column states who has left, but most of its cells are no dates, and no row is active")
+                .remedy("write its dates as 2026-05-31; if it means something else, rename it or leave it out (--columns left_on=)");
+            return Err(fault.into());
+        }
+        if locks_out(self.unknown_count) {
             let fault = Problem::fault("status_unknown", "status")
                 .at(self.first_unknown_line)
                 .allowed(format!("no row has a known status for active people, and most have one of these: {words}"))
@@ -163,7 +204,7 @@ impl Statuses {
                 .allowed("people with an unknown status have no access")
                 .remedy("if they have not left, write `Active`")
         });
-        Ok(unknown.into_iter().chain(self.unread).collect())
+        Ok(unknown.into_iter().chain(self.unread).chain(self.uncertain).collect())
     }
 }
 
@@ -173,6 +214,7 @@ pub(super) fn of_shifted_row(record: &Record, table: &Table<'_>) -> Status {
     let has_left = is_left(ENABLED)
         || is_left(ACCOUNT_ENABLED)
         || parse_boolean(table.value(record, ACCOUNT_DISABLED)) == Some(true)
+        || parse_boolean(table.value(record, HAS_LEFT)) == Some(true)
         || nearest(record, table, STATUS, |cell| is_among(cell, LEFT)).is_some();
     if has_left { Status::Left } else { Status::Unstated }
 }
@@ -182,20 +224,15 @@ fn is_among(status: &str, words: &str) -> bool {
     !status.is_empty() && words.split(' ').any(|word| word == status)
 }
 
-/// The dates that a cell can mean. `3/4/2026` has two, and `3.4.2026` one. A time after the date is ignored.
-fn readings(cell: &str) -> Vec<Date> {
-    let date = cell.split([' ', 'T']).next().unwrap_or_default();
-    let parts = Vec::from_iter(date.split(['-', '/', '.']));
-    let numbers: Option<Vec<u16>> = parts.iter().map(|part| part.parse().ok()).collect();
-    let Some(&[first, second, third]) = numbers.as_deref() else { return Vec::new() };
-    let mut dates = match (parts[0].len(), parts[2].len()) {
-        (4, _) => vec![[first, second, third]],
-        (_, 4) if date.contains('.') => vec![[third, second, first]],
-        (_, 4) => vec![[third, second, first], [third, first, second]],
-        _ => Vec::new(),
-    };
-    dates.retain(|date| matches!(date, [_, 1..=12, 1..=31]));
-    dates
+fn uncertain_date(record: &Record, table: &Table<'_>, column: usize) -> Problem {
+    let heading = table.field(column).map_or("", |field| &table.header[field]);
+    let warning = Problem::warning("leaving_date", "left_on")
+        .value(format!("{:?}", short(table.value(record, column))))
+        .allowed(format!(
+            "this is the first cell under {heading:?} that is no certain date; such a row needs an active status"
+        ))
+        .remedy("write the dates as 2026-05-31");
+    in_cell(warning, record, table, column)
 }
 
 /// Warns of a cell such as `Terminated` in a table without a known status column. A new leaver would keep access.
@@ -218,49 +255,65 @@ fn unread_status(record: &Record, table: &Table<'_>) -> Option<Problem> {
 mod tests {
     use super::*;
 
-    /// Whether the only row of a table is disabled on 10 May 2026. `None`: the table is refused.
-    fn is_disabled(header: &str, cells: &str) -> Option<bool> {
+    /// The status of the first row of a table on 10 May 2026.
+    fn status(header: &str, cells: &str) -> Status {
         let text = format!("Name,Extension,{header}\nAnna,5101,{cells}\n");
         let mut table = Table::find(&text, &COLUMNS).unwrap();
+        let mut statuses = Statuses::new("2026-05-10", &table);
         let record = table.next_row().unwrap().unwrap();
-        Statuses::new("2026-05-10").read(&record, &table).ok().map(|status| status.is_disabled())
+        statuses.read(&record, &table)
+    }
+
+    fn is_disabled(header: &str, cells: &str) -> bool {
+        status(header, cells).is_disabled()
     }
 
     #[test]
     fn only_a_known_word_or_an_empty_cell_gives_access() {
         for header in ["Status", "enabled", "Active"] {
             for word in ["", "ACTIVE", "yes", "Full-time", "Active - On Leave", "Beschäftigt"] {
-                assert_eq!(is_disabled(header, word), Some(false), "{header} {word}");
+                assert!(!is_disabled(header, word), "{header} {word}");
             }
             for word in ["FALSE", "Left 31.12.", "Not active", "Active until 31.12.", "T", "-", "#N/A"] {
-                assert_eq!(is_disabled(header, word), Some(true), "{header} {word}");
+                assert!(is_disabled(header, word), "{header} {word}");
             }
         }
-        assert_eq!(["", "no", "x"].map(|cell| is_disabled("Disabled", cell)), [false, false, true].map(Some));
+    }
+
+    #[test]
+    fn a_column_may_mark_the_leavers() {
+        for header in ["Disabled", "Terminated", "Left?", "Is Leaver", "Ausgeschieden"] {
+            for cell in ["", "No", "0", "-", "N/A", "Active", "2026-12-31"] {
+                assert_eq!(status(header, cell), Status::Active, "{header} {cell}");
+            }
+            for cell in ["Yes", "1", "x", "✓", "Terminated", "31.03.26"] {
+                assert_eq!(status(header, cell), Status::Left, "{header} {cell}");
+            }
+            assert_eq!(status(header, "#N/A"), Status::Unstated, "{header}");
+        }
+        assert!(is_disabled("Suspended,Terminated,Exit Date", "No,Yes,"));
     }
 
     #[test]
     fn a_past_date_of_leaving_ends_the_access() {
-        for (cell, expected) in [
-            ("2024-03-31", Some(true)),
-            ("2026-05-09T17:00:00", Some(true)),
-            ("31.03.2024", Some(true)),
-            ("3/4/2026 12:00 AM", Some(true)),
-            ("2026-05-10", Some(false)),
-            ("12/31/9999", Some(false)),
-            ("", Some(false)),
-            ("N/A", Some(false)),
-            ("0000-00-00", Some(false)),
-            ("1900-01-01", Some(false)),
-            ("3/9/2026", None),
-            ("31.03.24", None),
-            ("45382", None),
-            ("end of March", None),
-        ] {
-            assert_eq!(is_disabled("Termination Date", cell), expected, "{cell}");
+        for cell in ["2024-03-31", "2026-05-09T17:00:00", "31.03.24", "3/4/2026 12:00 AM", "31-Mar-98", "45382"] {
+            assert!(is_disabled("Status,Termination Date", &format!("Active,{cell}")), "{cell}");
         }
-        let header = "Status,Termination Date,Rehire Date";
-        assert_eq!(is_disabled(header, "Active,2024-03-31,"), Some(true));
-        assert_eq!(is_disabled(header, "Active,2024-03-31,2025-01-01"), Some(false));
+        let empty = ["", "N/A", "0000-00-00", "1900-01-01", "1/0/1900", "00.01.1900", "0-Jan-00", "12/31/99", "open"];
+        for cell in empty.into_iter().chain(["2026-05-10", "12/31/9999", "3.9.26"]) {
+            assert_eq!(status("Termination Date", cell), Status::Active, "{cell}");
+        }
+        assert!(!is_disabled("Status,Termination Date,Rehire Date", "Active,2024-03-31,2025-01-01"));
+    }
+
+    #[test]
+    fn the_status_decides_if_a_date_is_uncertain() {
+        for cell in ["3/9/2026", "end of March"] {
+            let with = |word: &str| is_disabled("Status,Exit Date", &format!("{word},{cell}"));
+            assert_eq!(["Active", "Terminated", ""].map(with), [false, true, true], "{cell}");
+            assert!(is_disabled("Exit Date", cell), "{cell}");
+        }
+        assert!(!is_disabled("Exit Date", "3/9/2026\nBert,5102,31/3/2026"));
+        assert!(is_disabled("Status,Exit Date", "Active,3/9/2026\nBert,5102,Left,3/31/2026"));
     }
 }

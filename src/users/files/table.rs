@@ -184,6 +184,11 @@ impl<'t> Table<'t> {
         self.records.clone().next()?.ok()
     }
 
+    /// The readable rows that follow. They stay unread.
+    pub(super) fn rows_ahead(&self) -> impl Iterator<Item = Record> {
+        self.records.clone().flatten()
+    }
+
     /// See [`Records::reread_line`].
     pub(super) fn reread_line(&mut self) -> Record {
         self.records.reread_line(self.header.len())

@@ -245,11 +245,17 @@ fn a_person_of_an_hr_export_may_have_only_a_direct_number() {
 }
 
 #[test]
-fn a_table_is_refused_if_it_has_its_own_word_for_active_people_or_an_unreadable_date() {
+fn a_table_is_refused_if_it_has_its_own_word_for_active_people_or_mostly_unreadable_dates() {
     assert_eq!(imported("Name,Extension,Status\nAnna,5101,A\nBert,5102,A\nCarl,5103,T\n", ""), ["2 status_unknown"]);
-    let dates = "Name,Extension,Exit Date\nAnna,5101,\nBert,5102,soon\n";
-    assert_eq!(imported(dates, ""), ["3 leaving_date"]);
+    let dates = "Name,Extension,Exit Date\nAnna,5101,A\nBert,5102,soon\n";
+    assert_eq!(imported(dates, ""), ["2 leaving_date"]);
     assert_eq!(imported(dates, "left_on="), ["Anna||5101|", "Bert||5102|"]);
+}
+
+#[test]
+fn one_unreadable_date_and_an_unlabelled_total_refuse_no_table() {
+    let table = "Name,Extension,Exit Date\nAnna,5101,soon\nBert,5102,\n,,2\n2,2,1\n";
+    assert_eq!(imported(table, ""), ["Bert||5102|", "Anna||5101|", "2 leaving_date", "4 total_row"]);
 }
 
 #[test]

@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use super::are_readings_of_one_name;
 use super::misreading::has_lost_letters_of;
-use crate::files::{folded, is_generated};
+use super::name_words::{are_incomparable, name_words, share_a_word};
+use crate::files::{is_generated, is_no_name};
 
 /// Names, mail addresses or phones in one description.
 const FACTS_MAX: usize = 32;
@@ -79,6 +80,15 @@ impl Description {
             facts.dedup();
             facts.truncate(FACTS_MAX);
         }
+    }
+
+    /// These facts, with the earlier names if they state none. So a successor's name is still another one.
+    #[must_use]
+    pub fn or_names_of(mut self, earlier: &Self) -> Self {
+        if self.names.is_empty() {
+            self.names.clone_from(&earlier.names);
+        }
+        self
     }
 
     /// The key by which `row` is this person. The first one that both state decides. `None`: it is another person.
@@ -183,6 +193,17 @@ impl Description {
 
     pub(super) fn has_similar_name(&self, row: &Self) -> bool {
         row.names.iter().any(|name| self.names.iter().any(|own| is_similar_name(own, name)))
+            || self.differs_only_in_script(row)
+    }
+
+    /// Whether the names cannot be compared, and the id, the addresses and the phone all stay.
+    fn differs_only_in_script(&self, row: &Self) -> bool {
+        let has_same_id = self.employee_id.is_some() && self.employee_id == row.employee_id;
+        has_same_id
+            && self.shares_phone(row)
+            && !self.differs_in_mail(row)
+            && !self.differs_in_address(row)
+            && row.names.iter().any(|name| self.names.iter().any(|own| are_incomparable(own, name)))
     }
 
     pub(super) fn has_respelt_name(&self, row: &Self) -> bool {
@@ -230,9 +251,10 @@ impl Description {
         self.phones.iter().map(|phone| fingerprint(phone.as_bytes()))
     }
 
-    /// `Phone 5101` is no name: the admin page enters it for an extension that has none.
+    /// `Phone 5101` is no name: the admin page enters it for an extension that has none. Nor is a stored `#N/A`.
     fn is_nameless(&self) -> bool {
-        self.names.iter().all(|name| name.strip_prefix("Phone ").is_some_and(|number| number.parse::<u64>().is_ok()))
+        let is_label = |name: &str| name.strip_prefix("Phone ").is_some_and(|number| number.parse::<u64>().is_ok());
+        self.names.iter().all(|name| is_label(name) || is_no_name(name))
     }
 
     fn lacks_addresses(&self) -> bool {
@@ -281,7 +303,7 @@ fn overlap(one: &[String], other: &[String]) -> bool {
 }
 
 /// Reduces `BERG,  Anna` and `Anna Berg` to the same text, and likewise `Müller` and `Mueller`. Other accents count.
-fn comparable(name: &str) -> String {
+pub(super) fn comparable(name: &str) -> String {
     let name = ComposingNormalizerBorrowed::new_nfc().normalize(name).to_lowercase();
     let name: String = name.chars().filter_map(without_typography).collect();
     let (surname, rest) = name.split_once(',').unwrap_or(("", &name));
@@ -325,9 +347,7 @@ fn name_hash(name: &str) -> u64 {
 /// Whether two names have a word in common, or differ only in their spelling.
 fn is_similar_name(one: &str, other: &str) -> bool {
     let [first, second] = [one, other].map(name_words);
-    first.iter().any(|word| second.contains(word))
-        || differs_in_one_letter(&first.concat(), &second.concat())
-        || is_respelt(one, other)
+    share_a_word(one, other) || differs_in_one_letter(&first.concat(), &second.concat()) || is_respelt(one, other)
 }
 
 /// Whether each word of one name is in the other, with at most one other letter. A first name alone is in many names.
@@ -350,13 +370,6 @@ fn differs_in_one_letter(one: &str, other: &str) -> bool {
     one.chars().count().max(other.chars().count()) >= MISSPELT_LETTERS_MIN && strsim::osa_distance(one, other) <= 1
 }
 
-/// The words of a name without accents. Titles, initials and a remark such as `(Sales)` are left out.
-fn name_words(name: &str) -> Vec<String> {
-    let name = comparable(name.split('(').next().unwrap_or_default());
-    let words = name.split([' ', '-']).filter(|word| !word.ends_with('.') && !is_initial(word));
-    words.map(folded).filter(|word| !word.is_empty()).collect()
-}
-
 fn without_middle_initials(name: &str) -> String {
     let words = Vec::from_iter(name.split(' '));
     let [first, middle @ .., last] = words.as_slice() else { return name.to_owned() };
@@ -367,7 +380,7 @@ fn without_middle_initials(name: &str) -> String {
 }
 
 /// `m` or `m.`, in lower case.
-fn is_initial(word: &str) -> bool {
+pub(super) fn is_initial(word: &str) -> bool {
     word.starts_with(char::is_lowercase) && word.trim_end_matches('.').chars().count() == 1
 }
 
@@ -446,6 +459,72 @@ mod tests {
         ] {
             assert!(row(before).shared_key(&row(after)).is_some(), "{before} and {after}");
         }
+    }
+
+    /// Whether a new name is the same person, if the id and the phone stay.
+    fn stays(before: &str, after: &str, mail: &str) -> bool {
+        let with_id = |text: String| Description { employee_id: Some("7".into()), ..row(&text) };
+        with_id(format!("{before}||m@x|1")).shared_key(&with_id(format!("{after}||{mail}|1"))).is_some()
+    }
+
+    #[test]
+    fn particles_forms_of_address_and_remarks_are_no_shared_name() {
+        for (before, after) in [
+            ("Maria de la Cruz", "Pedro de la Vega"),
+            ("Anna van Berg", "Vera van Stein"),
+            ("Berg, Anna von", "Stein, Vera von"),
+            ("Herr von Berg", "Herr von Stein"),
+            ("Mrs Anna Berg", "Mrs Vera Stein"),
+            ("John Berg Jr", "Paul Stein Jr"),
+            ("Anna Berg, PhD", "Vera Stein, PhD"),
+            ("Omar al-Hassan", "Karim al-Masri"),
+            ("Nguyen Van An", "Tran Van Binh"),
+            ("Anna Berg - Key Account Sales", "Vera Stein - Key Account Sales"),
+            ("Anna Berg – Sales", "Vera Stein – Sales"),
+            ("Anna Berg [Sales]", "Vera Stein [Sales]"),
+            ("Sales - Anna Berg", "Sales - Vera Stein"),
+            ("山田さん", "佐藤さん"),
+        ] {
+            assert!(!stays(before, after, "m@x"), "{before} and {after}");
+        }
+        for (before, after) in [
+            ("Anna van Berg", "Anna de Vries"),
+            ("Ben Berg", "Ben Roth"),
+            ("Anna Herr", "Annie Herr"),
+            ("Frau Berg", "Anna Berg"),
+            ("Anna Berg - Sales", "Anna Roth - Support"),
+            ("Sales - Anna Berg", "Support - Anna Berg"),
+            ("Bob Miller", "Robert Miller"),
+        ] {
+            assert!(stays(before, after, "new@x"), "{before} and {after}");
+        }
+    }
+
+    #[test]
+    fn names_are_compared_without_spaces_and_in_another_script() {
+        for (one, other, is_same) in [
+            ("山田花子", "佐藤花子", true),
+            ("山田 花子", "佐藤花子", true),
+            ("佐々木花子", "佐藤花子", true),
+            ("山田恵美子", "佐藤恵美子", true),
+            ("Анна Орлова", "Anna Orlova", true),
+            ("Юлия Щербакова", "Julia Schtscherbakowa", true),
+            ("Νίκος Παπαδόπουλος", "Nikos Papadopoulos", true),
+            ("山田花子", "Hanako Yamada", true),
+            ("JSmith", "John Smith", true),
+            ("smith.john", "John Smith", true),
+            ("山田花子", "佐藤洋子", false),
+            ("山田花子", "山田太郎", false),
+            ("山田恵美子", "佐藤久美子", false),
+            ("Анна Орлова", "Vera Stein", false),
+            ("Анна Орлова", "Vera Sokolova", false),
+            ("JSmith", "Tom Smith", false),
+            ("JSmith", "John Stein", false),
+        ] {
+            assert_eq!([stays(one, other, "m@x"), stays(other, one, "m@x")], [is_same; 2], "{one} and {other}");
+        }
+        assert!(!stays("山田花子", "Vera Stein", "vera@x"));
+        assert!(stays("#N/A", "Anna Berg", "m@x"));
     }
 
     #[test]

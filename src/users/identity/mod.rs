@@ -8,6 +8,7 @@ mod description;
 mod kind;
 mod misplaced;
 mod misreading;
+mod name_words;
 mod question;
 mod view;
 

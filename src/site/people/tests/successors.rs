@@ -199,6 +199,46 @@ async fn a_row_without_a_status_gives_no_access_back() {
 }
 
 #[tokio::test]
+async fn a_cell_without_a_name_changes_no_person() {
+    for source in [Source::File, Source::Entered] {
+        let people = with_anna(source, &format!("{HEADER}{ANNA}")).await;
+        for (name, phone) in
+            [("#N/A", "5101"), ("Anna Berg", "5101"), ("#REF!", "5101"), ("-", "5101"), ("Vera Stein", "")]
+        {
+            people.publish(source, &format!("{HEADER}{}", ANNA.replace("Anna Berg", name))).await;
+            assert_eq!(
+                (people.phones_of("anna").concat().as_str(), people.listed().len()),
+                (phone, 1),
+                "{source:?} {name}"
+            );
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_block_outlasts_a_missing_row() {
+    let (bert, both) = ("Name,Extension\nBert Ulm,5102\n", "Name,Extension\nAnna Berg,5101\nBert Ulm,5102\n");
+    let stating = |word: &str| format!("Name,Extension,licensed\nAnna Berg,5101,{word}\nBert Ulm,5102,true\n");
+    let people = with_anna(Source::Entered, both).await;
+    for (table, blocked) in [
+        (stating("false").as_str(), "5101"),
+        (bert, ""),
+        (bert, ""),
+        (both, "5101"),
+        (both, "5101"),
+        (bert, ""),
+        (stating("true").as_str(), ""),
+        (bert, ""),
+        (both, ""),
+    ] {
+        people.import_table(table, true, &Answers::default()).await;
+        let phones = people.list.entries().map(|entry| entry.user.appearance).filter(|entry| !entry.licensed);
+        assert_eq!(String::from_iter(phones.map(|entry| entry.device)), blocked, "{table}");
+    }
+    assert_eq!(people.phones_of("anna"), ["5101"]);
+}
+
+#[tokio::test]
 async fn the_successor_of_a_leaver_needs_no_status() {
     let people = with_anna(Source::Entered, &format!("{HEADER}{ANNA}")).await;
     people.import_part("Name,Extension,Mail,Status\nAnna Berg,5101,anna@x.test,Left\n").await;

@@ -4,22 +4,26 @@ use std::collections::BTreeMap;
 
 use lyncpin_proto::config::Problem;
 
-use super::plan::PresentList;
+use super::plan::{PresentList, Terms};
+use crate::feature::Users;
 use crate::files::ImportedRow;
 use crate::identity::{Description, Key, Resemblances};
 use crate::leavers::{Leavers, still_out};
 
-/// Disables the rows that state no status, and whose people were marked as having left. Returns the leavers after the
-/// import, if they change. `replaces`: the rows are the whole list.
+/// Disables the rows that state no status, and whose people were marked as having left by an import or the users
+/// file. Returns the leavers of the imports after this one, if they change.
 pub(super) fn keep_out(
     list: &PresentList,
     rows: &mut [ImportedRow],
-    replaces: bool,
+    terms: Terms<'_>,
     problems: &mut Vec<Problem>,
 ) -> Option<Leavers> {
     let PresentList::Stored(stored, _) = list else { return None };
     let former = stored.leavers();
-    let out = rows_of_leavers(list, rows, &former);
+    let users = terms.backend.and_then(|backend| backend.feature::<Users>().ok());
+    let has_left =
+        |row: &Description| former.has(row) || users.as_ref().is_some_and(|users| users.file.has_leaver(row));
+    let out = rows_of_leavers(list, rows, has_left);
     if let Some((first, person)) = out.first_key_value() {
         problems.push(still_out(out.len(), person).at(rows[*first].line));
     }
@@ -27,7 +31,7 @@ pub(super) fn keep_out(
         rows[at].is_disabled = true;
     }
 
-    let mut next = if replaces { Leavers::default() } else { former.clone() };
+    let mut next = if terms.replace { Leavers::default() } else { former.clone() };
     next.update(
         rows.iter().filter(|row| row.is_disabled).map(ImportedRow::describe),
         rows.iter().filter(|row| !row.is_disabled && !row.is_skipped()).map(ImportedRow::describe),
@@ -36,13 +40,14 @@ pub(super) fn keep_out(
 }
 
 /// By their positions. A person whom an administrator has added again is no leaver.
-fn rows_of_leavers(list: &PresentList, rows: &[ImportedRow], leavers: &Leavers) -> BTreeMap<usize, Description> {
-    if leavers.is_empty() {
-        return BTreeMap::new();
-    }
+fn rows_of_leavers(
+    list: &PresentList,
+    rows: &[ImportedRow],
+    has_left: impl Fn(&Description) -> bool,
+) -> BTreeMap<usize, Description> {
     let unstated = rows.iter().enumerate().filter(|(_, row)| row.absent.status && !row.is_disabled);
     let mut found =
-        BTreeMap::from_iter(unstated.map(|(at, row)| (at, row.describe())).filter(|(_, row)| leavers.has(row)));
+        BTreeMap::from_iter(unstated.map(|(at, row)| (at, row.describe())).filter(|(_, row)| has_left(row)));
     if found.is_empty() {
         return found;
     }

@@ -1,5 +1,6 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
+mod blocked;
 mod identities;
 mod leavers;
 mod plan;

@@ -17,6 +17,7 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 use lyncpin_proto::text::plural::listed;
 
+use super::blocked::{blocked_after, keep_blocked};
 use super::identities::{Identities, Sides};
 use super::leavers::keep_out;
 use crate::entered::EmployeeIds;
@@ -25,6 +26,7 @@ use crate::files::{
 };
 use crate::identity::{Answer, AnswerError, Answers, Description, Extent, Question, Stake, first_names};
 use crate::machine::UserImport;
+use crate::records::{BLOCKED, LEAVERS};
 use crate::source_rows::{self, SourceRow};
 use crate::view::{ImportChangeView, ImportView, RowProblemView, decoded_names};
 use crate::{Difference, Leavers, UserList, UserRefused};
@@ -76,6 +78,8 @@ pub struct Plan {
     employee_ids: Arc<EmployeeIds>,
     /// `None`: they do not change.
     leavers: Option<Leavers>,
+    /// The people who were blocked when an import removed them. `None`: they do not change.
+    blocked: Option<Leavers>,
     /// The hashes of the addresses whose people have no entry afterwards.
     removed: BTreeSet<u64>,
     /// The entries that its users have afterwards.
@@ -109,7 +113,8 @@ impl Plan {
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
         let (mut rows, mut problems, columns) = import_rows(name, bytes, rules);
-        let leavers = keep_out(list, &mut rows, terms.replace, &mut problems);
+        let leavers = keep_out(list, &mut rows, terms, &mut problems);
+        problems.extend(keep_blocked(list, &mut rows));
         let decoded = decoded_names(rows.iter().map(|row| &row.user.person), rules.encoding);
 
         let mut sides = Sides::read(list, &mut rows, terms.replace);
@@ -157,7 +162,10 @@ impl Plan {
     /// Stores the users, and merges the list. The moves of [`Identities`] must be stored first.
     pub async fn write(&mut self, list: &Arc<UserList>) -> Result<(), UserRefused> {
         if let Some(leavers) = self.leavers.take() {
-            list.store_leavers(leavers).await?;
+            list.store_marks(LEAVERS, leavers).await?;
+        }
+        if let Some(blocked) = self.blocked.take() {
+            list.store_marks(BLOCKED, blocked).await?;
         }
         list.import_with_ids(mem::take(&mut self.users), self.employee_ids.clone(), self.replaces).await?;
         list.rebuild().await;
@@ -194,7 +202,8 @@ impl Plan {
         diff.pass_phones(list, &employee_ids);
         diff.problems.extend(terms.backend.and_then(|backend| ending_accounts(backend, &diff.leavers)));
         let removed = mem::take(&mut diff.leavers);
-        Self { employee_ids: employee_ids.into(), removed, ..diff.finish(valid, extent) }
+        let blocked = blocked_after(list, &removed);
+        Self { employee_ids: employee_ids.into(), blocked, removed, ..diff.finish(valid, extent) }
     }
 }
 
