@@ -695,12 +695,15 @@ def status_names_a_misspelt_queue(office: Office) -> None:
     def problems() -> list[str]:
         return [one["says"] for one in office.pair.admin("GET", "health")["problems"] if "no queue" in one["says"]]
 
+    def has_problems(count: int) -> bool:
+        return len(problems()) == count
+
     for queues, wanted in [(["600", "6OO"], ['Asterisk lists no queue "6OO",']), (["600"], [])]:
         office.queues = queues
         office.pair.stop(NODES[1], signal.SIGTERM)
         office.start(NODES[1])
         office.pair.until_ready()
-        until(f"the status has {wanted}", lambda wanted=wanted: len(problems()) == len(wanted))
+        until(f"the status has {wanted}", partial(has_problems, len(wanted)))
         assert all(words in problem for words, problem in zip(wanted, problems(), strict=True)), problems()
 
 

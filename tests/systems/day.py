@@ -94,12 +94,15 @@ class Day:
         for _ in range(PICKUP_ROUNDS):
             before = self.generations()
             self.office.system.close_links()
-            until("both links are back", lambda before=before: all(map(gt, self.generations(), before)))
+            until("both links are back", partial(self.has_new_links, before))
             self.until_standing_by()
             with ThreadPoolExecutor(len(TEAMS)) as threads:
                 list(threads.map(lambda team: team.play(PICKED_UP, is_hurried=True), self.teams))
             judge = self.judge()
             judge.until_right(judge.crm_faults)
+
+    def has_new_links(self, before: list[int]) -> bool:
+        return all(map(gt, self.generations(), before))
 
     def generations(self) -> list[int]:
         return [self.office.admin("GET", "links", node=node)[0]["generation"] for node in NODES]

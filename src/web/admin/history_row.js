@@ -1,7 +1,7 @@
 // One entry of the history as a row, for the history and for the card of a user.
 
 import { el, with_code } from "./dom.js";
-import { address, line_words, moment, reason_words, sentence } from "./labels.js";
+import { address, is_generated, line_words, moment, person_name, reason_words, sentence } from "./labels.js";
 
 /** @type {Record<Api.HistoryKind, string>} */
 export const KINDS = {
@@ -60,9 +60,9 @@ export function words(entry) {
  */
 export function who({ by, user, user_name, device }) {
   const concerned = user
-    ? el("a", { href: `#history/${encodeURIComponent(address(user))}` }, user_name || address(user))
+    ? el("a", { href: `#history/${encodeURIComponent(address(user))}` }, person_name({ user, name: user_name, device }))
     : null;
-  const more = [user_name ? address(user) : "", device ? `phone ${device}` : ""].filter(Boolean);
+  const more = [user_name && !is_generated(user) ? address(user) : "", device ? `phone ${device}` : ""].filter(Boolean);
   return [
     by ? el("b", {}, by) : null,
     by && user ? " for " : null,
