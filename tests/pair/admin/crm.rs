@@ -97,6 +97,11 @@ fn tokens_end_with_revocation_or_their_account_and_come_back_with_a_restore() {
     run(async {
         let site = Site::open().await;
         let zoe = site.token("zoe").await;
+        let stolen = issue(&site, Some(&zoe), "dial").await;
+        let passwords = json!({ "old": PASSWORD, "new": "another long password" });
+        assert_eq!(ask(site.page, &zoe, "PUT", "/api/v1/phone/password", passwords).await.0, 200);
+        until_valid(&site, &stolen, false).await;
+
         let (of_site, own) = (issue(&site, None, "events").await, issue(&site, Some(&zoe), "events").await);
         let dials = issue(&site, Some(&zoe), "dial").await;
         let as_zoe = async |method: &str, path: &str, body: Value| ask(site.page, &zoe, method, path, body).await;
@@ -104,8 +109,6 @@ fn tokens_end_with_revocation_or_their_account_and_come_back_with_a_restore() {
             assert_eq!(coded(as_zoe("POST", OWN_TOKENS, json!({ "name": name, "scope": "dial" })).await), expected);
         }
         assert_eq!(as_zoe("POST", OWN_TOKENS, json!({ "name": "status", "scope": "read" })).await.0, 409);
-        let passwords = json!({ "old": PASSWORD, "new": "another long password" });
-        assert_eq!(as_zoe("PUT", "/api/v1/phone/password", passwords).await.0, 200);
         let ids = rows(&as_zoe("GET", OWN_TOKENS, Value::Null).await.1, &["id"]);
         ctl(&site.pair, &["backup", "saved"]).await;
 
