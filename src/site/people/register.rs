@@ -1,6 +1,7 @@
 //! Reads and changes the register in the store. An address without a record has its first holder.
 //!
-//! If a record is unreadable, its address has no phone page, and the data of the people whom it may name is kept.
+//! If a record is unreadable, its address has no phone page, and the data of the people whom it may name is kept. An account
+//! or a name that it may bind is given to no other person.
 
 use std::sync::Arc;
 
@@ -8,10 +9,11 @@ use lyncpin_node::calls::PhoneCall;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
-use lyncpin_node::store::{RecordBody, Records, Unreadable};
+use lyncpin_node::store::{RecordBody, Records, Unreadable, part_of};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::transaction::fingerprint;
+use serde_json::Value;
 
 use super::machine::{AddressRecord, State};
 use crate::migration::keeps_calls_of;
@@ -46,6 +48,17 @@ impl Register {
 
     pub(super) fn is_unreadable(&self, address: &Address) -> bool {
         self.load(address).is_err()
+    }
+
+    /// Whether the record with this key is unreadable, and may bind or bar this account or name.
+    pub(crate) fn may_hide(&self, key: &str, bound: &str) -> bool {
+        let Some(record) = self.0.store().read(key) else { return false };
+        if part_of::<AddressRecord, AddressRecord>(&record).is_ok() {
+            return false;
+        }
+        // A newer version's record is still JSON.
+        let Ok(members) = part_of::<AddressRecord, Value>(&record) else { return true };
+        members.to_string().contains(&Value::from(bound).to_string())
     }
 
     /// Whether an unreadable record leaves it open where this person is, or whether the person was removed.

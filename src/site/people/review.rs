@@ -353,7 +353,7 @@ impl People {
     /// Stores the changed records, and updates the data that names their people. False: the other node was faster.
     async fn store_draft(&self, mut survey: Survey, draft: Draft, leavers: Vec<Address>) -> Result<bool, NotDone> {
         let Draft { records: mut next, linked, .. } = draft;
-        let registration = self.registration.clone();
+        let (registration, register) = (self.registration.clone(), self.register.clone());
         let (survey, next) = run_blocking(move || {
             for AddressRecord { address, holder, .. } in next.values_mut() {
                 if let Some(registration) = &registration
@@ -364,6 +364,8 @@ impl People {
                 }
             }
             next.retain(|address, address_record| add_vacant(&mut survey.address_records, address) != address_record);
+            // The commit would fail, and with it the changes of all other people.
+            next.retain(|address, _| survey.stored.contains(address) || !register.is_unreadable(address));
             (survey, next)
         })
         .await;

@@ -20,7 +20,7 @@ use utoipa::ToSchema;
 
 use super::People;
 use super::machine::AddressRecord;
-use super::register::Register;
+use super::register::{PREFIX, Register};
 
 /// The most names in the alert.
 const REPORTED_MAX: usize = 5;
@@ -82,13 +82,22 @@ struct BoundNames {
     bound: BTreeMap<String, Address>,
     /// Their people were removed.
     ended: BTreeMap<String, Address>,
+    /// The keys of the records that cannot be read.
+    unreadable: Vec<Arc<str>>,
 }
 
 impl BoundNames {
     /// Reads every record.
     fn read(register: &Register) -> Self {
         let mut names = Self::default();
-        for AddressRecord { address, holder, ended_names, .. } in register.all() {
+        for loaded in register.0.load_all::<AddressRecord>(PREFIX) {
+            let AddressRecord { address, holder, ended_names, .. } = match loaded {
+                Ok(loaded) => loaded.value,
+                Err(error) => {
+                    names.unreadable.push(error.key);
+                    continue;
+                }
+            };
             let own = holder.names_in_settings.into_iter().filter(|(_, person)| *person == holder.id);
             names.bound.extend(own.map(|(name, _)| (name, address.clone())));
             names.ended.extend(ended_names.into_iter().map(|name| (name, address.clone())));
@@ -101,7 +110,7 @@ impl People {
     /// Binds new names, and publishes the front desk. False: the register has changed, so the review must be repeated.
     pub(super) async fn review_rights(&self) -> Result<bool, NotDone> {
         let register = self.register.clone();
-        let BoundNames { bound, ended } = run_blocking(move || BoundNames::read(&register)).await;
+        let BoundNames { bound, ended, unreadable } = run_blocking(move || BoundNames::read(&register)).await;
         let list = self.list.in_use();
         let is_listed = |address: &Address| list.directory.appearances_of(address.as_str()).next().is_some();
         for (name, address) in bound.iter().filter(|(name, _)| !self.rights.names.contains(*name)) {
@@ -128,8 +137,11 @@ impl People {
                     problems
                         .push(format!("the person of {name} has left the user list, and no other one gets the right"));
                 }
-                (_, Ok(address)) if self.register.is_unreadable(&address) => {
-                    problems.push(format!("{name} fits a person whose record cannot be read"));
+                (_, Ok(address))
+                    if self.register.is_unreadable(&address)
+                        || unreadable.iter().any(|key| self.register.may_hide(key, name)) =>
+                {
+                    problems.push(format!("{name} may belong to a person whose record cannot be read"));
                 }
                 (_, Ok(address)) => {
                     self.bind_name(name, &address, true).await?;

@@ -45,6 +45,9 @@ impl PhonePage {
                 account.subject.clone_from(&account.other_subject);
             }
         }
+        if sign_on.subjects.may_be_hidden(&account.subject).await {
+            return Err(PhoneProblem::InDoubt.refused());
+        }
         let bound = records.iter().find(|one| one.is_bound_to(&account.subject) && self.has_phone(&one.address.sip()));
         let (address, person) = match (self.identify(sign_on, &account, bound).await, &account.name) {
             (Ok(found), _) => found,

@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 use tokio::task::unconstrained;
 
 use crate::people::machine::AddressRecord;
-use crate::people::register::PREFIX;
+use crate::people::register::{PREFIX, Register};
 
 /// The store keeps only some thousands of notices.
 const TAKE_NOTICES_EVERY: Duration = Duration::from_millis(250);
@@ -29,11 +29,14 @@ struct Index {
     unread: Option<BTreeSet<Arc<str>>>,
     /// By the hash of a subject: the records that name it, or once did.
     keys: BTreeMap<u64, Vec<Arc<str>>>,
+    /// The keys of the records that could not be read.
+    unreadable: BTreeSet<Arc<str>>,
 }
 
 impl Subjects {
     pub fn new(records: Records) -> Self {
-        let index = Index { changes: records.follow(PREFIX), records, unread: None, keys: BTreeMap::new() };
+        let (keys, unreadable) = Default::default();
+        let index = Index { changes: records.follow(PREFIX), records, unread: None, keys, unreadable };
         Self(Arc::new(Mutex::new(index)))
     }
 
@@ -49,6 +52,13 @@ impl Subjects {
                 .collect()
         })
         .await
+    }
+
+    /// Whether an unreadable record may bind or bar this account. Call it after [`Self::records`].
+    pub async fn may_be_hidden(&self, subject: &str) -> bool {
+        let index = self.0.lock().await;
+        let register = Register(index.records.clone());
+        index.unreadable.iter().any(|key| register.may_hide(key, subject))
     }
 
     pub async fn follow(&self) -> ! {
@@ -76,7 +86,10 @@ impl Index {
         for key in self.unread.replace(BTreeSet::new()).unwrap_or_else(all) {
             // At a busy site, notices would be lost while all records are read.
             self.take_notices();
-            let Some(record) = self.load(&key) else { continue };
+            let Some(record) = self.load(&key) else {
+                self.unreadable.insert(key);
+                continue;
+            };
             for subject in record.holder.subject.iter().chain(&record.barred_subjects) {
                 let keys = self.keys.entry(fingerprint(subject.as_bytes())).or_default();
                 if !keys.contains(&key) {
@@ -97,7 +110,6 @@ mod tests {
     use lyncpin_proto::machine::person_id::Address;
 
     use super::*;
-    use crate::people::register::Register;
 
     #[tokio::test]
     async fn a_search_has_every_change_of_the_other_node_even_after_lost_notices() {

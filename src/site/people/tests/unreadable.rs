@@ -2,6 +2,7 @@
 
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::site::Edit;
+use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +20,48 @@ impl RecordBody for RawRecord {
 
 fn domain(anna: &str, bert: &str) -> String {
     format!("sip,line,device,name,title\n{anna}@x.test,tel:5101,5101,Anna,1\n{bert}@x.test,tel:5102,5102,Bert,2\n")
+}
+
+async fn make_unreadable(register: &Register, address: &Address) {
+    let set_unknown_state = |stored: Option<&RawRecord>| {
+        let mut record = stored.unwrap().clone();
+        record.0["holder"]["state"] = "of_a_newer_version".into();
+        Ok::<_, !>(Edit::Put(record))
+    };
+    register.0.edit(&register::key(address), set_unknown_state).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_unreadable_record_stops_no_other_person() {
+    for user in ["anna@x.test", "berg@x.test"] {
+        let mut people = People::in_memory().await;
+        let with_sharer = |anna, bert| domain(anna, bert) + "cora@x.test,tel:5101,5101,Cora,3\n";
+        people.read_domain(&domain("anna", "bert")).await;
+        people.add_account("anna", "5101").await;
+        people.add_account("bert", "5102").await;
+        people.read_domain(&with_sharer("berg", "bert")).await;
+        make_unreadable(&people.register, &Address::of(user)).await;
+
+        people.read_domain(&with_sharer("roth", "kurz")).await;
+        assert_eq!(people.phones_of("bert"), ["5102"], "{user}");
+        let cora = people.register.status(&people.list.in_use().directory, &Address::of("cora@x.test"));
+        assert_eq!(cora, PersonStatus::Active, "{user}");
+    }
+}
+
+#[tokio::test]
+async fn an_unreadable_record_hides_only_the_account_that_it_binds() {
+    let register = People::in_memory().await.register;
+    let address = Address::of("anna@x.test");
+    let bind = |record: &mut AddressRecord| {
+        record.holder.subject = Some("anna's".to_owned());
+        Ok::<_, !>(())
+    };
+    register.edit(std::slice::from_ref(&address), bind).await.unwrap();
+    let hidden = || ["anna's", "bert's"].map(|subject| register.may_hide(&register::key(&address), subject));
+    assert_eq!(hidden(), [false, false]);
+    make_unreadable(&register, &address).await;
+    assert_eq!(hidden(), [true, false]);
 }
 
 #[tokio::test]
@@ -42,12 +85,7 @@ async fn an_unreadable_record_closes_its_address_and_deletes_nothing() {
         let pages_before = pages();
 
         let address = Address::of(user);
-        let set_unknown_state = |stored: Option<&RawRecord>| {
-            let mut record = stored.unwrap().clone();
-            record.0["holder"]["state"] = "of_a_newer_version".into();
-            Ok::<_, !>(Edit::Put(record))
-        };
-        register.0.edit(&register::key(&address), set_unknown_state).await.unwrap();
+        make_unreadable(&register, &address).await;
         people.read_domain(&domain("berg", "kurz")).await;
 
         let holder = register.address_record(&address).holder;
