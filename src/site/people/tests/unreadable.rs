@@ -34,7 +34,7 @@ async fn make_unreadable(register: &Register, address: &Address) {
 #[tokio::test]
 async fn an_unreadable_record_stops_no_other_person() {
     for user in ["anna@x.test", "berg@x.test"] {
-        let mut people = People::in_memory().await;
+        let people = People::in_memory().await;
         let with_sharer = |anna, bert| domain(anna, bert) + "cora@x.test,tel:5101,5101,Cora,3\n";
         people.read_domain(&domain("anna", "bert")).await;
         people.add_account("anna", "5101").await;
