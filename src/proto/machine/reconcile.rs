@@ -25,6 +25,53 @@ pub fn reconcile(local_device: &str, view: &Calls, actual: &Calls) -> Vec<EventB
     events
 }
 
+/// [`reconcile`] for a client that has missed events, such as those of a transfer. A party that begins to ring is
+/// reported without an answer before it, which would only carry the call's new calling and called device.
+pub(super) fn catch_up(local_device: &str, view: &Calls, actual: &Calls) -> Vec<EventBody> {
+    let mut view = view.clone();
+    for (id, before) in &mut view.0 {
+        // The Delivered of that party has both devices.
+        if let Some(target) = actual.0.get(id)
+            && is_up(before.local)
+            && !before.parties.is_empty()
+            && has_new_ringing(before, target)
+        {
+            before.calling = target.calling.clone();
+            before.called = target.called.clone();
+        }
+    }
+
+    let mut events = reconcile(local_device, &view, actual);
+    for event in &mut events {
+        name_late_ringing(local_device, &view, event);
+    }
+    events
+}
+
+fn is_up(state: LocalState) -> bool {
+    matches!(state, LocalState::Connected | LocalState::Hold)
+}
+
+fn has_new_ringing(before: &Call, target: &Call) -> bool {
+    target
+        .parties
+        .iter()
+        .any(|(device, state)| *state == LocalState::Alerting && before.parties.get(device) != Some(state))
+}
+
+/// Sets the cause when a further party rings in an answered call. Without one, the call would seem to begin again.
+fn name_late_ringing(local_device: &str, view: &Calls, event: &mut EventBody) {
+    let EventBody::Delivered { connection, calling, local, cause, .. } = event else { return };
+    let before = view.0.get(&connection.call);
+    if !local.is_some_and(is_up) || before.is_some_and(|call| call.parties.contains_key(&connection.device)) {
+        return;
+    }
+    let is_incoming = calling.as_device().is_some_and(|caller| caller != local_device);
+    if is_incoming || before.is_some_and(|call| call.parties.values().copied().any(is_up)) {
+        *cause = "transfer".into();
+    }
+}
+
 fn one_call(local_device: &str, id: &str, before: Option<&Call>, target: &Call, events: &mut Vec<EventBody>) {
     if before == Some(target) {
         return;
@@ -72,10 +119,8 @@ fn opening(local_device: &str, id: &str, before: Option<&Call>, target: &Call) -
     };
     // A call that was reported as answered, or that has other parties, is not originated again. Its calling or
     // called device was only reported late.
-    let is_set_up = before.is_some_and(|b| {
-        let is_there = matches!(b.local, LocalState::Connected | LocalState::Hold);
-        is_there && (b.calling.as_device() != Some(local_device) || !b.parties.is_empty())
-    });
+    let is_set_up = before
+        .is_some_and(|b| is_up(b.local) && (b.calling.as_device() != Some(local_device) || !b.parties.is_empty()));
     match target.local {
         LocalState::Alerting if target.is_offered => vec![EventBody::Offered {
             connection,
@@ -221,6 +266,15 @@ mod tests {
         fn reconciling_moves_any_view_to_any_snapshot(view in calls(), actual in calls()) {
             let mut client = view.clone();
             for event in reconcile(OWN, &view, &actual) {
+                client.apply(OWN, &event);
+            }
+            prop_assert_eq!(client, actual);
+        }
+
+        #[test]
+        fn catching_up_moves_any_view_to_any_snapshot(view in calls(), actual in calls()) {
+            let mut client = view.clone();
+            for event in catch_up(OWN, &view, &actual) {
                 client.apply(OWN, &event);
             }
             prop_assert_eq!(client, actual);

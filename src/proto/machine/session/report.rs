@@ -20,7 +20,7 @@ use crate::id::Moment;
 use crate::machine::call::{CALLS_MAX, Call};
 use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::outbox::{InFlight, Lane, Outgoing, REST_TOTAL_MAX_MS, UNANSWERED_IN_A_ROW_MAX, WAITING_MAX};
-use crate::machine::reconcile::reconcile;
+use crate::machine::reconcile::catch_up;
 use crate::machine::rules::{T1_MS, TIMER_F_MS};
 use crate::sip::Message;
 
@@ -167,7 +167,7 @@ impl Session {
     /// Queues the events that lead from the client's view to the present calls, as many as fit. The rest
     /// follows after these.
     fn catch_up_after_overflow(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let mut events = reconcile(&self.line, &self.reported_calls, &self.calls);
+        let mut events = catch_up(&self.line, &self.reported_calls, &self.calls);
         let room = self.outbox.room() / self.monitors.len();
         self.outbox.is_stale = events.len() > room;
         events.truncate(room);

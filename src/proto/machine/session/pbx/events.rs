@@ -12,7 +12,7 @@ use crate::machine::effect::Effect;
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Since {
     pub event: EventBody,
-    /// The client was sent this event. If not, the snapshot must explain it.
+    /// The client was sent this event, or a later state of its connection. If not, the snapshot must explain it.
     pub is_reported: bool,
 }
 
@@ -37,6 +37,16 @@ impl Pbx {
     pub(in crate::machine::session) fn on_call_end(&mut self, call: &str) {
         self.ended.truncate(CALLS_MAX - 1);
         self.ended.push_front(call.to_owned());
+    }
+
+    /// If the snapshot fails, the waiting events are reported. None may follow a later state of its connection.
+    fn supersede_waiting(&mut self, reported: &EventBody) {
+        if reported.connection().is_none() || is_stateless(reported) {
+            return;
+        }
+        for since in &mut self.since {
+            since.is_reported |= since.event.connection() == reported.connection();
+        }
     }
 
     pub(in crate::machine::session) fn has_early(&self) -> bool {
@@ -105,6 +115,9 @@ impl Session {
         if matches!(self.pbx.view, View::Syncing(_)) {
             let is_reported =
                 self.follows(&event) && !self.is_reported_by_former_owner(&event) && !self.has_just_ended(cx, &event);
+            if is_reported {
+                self.pbx.supersede_waiting(&event);
+            }
             if self.pbx.since.len() < EARLY_MAX {
                 self.pbx.since.push_back(Since { event: event.clone(), is_reported });
             } else {
@@ -132,16 +145,9 @@ impl Session {
     /// During a switchover both nodes monitor the phone, and the new owner may receive its copy of an event later. Such
     /// a copy precedes the answer to SnapshotDevice.
     fn is_reported_by_former_owner(&self, event: &EventBody) -> bool {
-        let is_stateless = matches!(
-            event,
-            EventBody::Bridged { .. }
-                | EventBody::CallInformation { .. }
-                | EventBody::DigitsDialed { .. }
-                | EventBody::DigitsGenerated { .. }
-        );
         matches!(self.pbx.view, View::Syncing(Sync::Snapshot(_)))
             && self.pbx.inherited.iter().any(|call| event.call() == Some(call.as_str()))
-            && !is_stateless
+            && !is_stateless(event)
             && !self.changes_calls(event)
     }
 
@@ -267,4 +273,15 @@ impl Session {
     pub(super) fn is_own_device(&self, device: &str) -> bool {
         is_same_device(device, &self.appearance.device_in_partition())
     }
+}
+
+/// Whether the event is about a call, but gives its connection no new state.
+fn is_stateless(event: &EventBody) -> bool {
+    matches!(
+        event,
+        EventBody::Bridged { .. }
+            | EventBody::CallInformation { .. }
+            | EventBody::DigitsDialed { .. }
+            | EventBody::DigitsGenerated { .. }
+    )
 }

@@ -41,7 +41,7 @@ use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Ser
 use crate::id::Moment;
 use crate::machine::call::Calls;
 use crate::machine::effect::{Effect, Note};
-use crate::machine::reconcile::reconcile;
+use crate::machine::reconcile::catch_up;
 use crate::machine::service_request::{LinkFailed, ServiceId};
 
 /// Most events kept while a snapshot is pending, or while a MakeCall has no answer yet.
@@ -535,7 +535,7 @@ impl Session {
     /// Queues the first events of a new monitor. They follow the answer with its cross-reference id.
     pub(super) fn monitor_granted(&mut self, cx: Context<'_>, xref: &str, effects: &mut Vec<Effect>) {
         if cx.rules.switches(&self.dialog.user_agent).catch_up_events {
-            for event in reconcile(&self.line, &Calls::default(), &self.calls.clone()) {
+            for event in catch_up(&self.line, &Calls::default(), &self.calls.clone()) {
                 self.enqueue_for(xref, event, effects);
             }
         } else if self.monitors.len() == 1 {

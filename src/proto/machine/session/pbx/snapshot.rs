@@ -14,7 +14,7 @@ use crate::machine::call::{CALLS_MAX, Call, Calls};
 use crate::machine::device::name_in;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::{Effect, Note};
-use crate::machine::reconcile::reconcile;
+use crate::machine::reconcile::catch_up;
 
 /// What an answer to SnapshotCall shows about the other parties, besides their states.
 #[derive(Default)]
@@ -246,6 +246,7 @@ impl Session {
         for since in std::mem::take(&mut self.pbx.since) {
             snapshot.apply(&self.line, &since.event);
         }
+        self.keep_known_ends(&mut snapshot);
         self.hide_unanswered(&mut snapshot);
 
         if std::mem::take(&mut self.pbx.is_first_sync) && !cx.rules.switches(&self.dialog.user_agent).catch_up_events {
@@ -264,6 +265,19 @@ impl Session {
         self.sync_done(cx, effects);
     }
 
+    /// If a transfer gives a listed call another id, its SnapshotCall fails. The call keeps its calling and called device.
+    fn keep_known_ends(&self, snapshot: &mut Calls) {
+        for (id, call) in &mut snapshot.0 {
+            if let Some(known) = self.calls.0.get(id)
+                && call.calling == DeviceRef::NotKnown
+                && call.called == DeviceRef::NotKnown
+            {
+                call.calling = known.calling.clone();
+                call.called = known.called.clone();
+            }
+        }
+    }
+
     /// Reports the events that lead from the session's calls to those of the snapshot.
     fn report_differences(&mut self, cx: Context<'_>, snapshot: Calls, effects: &mut Vec<Effect>) {
         for call in self.calls.0.keys() {
@@ -272,7 +286,7 @@ impl Session {
             }
         }
 
-        let events = reconcile(&self.line, &self.calls, &snapshot);
+        let events = catch_up(&self.line, &self.calls, &snapshot);
         if !events.is_empty() {
             effects.push(Effect::Note(Note::Reconciled { events: events.len() }));
         }
