@@ -473,6 +473,28 @@ def cut_from_primary(site: Site) -> None:
     site.until_whole()
 
 
+def primary_hangs(site: Site) -> None:
+    """The primary stands still until its sessions have left. Its calls then continue, and keep their ids."""
+    system = site.system
+    site.reach("both_run")
+    _, hang_up_ringing = site.ring(B, system.primary)
+    _, hang_up_talking = site.talk(D, system.primary)
+    system.pause(True)
+    try:
+        site.shows(D, "no call, because it is at the spare")
+        until("Lync of the ringing phone has left the primary", lambda: not site.lync[B].view())
+    finally:
+        system.pause(False)
+    site.until_whole()
+    site.shows(B, "the ringing call again", "incoming")
+    site.shows(D, "the answered call again", "talking")
+    site.command(site.pages[B], B, "answer", call=next(iter(site.pages[B].view())))
+    site.shows(B, "the call that it has answered", "talking")
+    hang_up_ringing()
+    hang_up_talking()
+    site.until_idle()
+
+
 def same_id(site: Site) -> None:
     """Without a `systemname`, both servers can give a call the same id in the same second."""
     pbx_id, system = "1800000000.42", site.system
@@ -518,6 +540,7 @@ def all_cases() -> dict[str, Callable[[Site], None]]:
                 cases[f"{state}{suffix}::{check.__name__}"] = partial(in_state, state, bool(suffix), check)
     cases["phones_return::at_once"] = at_once
     cases["both_run::same_id"] = same_id
+    cases["both_run::primary_hangs"] = primary_hangs
     cases["one_node::cut_from_primary"] = cut_from_primary
     return cases | {f"single_phone::{case.__name__}": case for case in (settings_follow, unplugged, baresip)}
 

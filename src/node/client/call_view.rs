@@ -98,7 +98,8 @@ pub enum Phase {
 /// An event that does not follow from those before it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Surprise {
-    /// An event for a call that has ended. Not applied, because it would show a call that no longer exists.
+    /// An event for a call that has ended. Applied only if it opens the line's own connection again. Any other one
+    /// would show a call that no longer exists.
     AfterEnd { call: String, event: &'static str },
     /// An event from the middle of a call that never began.
     UnknownCall { call: String, event: &'static str },
@@ -225,7 +226,7 @@ impl CallView {
         let line = self.line.clone();
         let is_local = connection.device == *line || connection.device.is_empty();
         if is_local {
-            self.readmit(&connection.call, body);
+            self.readmit(connection, body, unexpected);
         }
         let Some(at) = self.place(&connection.call, body, unexpected) else { return };
         let call = &mut self.calls[at];
@@ -321,10 +322,19 @@ impl CallView {
 
     /// A call that has left this line returns under its id if it is transferred or forwarded here, or if the user joins
     /// it after another phone has answered. `body`: an event of the line's own connection.
-    fn readmit(&mut self, id: &str, body: &EventBody) {
+    ///
+    /// A call also returns with its server: a session that leaves a hanging server reports the end of its calls, and
+    /// later finds them there again. No cause announces that, so it counts as a surprise.
+    fn readmit(&mut self, connection: &ConnectionId, body: &EventBody, unexpected: &mut Vec<Surprise>) {
+        let id = connection.call.as_str();
         let is_joined = matches!(body, EventBody::Established { .. }) && self.unanswered.as_deref() == Some(id);
-        if is_joined || classify::rings_again(body) {
+        let is_announced = is_joined || classify::rings_again(body);
+        let is_opened = connection.device == *self.line && classify::opens_connection(body);
+        if self.has_ended(id) && (is_announced || is_opened) {
             self.ended.retain(|ended| **ended != *id);
+            if !is_announced {
+                unexpected.push(Surprise::AfterEnd { call: id.to_owned(), event: body.name() });
+            }
         }
         if is_joined {
             self.unanswered = None;

@@ -27,6 +27,17 @@ pub(super) fn rings_again(body: &EventBody) -> bool {
         || matches!(cause.as_str(), "transfer" | "singleStepTransfer" | "redirected" | "distributed" | "conference")
 }
 
+/// The events with which the gateway begins to report a call that it has found in a snapshot.
+pub(super) fn opens_connection(body: &EventBody) -> bool {
+    matches!(
+        body,
+        EventBody::Originated { .. }
+            | EventBody::Offered { .. }
+            | EventBody::Delivered { .. }
+            | EventBody::Established { .. }
+    )
+}
+
 pub(super) fn may_repeat(body: &EventBody) -> bool {
     matches!(
         body,

@@ -34,3 +34,31 @@ fn a_party_that_is_named_late_replaces_the_unknown_one() {
         assert_eq!((call.local, call.is_outgoing), (local, calling == LINE));
     }
 }
+
+/// The session has left a hanging server for one without the call, and returns.
+#[test]
+fn a_call_that_returns_with_its_server_is_shown_as_before() {
+    let states = [LocalState::Alerting, LocalState::Connected, LocalState::Hold];
+    let incoming = states.map(|local| (local, FAR, LINE, LocalState::Connected));
+    let outgoing = states.map(|far| (LocalState::Connected, LINE, FAR, far));
+    for (local, calling, called, far) in [incoming, outgoing].concat() {
+        let call = Call {
+            calling: DeviceRef::device(calling),
+            called: DeviceRef::device(called),
+            parties: [(FAR.to_owned(), far)].into(),
+            ..Call::new(local)
+        };
+        let (at_primary, at_spare) = (Calls([("4711".to_owned(), call)].into()), Calls::default());
+        let mut view = CallView::new(LINE);
+        let mut calls_after = |from: &Calls, to: &Calls| {
+            for body in reconcile(LINE, from, to) {
+                view.apply(&Event { xref: "x".into(), body });
+            }
+            view.calls().to_vec()
+        };
+        let before = calls_after(&at_spare, &at_primary);
+        assert_eq!(before.len(), 1);
+        assert_eq!(calls_after(&at_primary, &at_spare), []);
+        assert_eq!(calls_after(&at_spare, &at_primary), before, "{local:?} from {calling}");
+    }
+}

@@ -424,14 +424,15 @@ proptest! {
     ))]
 
     /// No event breaks the view; equal histories give equal views; ids stay unique; an ended call stays ended,
-    /// unless it has only rung here and the user now joins it.
+    /// unless it has only rung here and the user now joins it, or the line's own connection opens again as a surprise.
     #[test]
     fn any_events_fold_the_same_way_twice(events in prop::collection::vec(any_event(), 0..60)) {
         let (mut one, mut two) = (view(), view());
         let mut unanswered = std::collections::BTreeSet::new();
         for event in &events {
             let ended: Vec<&str> = ["1", "2", "3"].into_iter().filter(|c| one.has_ended(c)).collect();
-            prop_assert_eq!(one.apply(event), two.apply(event));
+            let surprises = one.apply(event);
+            prop_assert_eq!(&surprises, &two.apply(event));
             prop_assert_eq!(&one, &two);
             let mut ids: Vec<&str> = one.calls().iter().map(|c| c.id.as_str()).collect();
             prop_assert!(ids.iter().all(|id| !id.is_empty()));
@@ -451,7 +452,17 @@ proptest! {
                 }
                 _ => {}
             }
-            prop_assert!(is_merge || ended.iter().all(|c| one.call(c).is_none() || joined == Some(*c)));
+            let opened = match &event.body {
+                EventBody::Originated { connection, .. }
+                | EventBody::Delivered { connection, .. }
+                | EventBody::Established { connection, .. } if connection.device == LINE => {
+                    let surprise = Surprise::AfterEnd { call: connection.call.clone(), event: event.body.name() };
+                    surprises.contains(&surprise).then_some(connection.call.as_str())
+                }
+                _ => None,
+            };
+            let may_return = [joined, opened];
+            prop_assert!(is_merge || ended.iter().all(|c| one.call(c).is_none() || may_return.contains(&Some(*c))));
         }
     }
 }
