@@ -377,10 +377,13 @@ done
 start_connector n1
 until_so is_ready
 
+# Version 0.9.0 can report a transfer during a move out of order, so no call is transferred if it takes part.
+transfers=()
+if [[ $("${previous:-$work/lyncpin}" --version) == *' 0.9.0'* ]]; then transfers=(--transfer-percent 0); fi
 # call SECONDS
 call() {
     on fe "$work/lyncpin" lab users --gateway 10.33.0.20:5065 --users-csv "$desk/users.csv" --listen 10.33.0.10:5060 --repeat \
-        --calls-per-s 2 --talk-ms 2000 --duration-s "$1" --json --quiet >"$work/users.json" 2>"$work/users.log"
+        --calls-per-s 2 --talk-ms 2000 "${transfers[@]}" --duration-s "$1" --json --quiet >"$work/users.json" 2>"$work/users.log"
 }
 # The users sign out in their first dialogs, which a lost one would refuse.
 sign_out() {
@@ -415,8 +418,7 @@ stay
 
 sign_out
 is_well="it['signed_in'] == $users and it['calls_ok'] > 30 and not (it['failures'] or it['ghosts'] or it['unknown'])"
-# A transfer during a move can put two events out of order, as docs/known-issues.md says.
-[ "$(value "$is_well and set(it['violations']) <= {'Call: OutOfOrder'}" <"$work/users.json")" = True ] ||
+[ "$(value "$is_well and not it['violations']" <"$work/users.json")" = True ] ||
     fail "the users saw what they must not: $(cat "$work/users.json")"
 until_so answers sessions "it['total'] == 0"
 progress "all $users users signed out in their first dialogs"
