@@ -133,6 +133,9 @@ class Steps:
         office.picks_up(MARKED)
         page.shows("[data-state=talking]")
         self.hang_up(MARKED)
+        # So short a call may have reached only a mailbox, so the caller still waits.
+        page.has("document.title", "(1) Grace Hopper")
+        page.use(f"{CALL_BACK} [data-do=done]")
         page.has("document.title", "Grace Hopper")
         page.lacks("[data-pending]")
         page.notifies()
