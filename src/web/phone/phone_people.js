@@ -7,7 +7,7 @@ import { t } from "./phone_language.js";
 import { FORMATS } from "./phone_number_formats.js";
 
 /** @typedef {{ name: string, number: string, message?: Api.MessageView | null }} Party */
-/** @typedef {Pick<Api.ColleagueView, "id" | "name" | "number" | "state" | "caller"> & { department?: string, forwarded_to?: string | null, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
+/** @typedef {Pick<Api.ColleagueView, "id" | "name" | "number" | "state" | "caller"> & { department?: string, ringing_call?: string | null, forwarded_to?: string | null, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
 
 const TINTS = 5;
 
@@ -176,7 +176,8 @@ export function portrait(person) {
  * @param {object} [attributes]
  */
 export function pick_up_button(person, attributes) {
-  if (person.state !== "ringing" || !can("pick_up")) return null;
+  // A colleague who talks can have a second call that rings.
+  if ((person.state !== "ringing" && !person.ringing_call) || !can("pick_up")) return null;
   const data = { "data-key": "pick_up", "data-do": "pick_up", "data-id": person.number };
   const label = `${t("do_pick_up")}, ${who(person)}`;
   return el("button.call-button", { type: "button", ...data, "aria-label": label, ...attributes }, t("do_pick_up"));
