@@ -83,6 +83,15 @@ struct PersonTokenView {
     created_ms: u64,
 }
 
+/// Whether a person whose sign-ins end may come back, and then expects the calls of the time between.
+#[derive(Clone, Copy)]
+pub(super) enum Comeback {
+    /// The phone is still followed whenever the person may sign in.
+    Expected,
+    /// The sign-ins were those of a leaver, or of another person.
+    Excluded,
+}
+
 /// Ends all sign-ins of each account that has a matching one, also under a former name. Returns how many have ended.
 pub(crate) async fn end_admin_sign_ins(
     accounts: &dyn AccountStore,
@@ -215,7 +224,7 @@ impl People {
         self.end_invitation(&address).await?;
         let phone = self.record_at(&address)?;
         let of_admin_page = end_admin_sign_ins(&*self.accounts, self.is_own_sign_in(&address)?).await?;
-        self.end_sign_ins_and_tokens(&[address], |_| true).await?;
+        self.end_sign_ins_and_tokens(&[address], |_| true, Comeback::Expected).await?;
         let sign_ins = counted(phone.sign_ins(now_ms()).count() + of_admin_page, "sign-in");
         Ok(Done::new(format!("{sign_ins} and {} have ended", counted(phone.tokens.all.len(), "token"))))
     }
@@ -245,13 +254,15 @@ impl People {
 
     /// Ends the sign-ins and tokens that came through the provider of single sign-on.
     pub(crate) async fn end_provided_access(&self, address: &Address) -> Result<(), NotDone> {
-        self.end_sign_ins_and_tokens(std::slice::from_ref(address), |account| *account == PhoneAccount::Provider).await
+        let is_provided = |account: &PhoneAccount| *account == PhoneAccount::Provider;
+        self.end_sign_ins_and_tokens(std::slice::from_ref(address), is_provided, Comeback::Excluded).await
     }
 
     pub(super) async fn end_sign_ins_and_tokens(
         &self,
         addresses: &[Address],
         is_meant: fn(&PhoneAccount) -> bool,
+        comeback: Comeback,
     ) -> Result<(), NotDone> {
         let ends = |token: &ApiToken| token.holder.as_ref().is_none_or(|holder| is_meant(&holder.account));
         let mut rights = Vec::new();
@@ -263,7 +274,10 @@ impl People {
             self.register.0.note_removed(&rights, now_ms()).await.map_err(NotDone::failed)?;
         }
         self.change_records(addresses, |_, phone| {
-            phone.end(|sign_in| is_meant(&sign_in.account));
+            match comeback {
+                Comeback::Expected => phone.sign_out(|sign_in| is_meant(&sign_in.account)),
+                Comeback::Excluded => phone.end(|sign_in| is_meant(&sign_in.account)),
+            }
             phone.tokens.all.retain(|token| !ends(token));
         })
         .await

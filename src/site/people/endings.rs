@@ -14,7 +14,7 @@ use lyncpin_proto::machine::person_id::Address;
 use tracing::info;
 
 use super::People;
-use super::access::end_admin_sign_ins;
+use super::access::{Comeback, end_admin_sign_ins};
 use super::machine::{Holder, State};
 use super::register::Register;
 
@@ -97,7 +97,7 @@ impl People {
                 with_access.push(address);
             }
         }
-        self.end_sign_ins_and_tokens(&with_access, |_| true).await?;
+        self.end_sign_ins_and_tokens(&with_access, |_| true, Comeback::Expected).await?;
 
         // The admin page forgets a refused sign-in, so none needs to rest.
         let book = self.accounts.load()?;

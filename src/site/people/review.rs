@@ -21,6 +21,7 @@ use lyncpin_users::{UserList, not_done, source_rows};
 use tracing::{error, info};
 
 use super::People;
+use super::access::Comeback;
 use super::binding::Binding;
 use super::columns::Columns;
 use super::following::follow;
@@ -372,7 +373,7 @@ impl People {
 
         self.name_people_in_accounts(&survey.address_records).await?;
         self.name_people_in_records(&survey.address_records, &next).await?;
-        self.end_sign_ins_and_tokens(&leavers, |_| true).await?;
+        self.end_sign_ins_and_tokens(&leavers, |_| true, Comeback::Excluded).await?;
 
         for addresses in commits(next.keys().cloned(), linked) {
             let by_key: BTreeMap<Arc<str>, Address> = addresses.into_iter().map(|one| (key(&one), one)).collect();

@@ -257,7 +257,8 @@ impl PhonePage {
         if ended.is_empty() {
             return Ok(());
         }
-        self.change_record(user, |phone| phone.end(|sign_in| ended.contains(&&sign_in.id))).await?;
+        // The person may sign in with a new password. Earlier steps forget a disabled or deleted account.
+        self.change_record(user, |phone| phone.sign_out(|sign_in| ended.contains(&&sign_in.id))).await?;
         info!(user, "signed out of the phone page: the domain account has changed, or cannot be checked");
         Ok(())
     }

@@ -102,7 +102,7 @@ async fn take_from(page: &PhonePage, phone: &Appearance, yields: impl Fn(&str) -
         return Err(PhoneProblem::PhoneTaken.refused());
     }
     for other in &others {
-        page.change_record(other, |record| record.end(|_| true)).await?;
+        page.change_record(other, |record| record.sign_out(|_| true)).await?;
     }
     begin_shift(page, phone).await?;
     // A client that still runs for a program notices the new shift by this change.
