@@ -125,19 +125,23 @@ impl PhonePage {
         (published.as_deref() != Some(&readers)).then_some(readers)
     }
 
-    /// A sign-in need not be valid any more. But its account must still lead to this phone, with whichever password.
     fn reads_own_calls(&self, rule: ReaderRule, book: &AccountBook, user: &str) -> bool {
         let Some(absence_max_ms) = rule.absence_max_ms else { return false };
-        let record = self.record(user);
-        let mut accounts = record.accounts_used_since(now_ms().saturating_sub(absence_max_ms));
-        let has_way_in = accounts.any(|account| match account {
+        self.has_way_in(book, user, &self.record(user), now_ms().saturating_sub(absence_max_ms))
+            && self.person_status(user) == PersonStatus::Active
+            && self.own_phone(user).is_ok()
+    }
+
+    /// Whether an account that has been used since this time still leads to this phone, with whichever password. Its
+    /// sign-in need not be valid any more.
+    pub(super) fn has_way_in(&self, book: &AccountBook, user: &str, record: &PersonalPhone, since_ms: u64) -> bool {
+        record.accounts_used_since(since_ms).any(|account| match account {
             PhoneAccount::Domain(id) => self.domain.is_some() && self.is_address_of(user, id),
             PhoneAccount::Local { name, .. } => {
                 book.account(name).and_then(|account| book.phone_user(account)).is_some_and(|own| key(own) == key(user))
             }
             PhoneAccount::Provider => self.sign_on.is_some(),
-        });
-        has_way_in && self.person_status(user) == PersonStatus::Active && self.own_phone(user).is_ok()
+        })
     }
 
     /// Forgets the uses of the page by a domain account that is disabled. An outage of the domain changes nothing.

@@ -18,11 +18,14 @@ pub(in crate::phone_page) struct CallBackIndex {
     by_owner: BTreeMap<Owner, BTreeSet<Place>>,
     /// The caller's number and the key of each.
     by_caller: BTreeSet<(String, Arc<str>)>,
+    /// The keys of the [unattended](super::unattended) ones.
+    unattended: Arc<BTreeSet<Arc<str>>>,
 }
 
 /// The owners whose lists have this call-back. The sender of a message is among them.
-fn viewers(call_back: &CallBack) -> impl Iterator<Item = Owner> {
-    call_back.owed_by.iter().cloned().chain(call_back.sender().cloned().map(Owner::Person))
+fn viewers(call_back: &CallBack, is_unattended: bool) -> impl Iterator<Item = Owner> {
+    let sender = call_back.sender().cloned().map(Owner::Person);
+    call_back.owed_by.iter().cloned().chain(sender).chain(is_unattended.then_some(Owner::FrontDesk))
 }
 
 impl CallBackIndex {
@@ -37,21 +40,42 @@ impl CallBackIndex {
     /// `None`: the record is deleted. Returns the owners whose lists change.
     pub fn replace(&mut self, key: &Arc<str>, next: Option<CallBack>) -> BTreeSet<Owner> {
         let place = |one: &CallBack| (one.is_pending(), one.last_ms(), key.clone());
+        let is_unattended = self.unattended.contains(key);
         let mut concerned = BTreeSet::new();
         if let Some(before) = self.by_key.remove(key) {
             self.by_caller.remove(&(before.call.number.clone(), key.clone()));
-            for owner in viewers(&before) {
+            for owner in viewers(&before, is_unattended) {
                 self.by_owner.entry(owner.clone()).or_default().remove(&place(&before));
                 concerned.insert(owner);
             }
         }
         if let Some(next) = next {
             self.by_caller.insert((next.call.number.clone(), key.clone()));
-            for owner in viewers(&next) {
+            for owner in viewers(&next, is_unattended) {
                 self.by_owner.entry(owner.clone()).or_default().insert(place(&next));
                 concerned.insert(owner);
             }
             self.by_key.insert(key.clone(), Arc::new(next));
+        }
+        concerned
+    }
+
+    pub fn unattended(&self) -> Arc<BTreeSet<Arc<str>>> {
+        self.unattended.clone()
+    }
+
+    /// Returns the owners whose lists change.
+    pub fn replace_unattended(&mut self, keys: BTreeSet<Arc<str>>) -> BTreeSet<Owner> {
+        let mut concerned = BTreeSet::new();
+        let mut changed = Vec::new();
+        for key in &*self.unattended ^ &keys {
+            let call_back = self.by_key.get(&key).map(|one| CallBack::clone(one));
+            concerned.extend(self.replace(&key, None));
+            changed.push((key, call_back));
+        }
+        self.unattended = Arc::new(keys);
+        for (key, call_back) in changed {
+            concerned.extend(self.replace(&key, call_back));
         }
         concerned
     }

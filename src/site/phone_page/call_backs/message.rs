@@ -6,7 +6,6 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use lyncpin_admin::{AccountStore, MessageView, PhoneCallView, PhoneError, PhoneProblem};
-use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::{PhoneCall, accepts_call_backs, call_back_key, new_call_back};
 use lyncpin_node::runtime::polls;
 use lyncpin_proto::config::is_mail_address;
@@ -18,6 +17,7 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::unattended::{LocalAccounts, PageAccess};
 use crate::phone_page::view::is_entry_of;
 use crate::phone_page::{PhonePage, edit};
 
@@ -44,7 +44,7 @@ pub(in crate::phone_page) struct CallBackRequest {
 pub(in crate::phone_page) struct RecipientView {
     /// The names of the phone's users, or else its number.
     name: String,
-    /// The colleague has an account for the phone page, or has signed in there before.
+    /// The colleague may sign in, and has a local account for the phone page or has used a company account there.
     has_page: bool,
     /// The site has a mail server, and the colleague has a mail address.
     gets_mail: bool,
@@ -63,14 +63,8 @@ impl PhonePage {
     /// How a message of `user` would reach the colleague with this number.
     pub(in crate::phone_page) fn recipient_view(&self, user: &str, number: &str) -> Result<RecipientView, PhoneError> {
         let colleagues = self.recipients(user, number)?;
-        let book = self.accounts.load()?;
-        let has_page = |colleague: &String| {
-            let record = self.record(colleague);
-            let mut with_account = book.accounts().iter().filter_map(|account| account.user.as_deref());
-            record.domain_holder().is_some()
-                || record.provided.is_some()
-                || with_account.any(|other| key(other) == key(colleague))
-        };
+        let accounts = LocalAccounts::new(self.accounts.load()?);
+        let has_page = |colleague: &String| self.page_access(&accounts, colleague) == PageAccess::Open;
         Ok(RecipientView {
             name: self.names_of(&colleagues),
             has_page: colleagues.iter().any(has_page),
@@ -261,7 +255,7 @@ impl PhonePage {
             text: message.text.clone(),
             is_mail_waiting: !message.unsent_to.is_empty(),
             is_mail_refused: message.is_mail_refused(),
-            is_returned: message.is_returned,
+            is_returned: message.is_returned || self.is_unattended(call_back),
         })
     }
 }

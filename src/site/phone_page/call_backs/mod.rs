@@ -4,6 +4,7 @@ mod accounts;
 mod index;
 mod message;
 mod settle;
+mod unattended;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use std::time::Duration;
 
 use lyncpin_admin::PhoneError;
 use lyncpin_node::actor::personal_phone::key;
-use lyncpin_node::calls::{CALL_BACKS, keep_call_back};
+use lyncpin_node::calls::{CALL_BACKS, call_back_key, keep_call_back};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_node::store::changes::Changed;
@@ -43,11 +44,24 @@ pub(super) struct Teams {
     /// The person's domain account, which may have brought earlier calls from another address.
     account: Option<String>,
     disputed: DisputedCalls,
+    /// The keys of the [`unattended`] call-backs.
+    unattended: Arc<BTreeSet<Arc<str>>>,
 }
 
 impl Teams {
     pub fn owe(&self, call_back: &CallBack) -> bool {
-        call_back.owed_by.iter().any(|owner| self.owe_as(owner, call_back))
+        !self.reasons(call_back).is_empty()
+    }
+
+    /// The owners as which the person owes this call-back.
+    fn reasons(&self, call_back: &CallBack) -> BTreeSet<Owner> {
+        let mut owners: BTreeSet<Owner> = call_back.owed_by.iter().cloned().collect();
+        if self.unattended.contains(&call_back_key(&call_back.call)) {
+            owners.insert(Owner::FrontDesk);
+            owners.extend(call_back.sender().cloned().map(Owner::Person));
+        }
+        owners.retain(|owner| self.owe_as(owner, call_back));
+        owners
     }
 
     /// Whether the person owes this call-back, or has taken its message.
@@ -58,8 +72,7 @@ impl Teams {
 
     /// Whether the person has this call-back only as the front desk.
     pub fn owe_as_front_desk(&self, call_back: &CallBack) -> bool {
-        let reasons = call_back.owed_by.iter().filter(|owner| self.owe_as(owner, call_back));
-        reasons.eq([&Owner::FrontDesk])
+        self.reasons(call_back).into_iter().eq([Owner::FrontDesk])
     }
 
     fn owe_as(&self, owner: &Owner, call_back: &CallBack) -> bool {
@@ -106,7 +119,9 @@ impl PhonePage {
         let record = self.record(user);
         let marks = &record.marks;
         let own_since_ms = if marks.is_of_former_holder { u64::MAX } else { marks.holder_since_ms.unwrap_or(0) };
-        Teams { owners, own_since_ms, account: record.domain_holder().map(str::to_owned), disputed: holder.disputed }
+        let account = record.domain_holder().map(str::to_owned);
+        let unattended = self.call_backs.lock().unattended();
+        Teams { owners, own_since_ms, account, disputed: holder.disputed, unattended }
     }
 
     /// The open call-backs and messages of these teams, and those that were settled after the list was cleared.
@@ -135,7 +150,7 @@ impl PhonePage {
                 }
             }
         };
-        tokio::join!(following, self.follow_removed_people());
+        tokio::join!(following, self.follow_removed_people(), self.follow_unattended());
     }
 
     fn read_call_back(&self, key: &Arc<str>) {
@@ -146,6 +161,11 @@ impl PhonePage {
         {
             self.settle_if_reached(&stored.value.call);
         }
+        self.show_changes(&owners);
+    }
+
+    /// Updates the pages of these owners' people.
+    fn show_changes(&self, owners: &BTreeSet<Owner>) {
         for person in BTreeSet::from_iter(owners.iter().flat_map(|owner| self.keys_of_people(owner))) {
             self.changed(Some(&person));
         }

@@ -179,7 +179,7 @@ impl PhonePage {
         }
         let is_same_group = !call.is_outgoing && !call.group.is_empty() && call.group == call_back.call.group;
         is_same_group
-            || call_back.owed_by == [Owner::FrontDesk]
+            || self.is_left_to_front_desk(call_back)
             || call.users.iter().any(|user| self.teams_of(user).owe(call_back))
     }
 
@@ -221,7 +221,7 @@ impl PhonePage {
         meant.retain(|one| one.is_pending() && teams.owe_as_front_desk(one) && one.call.started_ms <= until_ms);
         let settlement = self.settlement_by(user, self.node.clock.now().0);
         let settle = |one: &mut CallBack| {
-            if one.owed_by == [Owner::FrontDesk] {
+            if self.is_left_to_front_desk(one) {
                 one.settle(&settlement);
             } else {
                 // Clearing the front desk's list must not clear those of its colleagues.
