@@ -37,6 +37,7 @@ pub mod entered_contacts;
 pub mod feature;
 mod file_source;
 pub mod files;
+mod former_names;
 pub mod identity;
 mod index;
 mod leavers;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use arc_swap::ArcSwap;
+use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::contents::Contents;
 use lyncpin_node::store::kinds::ENTERED_CONTACTS;
@@ -13,6 +14,7 @@ use tokio::sync::Notify;
 
 use super::builder::Basis;
 use super::entered_contacts::translated;
+use super::former_names::FormerNames;
 use super::records::{CONTACTS, CONTACTS_FILE};
 use super::{ListedEntry, UserList};
 
@@ -36,6 +38,7 @@ type BookBasis = (Basis, Contents, u64);
 struct Made {
     basis: BookBasis,
     book: Arc<PhoneBook>,
+    former_names: FormerNames,
 }
 
 impl UserList {
@@ -69,7 +72,8 @@ impl UserList {
         let entered = self.contacts(ENTERED_CONTACTS).map(|contact| translated(contact, &plan));
         let others = entered.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
         let book = Arc::new(PhoneBook::new(users.chain(others)));
-        self.book.made.store(Arc::new(Made { basis, book: book.clone() }));
+        let former_names = made.former_names.after(&made.book, &book, now_ms());
+        self.book.made.store(Arc::new(Made { basis, book: book.clone(), former_names }));
         book
     }
 
@@ -89,6 +93,12 @@ impl UserList {
     /// The list or the contacts may have changed.
     pub(super) fn phone_book_changed(&self) {
         self.book.changed.notify_one();
+    }
+
+    /// The name that a user's address had at a recent time of the pair, or empty. Never waits.
+    pub fn name_at(&self, user: &str, at_ms: u64) -> String {
+        let made = self.book.made.load();
+        made.former_names.name_at(user, at_ms).or_else(|| made.book.name_of(user)).unwrap_or_default().to_owned()
     }
 
     /// The phone book as it was made last. Never waits.

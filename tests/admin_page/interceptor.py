@@ -16,7 +16,7 @@ CERTIFICATES = {"sip": 100 * DAY_S, "cluster": 10 * DAY_S + 60, "admin": -DAY_S}
 # These members contain texts of other systems or of people.
 FOREIGN_TEXTS = re.compile(
     "address|by|client|department|device|error|folder|from|headline|last_error|line|link|links_down|mail|name|named|names|node"
-    "|not_ready|number|partition|problem|reason|reasons|remedy|says|text|title|user|user_name|version|why|with"
+    "|not_ready|number|partition|present_user|problem|reason|reasons|remedy|says|text|title|user|user_name|version|why|with"
 )
 
 

@@ -1,6 +1,7 @@
 """A person's calls and failed commands in the history."""
 
 import json
+import urllib.parse
 from typing import Any
 
 from installation import PAGE, Person, Site
@@ -77,4 +78,57 @@ def calls_outlast_new_settings_and_a_failover(site: Site) -> None:
     has(site, "kind=call", both, survivor)
 
 
-CASES = [failed_commands_have_the_error_that_the_person_saw, calls_outlast_new_settings_and_a_failover]
+def entries_stay_with_their_person(site: Site) -> None:
+    for at, name in enumerate(["Bert Ott", "Carl Uhl", "Dora Eck", "Emil Fay"], 2):
+        site.add(name, f"510{at}", f"{name.split()[0].lower()}@contoso.com")
+        Person(f"510{at}").misses_call(site, f"510{at}", f"+1503555010{at}")
+    bert, carl, dora, emil = ([("missed", f"+xxxxxxxxx0{at}")] for at in range(2, 6))
+    has(site, "kind=call", emil + dora + carl + bert)
+
+    site.remove("5102")
+    site.change("5103", user="carl.neu@contoso.com", name="Carl Neu")
+    site.change("5104", name="Zoe Quast")
+    site.change("5105", name="Emil Neumann")
+
+    def like(text: str, kind: str) -> str:
+        return f"kind={kind}&like={urllib.parse.quote(text)}"
+
+    def people(query: str) -> list[tuple[str, str]]:
+        return [(entry["user_name"], entry["present_user"]) for entry in entries(site, query)]
+
+    def check() -> None:
+        for text, expected in [
+            ("Bert Ott", bert),
+            ("Carl Neu", carl),
+            ("Carl Uhl", carl),
+            ("carl.neu@contoso.com", carl),
+            ("Dora Eck", dora),
+            ("Emil Neumann", emil),
+            ("Emil Fay", emil),
+            ("Zoe Quast", []),
+        ]:
+            has(site, like(text, "call"), expected)
+        # A card shows the entries whose `present_user` is its address.
+        assert people("kind=call") == [
+            ("Emil Neumann", "sip:emil@contoso.com"),
+            ("Dora Eck", ""),
+            ("Carl Neu", "sip:carl.neu@contoso.com"),
+            ("Bert Ott", ""),
+        ], people("kind=call")
+        # Dora's session ends after Zoe has got the address.
+        until("Dora is signed out", lambda: people(like("dora@", "session")) == [("Dora Eck", "")] * 2)
+        assert people(like("dora@", "change")) == [("Zoe Quast", "sip:dora@contoso.com"), ("Dora Eck", "")]
+        assert entries(site, like("Bert Ott", "change"))[0]["says"] == "removed a user"
+
+    check()
+    assert "Dora Eck (dora@contoso.com)" in site.ctl("history", "Dora Eck").stdout
+    site.stop(1)
+    site.start(1)
+    check()
+
+
+CASES = [
+    failed_commands_have_the_error_that_the_person_saw,
+    calls_outlast_new_settings_and_a_failover,
+    entries_stay_with_their_person,
+]

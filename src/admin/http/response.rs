@@ -33,7 +33,11 @@ pub fn phone_problem(status: StatusCode, code: PhoneProblem) -> Response {
 
 /// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.
 #[derive(Clone, Debug)]
-pub struct AuditTarget(pub String);
+pub struct AuditTarget {
+    pub user: String,
+    /// Empty: the history uses the name in the phone book, which may not have this change yet.
+    pub name: String,
+}
 
 /// The result of a request in words. Its handler adds it to the response.
 #[derive(Clone, Debug)]

@@ -47,13 +47,14 @@ impl Audit {
             let says = format!("{}: this failed, and may have been done in part", entry.says);
             return Some(Entry { says, is_problem: true, ..entry });
         }
-        let user = response.extensions().get::<AuditTarget>().map(|AuditTarget(user)| user.clone()).unwrap_or_default();
+        let target = response.extensions().get::<AuditTarget>();
+        let (user, user_name) = target.map(|target| (target.user.clone(), target.name.clone())).unwrap_or_default();
         let says = match (self, response.extensions().get::<AuditDetail>()) {
             (Self::DetailedChange(_), Some(AuditDetail(detail))) => format!("{}: {detail}", entry.says),
             _ => entry.says.clone(),
         };
         let has_changed = response.status().is_success() && response.extensions().get::<Unchanged>().is_none();
-        has_changed.then_some(Entry { user, says, ..entry })
+        has_changed.then_some(Entry { user, user_name, says, ..entry })
     }
 
     /// The entry for a request that downloads a file. A HEAD request receives none.

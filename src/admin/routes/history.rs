@@ -116,8 +116,11 @@ async fn list(
     // Many entries must not delay health checks.
     let visible = move |_: &dyn Backend| {
         let known = history.entries.len() + usize::from(history.has_more);
-        let (entries, total) =
-            search.visible((history.entries, known), &["user", "user_name", "by", "device", "name"], max);
+        let (entries, total) = search.visible(
+            (history.entries, known),
+            &["user", "present_user", "user_name", "by", "device", "name"],
+            max,
+        );
         Json(HistoryView { entries, has_more: total > max, ..history })
     };
     state.scans.run(state.backend(), visible).await.into_response()
@@ -160,11 +163,12 @@ async fn export(
 /// Begins with a byte order mark, by which Excel recognizes UTF-8. No text of a user is a formula.
 fn csv_of(history: &HistoryView) -> String {
     let mut table =
-        "\u{feff}time (UTC),node,kind,user,administrator,phone,number,name,what,reason,remedy\r\n".to_owned();
+        "\u{feff}time (UTC),node,kind,user,administrator,phone,number,name,what,reason,remedy,user name\r\n".to_owned();
     for entry in &history.entries {
         let HistoryEntryView { at_ms, node, kind, user, by, device, number, name, says, reason, remedy, .. } = entry;
         let time = utc(*at_ms);
-        let cells: [&str; 11] = [&time, node, kind.name(), user, by, device, number, name, says, reason, remedy];
+        let cells: [&str; 12] =
+            [&time, node, kind.name(), user, by, device, number, name, says, reason, remedy, &entry.user_name];
         table += &cells.map(csv_cell).join(",");
         table += "\r\n";
     }
@@ -205,6 +209,7 @@ mod tests {
             node: "node1".into(),
             kind: Kind::Refusal,
             user: "=cmd|' /C calc'!A0".into(),
+            user_name: "=Al".into(),
             by: "+1".into(),
             number: "@SUM(1)".into(),
             name: "-Bob".into(),
@@ -215,7 +220,7 @@ mod tests {
         let table = csv_of(&HistoryView { entries: vec![entry], missing, has_more: false });
         let rows: Vec<&str> = table.lines().skip(1).collect();
         assert_eq!(rows.len(), 2, "a line break in a text begins no row: {table}");
-        let row = "\"2025-12-21 06:41:43\",\"node1\",\"refusal\",\"'=cmd|' /C calc'!A0\",\"'+1\",\"\",\"'@SUM(1)\",\"'-Bob\",\"'-1;'=2 \"\"x\"\"  \",\"\",\"\"";
+        let row = "\"2025-12-21 06:41:43\",\"node1\",\"refusal\",\"'=cmd|' /C calc'!A0\",\"'+1\",\"\",\"'@SUM(1)\",\"'-Bob\",\"'-1;'=2 \"\"x\"\"  \",\"\",\"\",\"'=Al\"";
         assert_eq!(rows, [row, "\"node2 is missing: it does not answer\""]);
     }
 

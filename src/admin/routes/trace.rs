@@ -72,7 +72,8 @@ async fn begin(
             // A number may have been typed instead of an address.
             let user = if who.contains('@') { who } else { masked(&who) };
             let kind = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CACHE_CONTROL, "no-store")];
-            (kind, Extension(AuditTarget(user)), Body::from_stream(stream::unfold(tracing, next))).into_response()
+            let target = AuditTarget { user, name: String::new() };
+            (kind, Extension(target), Body::from_stream(stream::unfold(tracing, next))).into_response()
         }
         Err(NotDone::Refused(reason)) => problem(StatusCode::CONFLICT, reason),
         Err(NotDone::Failed(reason)) => problem(StatusCode::SERVICE_UNAVAILABLE, reason),

@@ -21,9 +21,13 @@ pub struct HistoryEntryView {
     pub node: String,
     pub kind: Kind,
     pub is_problem: bool,
-    /// The SIP address of the user concerned.
+    /// The SIP address of the user concerned, at that time.
     pub user: String,
-    /// The user's present name in the phone book, or empty.
+    /// The SIP address that this person has now. Empty if the person was replaced or removed.
+    #[serde(default)]
+    #[schema(required)]
+    pub present_user: String,
+    /// The person's present name, or else the name at that time, or empty.
     #[serde(default)]
     #[schema(required)]
     pub user_name: String,

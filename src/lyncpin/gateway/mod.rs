@@ -176,7 +176,7 @@ impl Gateway {
             peers: if serves_alone { None } else { pair.clone().map(|pair| Arc::new(pair) as Arc<dyn Peers>) },
             pair,
             serves_alone,
-            history: history::open(&config, writes_files).with_names(name_of.clone()),
+            history: history::open(&config, writes_files),
             name_of,
             centre: Arc::new(CentreBoard::new(config.presence.is_used())),
             ..Node::new(rules, Clock::start(), records, links, connect)

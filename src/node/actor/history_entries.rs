@@ -55,7 +55,7 @@ impl Node {
         let text = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
         let is_problem = matches!(reason, EndReason::NeverConfirmed | EndReason::RouteLost);
         let entry = Entry { is_problem, reason: reason.name().to_owned(), ..Entry::new(Kind::Session, text) };
-        self.history.record(of_session(session, entry));
+        self.history.record(of_session(session, Entry { began_ms: Some(session.began.0), ..entry }));
     }
 
     /// Records a takeover, and keeps it as the last one.

@@ -59,7 +59,8 @@ fn record_for<'u>(node: &Node, call: &PhoneCall, users: impl IntoIterator<Item =
         let is_colleague =
             directory.device_of_number(&call.answered_by, phone.and_then(|phone| phone.system)).is_some();
         let colleague = if is_colleague { (node.name_of)(&call.answered_by) } else { String::new() };
-        node.history.record_call(Entry { user: user.clone(), device, ..entry(call, &colleague) }, ago_ms);
+        let began_ms = Some(call.started_ms);
+        node.history.record_call(Entry { user: user.clone(), began_ms, device, ..entry(call, &colleague) }, ago_ms);
     }
 }
 

@@ -58,6 +58,15 @@ pub struct Entry {
     /// The SIP address of the user concerned.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub user: String,
+    /// The user's name at that time. Older entries have none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub user_name: String,
+    /// The pair's time at which the call or the session began. The entry is about the person who had `user` then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub began_ms: Option<u64>,
+    /// The address that the person has now. Only [`History::follow_people`](super::History::follow_people) sets it.
+    #[serde(skip)]
+    pub present_user: String,
     /// The administrator.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub by: String,

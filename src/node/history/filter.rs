@@ -7,30 +7,32 @@ use lyncpin_proto::machine::phone_book::Search;
 use memchr::memmem::Finder;
 
 use super::entry::{Entry, Query};
-use crate::actor::node::NameOf;
+use super::people::{Lookup, Tenure};
 
 /// One search. It finds a name as the phone book does: by its words in any order, and without accents.
 pub(super) struct Filter {
     pub query: Query,
     /// `None`: the text is an address.
     names: Option<Search>,
-    name_of: NameOf,
-    /// Whether each user's present name fits. Bounded by the users in the history.
+    people: RefCell<Lookup>,
+    /// Whether a person fits who has had this address. Bounded by the users in the history.
     users: RefCell<HashMap<String, bool>>,
     like: Finder<'static>,
     user_member: Finder<'static>,
+    user_name_member: Finder<'static>,
     name_member: Finder<'static>,
 }
 
 impl Filter {
-    pub fn new(query: Query, name_of: NameOf) -> Self {
+    pub fn new(query: Query, people: Lookup) -> Self {
         let may_be_name = !query.like.contains('@');
         Self {
             names: may_be_name.then(|| Search::new(&query.like)),
-            name_of,
+            people: RefCell::new(people),
             users: RefCell::default(),
             like: Finder::new(&query.like).into_owned(),
             user_member: Finder::new(r#""user":""#),
+            user_name_member: Finder::new(r#""user_name":""#),
             name_member: Finder::new(r#""name":""#),
             query,
         }
@@ -44,7 +46,10 @@ impl Filter {
         let searched = [&entry.user, &entry.by, &entry.device];
         like.is_empty()
             || searched.iter().any(|text| text.to_lowercase().contains(like))
-            || self.shows_name(&entry.user, &entry.name)
+            || self.finds_name(&entry.user_name)
+            || self.finds_name(&entry.name)
+            || (self.finds_holder_of(&entry.user)
+                && self.people.borrow_mut().person_of(entry).is_some_and(|person| self.finds_person(&person)))
     }
 
     /// False only if the entry in this line of a file cannot fit. This is much faster than decoding the line.
@@ -54,19 +59,27 @@ impl Filter {
             return true;
         }
         self.like.find(&line.to_ascii_lowercase()).is_some()
-            || self.shows_name(member(line, &self.user_member), member(line, &self.name_member))
+            || self.finds_name(member(line, &self.user_name_member))
+            || self.finds_name(member(line, &self.name_member))
+            || self.finds_holder_of(member(line, &self.user_member))
     }
 
-    /// Whether the user or the other party has the name.
-    fn shows_name(&self, user: &str, party_name: &str) -> bool {
-        let Some(names) = &self.names else { return false };
+    fn finds_name(&self, name: &str) -> bool {
+        self.names.as_ref().is_some_and(|names| names.finds_name(name))
+    }
+
+    fn finds_person(&self, person: &Tenure) -> bool {
+        person.user.contains(&self.query.like) || self.finds_name(&person.name)
+    }
+
+    /// Whether a person fits who has had this address at any time.
+    fn finds_holder_of(&self, user: &str) -> bool {
         let mut users = self.users.borrow_mut();
-        let has_name = users.get(user).copied().unwrap_or_else(|| {
-            let has_name = names.finds_name(&(self.name_of)(user));
-            users.insert(user.to_owned(), has_name);
-            has_name
-        });
-        has_name || names.finds_name(party_name)
+        users.get(user).copied().unwrap_or_else(|| {
+            let is_found = self.people.borrow_mut().tenures(user).iter().any(|person| self.finds_person(person));
+            users.insert(user.to_owned(), is_found);
+            is_found
+        })
     }
 }
 

@@ -10,6 +10,7 @@ mod figures;
 mod figures_file;
 mod filter;
 mod log;
+mod people;
 mod recorder;
 mod repeats;
 mod restored;
@@ -20,6 +21,7 @@ pub use calls::follow_calls;
 pub use commands::{Action, FailedCommand};
 pub use entry::{Entry, Kind, Query};
 pub use figures::{Point, Span};
+pub use people::{People, Tenure};
 pub use recorder::{Figure, History};
 
 pub use crate::clock::now_ms;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use lyncpin_proto::config::{self, CallRecords, files};
@@ -14,9 +14,9 @@ use super::figures::{Figures, Point, Slot, Span};
 use super::figures_file;
 use super::filter::Filter;
 use super::log::{self, Limits, Segment};
+use super::people::{Lookup, People};
 use super::repeats::Repeats;
 use super::restored;
-use crate::actor::node::NameOf;
 use crate::calls::anonymous;
 use crate::clock::{now_ms, wall_ms};
 
@@ -50,7 +50,7 @@ pub enum Figure {
 pub struct History {
     shared: Arc<Shared>,
     calls: CallRecords,
-    name_of: NameOf,
+    people: OnceLock<Arc<dyn People>>,
 }
 
 /// The state that the handles of a history share with its writer.
@@ -130,14 +130,29 @@ impl History {
                 shared.lock().last_error = Some(format!("its thread cannot be started: {error}"));
             }
         }
-        Self { shared, calls: config.calls, name_of: Arc::new(|_| String::new()) }
+        Self { shared, calls: config.calls, people: OnceLock::new() }
     }
 
-    /// Lets a search find users by their present names.
-    #[must_use]
-    pub fn with_names(mut self, name_of: NameOf) -> Self {
-        self.name_of = name_of;
-        self
+    /// From now on, entries store their user's name, and a search follows people. Only the first call counts.
+    pub fn set_people(&self, people: Arc<dyn People>) {
+        self.people.get_or_init(|| people);
+    }
+
+    fn lookup(&self) -> Lookup {
+        Lookup::new(self.people.get().cloned())
+    }
+
+    /// Gives each entry the present address and name of its person. If the person has left, the stored name stays.
+    /// Reads a record for each user, so call it on a thread that may wait.
+    pub fn follow_people(&self, entries: &mut [Entry]) {
+        let mut lookup = self.lookup();
+        for entry in entries {
+            let Some(person) = lookup.person_of(entry) else { continue };
+            entry.present_user = person.user;
+            if !person.name.is_empty() {
+                entry.user_name = person.name;
+            }
+        }
     }
 
     /// Returns at once, whatever the disk does.
@@ -155,7 +170,13 @@ impl History {
         self.add(Entry { at_ms: recording_ms().saturating_sub(ago_ms), number, name, ..entry });
     }
 
-    fn add(&self, entry: Entry) {
+    fn add(&self, mut entry: Entry) {
+        if let Some(people) = self.people.get()
+            && !entry.user.is_empty()
+            && entry.user_name.is_empty()
+        {
+            entry.user_name = people.name_at(&entry.user, entry.began_ms.unwrap_or(u64::MAX));
+        }
         let mut inner = self.shared.lock();
         if inner.is_closed || inner.repeats.has(&entry) {
             return;
@@ -201,7 +222,7 @@ impl History {
             let inner = self.shared.lock();
             (inner.waiting.iter().cloned().collect(), inner.segments.clone())
         };
-        let filter = Filter::new(query.clone(), self.name_of.clone());
+        let filter = Filter::new(query.clone(), self.lookup());
         let fitting = waiting.iter().rev().filter(|entry| filter.fits(entry)).take(query.max);
         let mut found: Vec<Entry> = fitting.map(|entry| (**entry).clone()).collect();
         let Some(folder) = &self.shared.folder else { return Ok(found) };

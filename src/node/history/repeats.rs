@@ -23,8 +23,8 @@ impl Repeats {
             self.0.pop_front();
         }
         let is_same = |previous: &Entry| {
-            (&previous.user, &previous.reason, &previous.number, &previous.device)
-                == (&entry.user, &entry.reason, &entry.number, &entry.device)
+            (&previous.user, &previous.user_name, &previous.reason, &previous.number, &previous.device)
+                == (&entry.user, &entry.user_name, &entry.reason, &entry.number, &entry.device)
         };
         if self.0.iter().any(is_same) {
             return true;

@@ -65,9 +65,8 @@ pub(super) fn prune(history: &Path, limits: Limits, now_ms: u64) -> io::Result<(
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
+    use crate::history::people::Lookup;
     use crate::history::{Kind, Query};
 
     #[test]
@@ -78,7 +77,7 @@ mod tests {
         add(folder.path(), vec![entry(9, 1)]).unwrap();
         let newest = |max: usize| {
             let mut found = vec![entry(9, 2)];
-            let filter = Filter::new(Query { max, ..Query::default() }, Arc::new(|_: &str| String::new()));
+            let filter = Filter::new(Query { max, ..Query::default() }, Lookup::new(None));
             select(folder.path(), &filter, &mut found).unwrap();
             found
         };

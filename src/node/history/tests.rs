@@ -60,15 +60,67 @@ fn a_user_is_found_in_the_files_in_any_spelling() {
     }
 }
 
+/// Users with their present names, each with the former users whose entries are theirs.
+struct Listed(&'static [(&'static str, &'static str, &'static [&'static str])]);
+
+impl People for Listed {
+    fn name_at(&self, user: &str, _: u64) -> String {
+        self.tenures(user).pop().map(|person| person.name).unwrap_or_default()
+    }
+
+    fn tenures(&self, user: &str) -> Vec<Tenure> {
+        let sip = |user: &str| format!("sip:{user}@contoso.com");
+        let mut tenures = Vec::new();
+        for (present, name, former) in self.0 {
+            if sip(present) == user || former.iter().any(|former| sip(former) == user) {
+                tenures.push(Tenure { period_ms: 0..u64::MAX, user: sip(present), name: (*name).to_owned() });
+            }
+        }
+        tenures
+    }
+
+    fn are_different(&self, name: &str, other: &str) -> bool {
+        name.split(' ').next() != other.split(' ').next()
+    }
+}
+
+fn open_with(folder: &Path, people: Listed) -> History {
+    let history = open(folder, |_| {});
+    history.set_people(std::sync::Arc::new(people));
+    history
+}
+
+#[test]
+fn an_entry_stays_with_its_person() {
+    let folder = tempfile::tempdir().unwrap();
+    let before = Listed(&[("b", "Bert Ott", &[]), ("c", "Carl Uhl", &[]), ("d", "Dora Eck", &[])]);
+    let history = open_with(folder.path(), before);
+    for user in ["b", "c", "d"] {
+        history.record(of_user(Kind::Refusal, user));
+    }
+    history.close();
+
+    let history = open_with(folder.path(), Listed(&[("new", "Carl Neu", &["c"]), ("d", "Zoe Quast", &[])]));
+    for (like, found) in [
+        ("bert ott", &["b"][..]),
+        ("carl uhl", &["c"]),
+        ("carl neu", &["c"]),
+        ("new@contoso.com", &["c"]),
+        ("dora eck", &["d"]),
+        ("zoe quast", &[]),
+    ] {
+        assert_eq!(users(&history, &Query { like: like.into(), ..Query::default() }), found, "{like}");
+    }
+    let mut all = history.select(&Query { kinds: vec![Kind::Refusal], ..Query::default() }).unwrap();
+    history.follow_people(&mut all);
+    let shown = Vec::from_iter(all.iter().map(|entry| (entry.user_name.as_str(), entry.present_user.as_str())));
+    assert_eq!(shown, [("Dora Eck", ""), ("Carl Neu", "sip:new@contoso.com"), ("Bert Ott", "")]);
+}
+
 #[test]
 fn an_entry_is_found_by_each_name_that_it_shows() {
     let folder = tempfile::tempdir().unwrap();
-    let name_of = |user: &str| match user {
-        "sip:aa@contoso.com" => "Alice Ager".to_owned(),
-        "sip:zo@contoso.com" => "Zeynep Öztürk".to_owned(),
-        _ => String::new(),
-    };
-    let named = || open(folder.path(), |_| {}).with_names(std::sync::Arc::new(name_of));
+    let named = || open_with(folder.path(), Listed(&[("aa", "Alice Ager", &[]), ("zo", "Zeynep Öztürk", &[])]));
     let check = |history: &History| {
         for (like, found) in [
             ("alice ager", &["bob", "aa"][..]),

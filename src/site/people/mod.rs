@@ -16,6 +16,7 @@ mod columns;
 pub(crate) mod disputed_calls;
 mod endings;
 mod following;
+mod for_history;
 mod imports;
 pub(crate) mod invitations;
 mod leavers;
@@ -52,6 +53,7 @@ use lyncpin_users::{InUse, UserList};
 use tokio::time::{sleep, timeout_at};
 use tracing::{debug, warn};
 
+use self::for_history::PeopleForHistory;
 pub use self::register::Register;
 use self::review::LastReview;
 use self::rights::Rights;
@@ -148,6 +150,7 @@ impl People {
         node.call_feed
             .person_at
             .get_or_init(|| Box::new(move |address| for_calls.address_record(address).present_person()));
+        node.history.set_people(Arc::new(PeopleForHistory { register: register.clone(), list: list.clone() }));
         let rights = Rights::from_config(config);
         // The first requests wait for the first review, if it has rights to find.
         let settled = if rights.names_people() { Weak::new() } else { Arc::downgrade(&list.in_use()) };

@@ -61,7 +61,7 @@ fn remember<T: PartialEq>(list: &mut Vec<T>, one: T) {
 }
 
 /// An address without a phone, for a missing person whose own address has gone to another one.
-fn parking_address(person: &PersonId) -> Address {
+pub(super) fn parking_address(person: &PersonId) -> Address {
     Address::of(&format!("waiting.{:016x}@lyncpin.invalid", fingerprint(person.to_string().as_bytes())))
 }
 

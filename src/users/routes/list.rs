@@ -234,7 +234,7 @@ async fn save(state: &AdminState, sender: &Identity, mut id: String, expected: u
         return not_done(state, id, reason).await;
     }
     let (appearance, person) = (user.appearance.clone(), user.person.clone());
-    let concerned = Extension(AuditTarget(appearance.sip.clone()));
+    let concerned = Extension(AuditTarget { user: appearance.sip.clone(), name: person.name.clone() });
     match state.backend().execute(AdminCommand::SaveUser { user: Box::new(user), expected }).await {
         Ok(done) => {
             if id.is_empty() {
@@ -269,9 +269,9 @@ async fn remove(
     if let Err(reason) = own_person::check_entry(&*state.backend(), &sender, before.as_ref(), None) {
         return not_done(&state, id, reason).await;
     }
-    let user = before.map(|user| user.appearance.sip).unwrap_or_default();
+    let (user, name) = before.map(|user| (user.appearance.sip, user.person.name)).unwrap_or_default();
     match state.backend().execute(AdminCommand::RemoveUser { id: id.clone(), expected: version }).await {
-        Ok(done) => (Extension(AuditTarget(user)), Json(SavedUser { id, done: done.done })).into_response(),
+        Ok(done) => (Extension(AuditTarget { user, name }), Json(SavedUser { id, done: done.done })).into_response(),
         Err(reason) => not_done(&state, id, reason).await,
     }
 }

@@ -58,9 +58,11 @@ export function words(entry) {
  * Whom it concerns: the administrator, the user, or both.
  * @param {Api.HistoryEntryView} entry
  */
-export function who({ by, user, user_name, device }) {
+export function who({ by, user, present_user, user_name, device }) {
+  // The address of a person who has left may now be a successor's.
+  const like = present_user ? address(present_user) : user_name || address(user);
   const concerned = user
-    ? el("a", { href: `#history/${encodeURIComponent(address(user))}` }, person_name({ user, name: user_name, device }))
+    ? el("a", { href: `#history/${encodeURIComponent(like)}` }, person_name({ user, name: user_name, device }))
     : null;
   const more = [user_name && !is_generated(user) ? address(user) : "", device ? `phone ${device}` : ""].filter(Boolean);
   return [

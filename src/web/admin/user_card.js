@@ -193,6 +193,7 @@ function event_of(entry) {
  * @property {Api.MissingNodeView[]} missing
  * @property {Api.HistoryEntryView} [session]
  * @property {Api.HistoryEntryView} [refusal]
+ * @property {boolean} [has_foreign_refusal] the last refusal at this address was that of a former holder
  */
 
 /** @type {Past} */
@@ -213,9 +214,10 @@ async function past_of({ id, user }) {
   ];
   const found = await Promise.all(queries.map((query) => fetch_json("/api/v1/history", `?like=${like}&${query}`)));
   const [calls, entries, [session], [refusal]] = found.map((part) =>
-    part.entries.filter((entry) => is_same(entry.user, user)),
+    part.entries.filter((entry) => is_same(entry.present_user, user)),
   );
-  known = { id, read_at: Date.now(), calls, entries, missing: found[0].missing, session, refusal };
+  const has_foreign_refusal = !refusal && found[3].entries.some((entry) => is_same(entry.user, user));
+  known = { id, read_at: Date.now(), calls, entries, missing: found[0].missing, session, refusal, has_foreign_refusal };
   return known;
 }
 
@@ -239,7 +241,8 @@ export async function read() {
     const own = sessions.filter((session) => is_same(session.user, user.user));
     /** @param {{ user: string }} one */
     const is_own = (one) => is_same(one.user, user.user);
-    fill(by("card-body"), body(user, own, refusals.find(is_own), past, of_access));
+    const refusal = past.has_foreign_refusal ? undefined : refusals.find(is_own);
+    fill(by("card-body"), body(user, own, refusal, past, of_access));
   } catch (error) {
     if (!(error instanceof Refused) || id !== opened) return;
     shown = null;

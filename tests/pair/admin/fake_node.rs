@@ -298,6 +298,7 @@ pub fn well() -> Value {
         json!({
             "at_ms": 1_700_000_000_000_u64 + at * 1_000, "node": "node1", "kind": kind, "is_problem": is_problem,
             "user": of_user("sip:alice@contoso.com"), "by": by,
+            "present_user": of_user("sip:alice@contoso.com"),
             "user_name": of_user("Alice Ager"), "device": of_user("5101"),
             "number": if kind == "call" { "xxx02" } else { "" },
             "name": if kind == "call" { "Bob Ager" } else { "" },

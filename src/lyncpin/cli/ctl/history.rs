@@ -71,10 +71,15 @@ impl History {
 }
 
 fn row(entry: &HistoryEntryView) -> Vec<String> {
-    let who = if entry.by.is_empty() { entry.user.trim_start_matches("sip:") } else { &entry.by };
+    let address = entry.user.trim_start_matches("sip:");
+    let who = match (entry.by.as_str(), entry.user_name.as_str()) {
+        ("", "") => address.to_owned(),
+        ("", name) => format!("{name} ({address})"),
+        (by, _) => by.to_owned(),
+    };
     // The text of a call or of a session's end already has its reason.
     let reason = if matches!(entry.kind, Kind::Call | Kind::Session) { "" } else { &entry.reason };
     let parts = [&entry.says, reason, &entry.name, &entry.number];
     let parts: Vec<&str> = parts.into_iter().filter(|text| !text.is_empty()).collect();
-    vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who.to_owned(), parts.join(", ")]
+    vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who, parts.join(", ")]
 }

@@ -9,7 +9,7 @@ use lyncpin_admin::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNo
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, Kind, Query, Span};
-use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::runtime::{run_blocking, spawn_blocking};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::alert_name::AlertName;
 
@@ -35,8 +35,7 @@ fn missing(node: String, error: &RequestError) -> MissingNodeView {
     MissingNodeView { node, why: error.to_string() }
 }
 
-/// The selected entries of every node that answers, without the users' present names. `this_node`: set if it serves
-/// users.
+/// The selected entries of every node that answers. `this_node`: set if it serves users.
 pub(super) async fn history(
     pair: Option<&ClusterNode>,
     this_node: Option<(&str, &Arc<Node>)>,
@@ -61,7 +60,16 @@ pub(super) async fn history(
     };
     let (mut parts, here): (Parts<Vec<Entry>>, _) = tokio::join!(others, here);
     parts.extend(here);
-    merged(parts, max)
+    let node = this_node.map(|(_, node)| node.clone());
+    run_blocking(move || {
+        if let Some(node) = node {
+            for entries in parts.iter_mut().filter_map(|(_, part)| part.as_mut().ok()) {
+                node.history.follow_people(entries);
+            }
+        }
+        merged(parts, max)
+    })
+    .await
 }
 
 /// Each node records every call. The first one by name supplies its row, so that all nodes return the same list.
@@ -102,7 +110,9 @@ fn remove_duplicates(entries: &mut Vec<HistoryEntryView>) {
 }
 
 fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
-    let Entry { at_ms, kind, is_problem, user, by, device, number, name, says, reason, id: _ } = entry;
+    let Entry {
+        at_ms, kind, is_problem, user, present_user, user_name, by, device, number, name, says, reason, ..
+    } = entry;
     let remedy = if kind == Kind::Refusal { hint_of(&reason).to_owned() } else { String::new() };
     HistoryEntryView {
         at_ms,
@@ -110,7 +120,8 @@ fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
         kind,
         is_problem,
         user,
-        user_name: String::new(),
+        present_user,
+        user_name,
         by,
         device,
         number,

@@ -332,15 +332,7 @@ impl Backend for NodeBackend {
     }
 
     fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
-        Box::pin(async move {
-            let this_node = Some((self.name.as_str(), &self.node));
-            let mut found = history::history(self.node.pair.as_ref(), this_node, query).await;
-            let book = self.features.users.list.phone_book_at_hand();
-            for entry in &mut found.entries {
-                entry.user_name = book.name_of(&entry.user).unwrap_or_default().to_owned();
-            }
-            found
-        })
+        Box::pin(history::history(self.node.pair.as_ref(), Some((&self.name, &self.node)), query))
     }
 
     fn history_figures(&self, span: Span) -> BoxFuture<'_, HistoryFiguresView> {

@@ -113,7 +113,7 @@ async fn add(
         let user = run_blocking(move || checked_user(&*node, entry)).await?;
         let account =
             if password.is_empty() { None } else { Some(checked_account(&*backend, &user, &account, password).await?) };
-        let target = AuditTarget(user.appearance.sip.clone());
+        let target = AuditTarget { user: user.appearance.sip.clone(), name: user.person.name.clone() };
         Ok::<_, NotAdded>((target, store(&state, user, account).await?))
     };
     match adding.await {

@@ -1,0 +1,53 @@
+//! Gives the history the people who have had an address.
+
+use std::sync::Arc;
+
+use lyncpin_node::history::{People, Tenure};
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_users::UserList;
+use lyncpin_users::identity::Description;
+
+use super::machine::State;
+use super::moves::parking_address;
+use super::register::Register;
+
+pub(super) struct PeopleForHistory {
+    pub register: Register,
+    pub list: Arc<UserList>,
+}
+
+impl People for PeopleForHistory {
+    fn name_at(&self, user: &str, at_ms: u64) -> String {
+        self.list.name_at(user, at_ms)
+    }
+
+    fn tenures(&self, user: &str) -> Vec<Tenure> {
+        // A refusal or a trace may name any text.
+        if !user.contains('@') {
+            return Vec::new();
+        }
+        let address = Address::of(user);
+        let book = self.list.phone_book_at_hand();
+        let mut tenures = Vec::new();
+        for place in self.register.places(&address) {
+            let holder = self.register.address_record(&place).holder;
+            let has_no_person = holder.state == State::Vacant && holder.id.generation > 0;
+            if has_no_person || place == parking_address(&holder.id) {
+                continue;
+            }
+            let user = place.sip();
+            let name = book.name_of(&user).unwrap_or_default();
+            tenures.extend(holder.stays(&place).filter(|stay| stay.address == address).map(|stay| Tenure {
+                period_ms: stay.from_ms..stay.until_ms,
+                user: user.clone(),
+                name: name.to_owned(),
+            }));
+        }
+        tenures
+    }
+
+    fn are_different(&self, name: &str, other: &str) -> bool {
+        let named = |name: &str| Description { names: vec![name.to_owned()], ..Description::default() };
+        !name.is_empty() && !other.is_empty() && named(name).has_entirely_other_name(&named(other))
+    }
+}
