@@ -28,7 +28,7 @@ pub struct RestoreTerms {
     #[serde(default)]
     #[param(default = false)]
     pub dry_run: bool,
-    /// The `base` of the preview. If the settings have changed since, the restore is refused.
+    /// The `base` of the preview. If the restore would now change something else, it is refused.
     pub base: Option<u64>,
 }
 
@@ -57,7 +57,7 @@ pub struct RestoredView {
     /// The sections of the settings that were replaced by those of the backup.
     #[schema(required)]
     pub sections: Vec<String>,
-    /// The version of the settings before the restore.
+    /// Identifies what a preview would change.
     #[schema(required)]
     pub base: u64,
     /// The ids of the recovery keys that the backup needs, and that this node lacks.

@@ -56,7 +56,7 @@ pub(super) enum ReadError {
 }
 
 /// The restorable records of a backup, grouped by type.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Contents {
     pub accounts: Vec<Record>,
     pub people: Vec<Record>,
@@ -84,7 +84,7 @@ pub(super) struct Contents {
 }
 
 /// Records whose excess does not prevent the restore of all others.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Bounded {
     pub records: Vec<Record>,
     /// The records for which there was no room.

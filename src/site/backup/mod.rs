@@ -107,7 +107,7 @@ enum RestoreRefusal {
     TooLarge(Box<Problem>),
     #[error("nothing was restored: {0}")]
     Unreadable(Box<dyn Error + Send + Sync>),
-    #[error("nothing was restored: the settings were changed after the preview; check a new one")]
+    #[error("nothing was restored: the site was changed after the preview; check a new one")]
     PreviewOutdated,
     #[error("the restore is not complete; run it again: {0}")]
     Interrupted(Box<dyn Error + Send + Sync>),

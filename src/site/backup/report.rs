@@ -3,6 +3,7 @@
 use lyncpin_admin::{Done, RestoredView, SkippedView};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::restore::Tally;
+use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::files::is_generated;
 
@@ -30,6 +31,8 @@ pub(super) struct Report {
     pub tokens: Tally,
     pub others: Tally,
     pub missing_keys: Vec<String>,
+    /// The versions of the records of removals, if the restore undoes removals.
+    pub removal_versions: Vec<u64>,
 }
 
 /// Replaces each generated address in this text by its person's name, because no administrator knows that address.
@@ -44,6 +47,16 @@ fn readable(text: &str, name_of: &dyn Fn(&Address) -> Option<String>) -> String 
 }
 
 impl Report {
+    /// Identifies what the restore changes. Calls, call-backs, webhooks and the history do not count, because they
+    /// change by themselves, and a busy site could then confirm no preview.
+    pub fn base(&self) -> u64 {
+        let tallies = [&self.accounts, &self.users, &self.contacts, &self.choices, &self.tokens, &self.certificate];
+        let added = tallies.map(|tally| tally.restored);
+        let text = format!("{} {added:?} {:?} {:?}", self.settings.base, self.settings.replaced, self.removal_versions);
+        // JavaScript reads no longer integer exactly.
+        fingerprint(text.as_bytes()) >> (u64::BITS - f64::MANTISSA_DIGITS)
+    }
+
     /// Each tally with the `what` of its [`SkippedView`], and the word for one of its items.
     fn parts(&self) -> [(&'static str, &'static str, &Tally); 15] {
         [
@@ -105,6 +118,7 @@ impl Report {
         let skipped = self.skipped(name_of);
         let skipped_count: usize = skipped.iter().map(|skipped| skipped.count).sum();
         let verb = if is_preview { "would be restored" } else { "restored" };
+        let base = self.base();
         RestoredView {
             done: Done::new(format!("{} {verb}, {skipped_count} skipped", summary.join(", "))),
             accounts: self.accounts.restored,
@@ -114,7 +128,7 @@ impl Report {
             changes: self.changes.restored,
             restored,
             sections: self.settings.replaced,
-            base: self.settings.base,
+            base,
             missing_keys: self.missing_keys,
             skipped,
         }

@@ -71,19 +71,33 @@ impl Backups {
         }
         let Ok(_only_one) = self.restoring.try_lock() else { return Err(NotDone::refused(RestoreRefusal::Busy)) };
 
-        let mut contents = Contents::read(file).await.map_err(unreadable)?;
+        let contents = Contents::read(file).await.map_err(unreadable)?;
         self.node.records.store().catch_up().await.map_err(interrupted)?;
         let names = check_users(self.users.list.clone(), contents.users.clone(), memory_limits.await).await?;
         self.people.catch_up().await?;
+        if let Some(base) = terms.base {
+            let preview = self.run_steps(contents.clone(), RestoreTerms { dry_run: true, ..terms }).await?;
+            if preview.base() != base {
+                return Err(NotDone::refused(RestoreRefusal::PreviewOutdated));
+            }
+        }
+        let report = self.run_steps(contents, terms).await?;
+
+        let book = self.users.list.phone_book_at_hand();
+        let name_of =
+            |address: &Address| names.get(address).cloned().or_else(|| Some(book.name_of(&address.sip())?.to_owned()));
+        Ok(report.view(terms.dry_run, &name_of))
+    }
+
+    async fn run_steps(&self, mut contents: Contents, terms: RestoreTerms) -> Result<Report, NotDone> {
+        let undone = if terms.also_removed { self.node.records.store().scan(removals::PREFIX) } else { Vec::new() };
         let mut report = Report {
+            removal_versions: undone.into_iter().map(|record| record.version).collect(),
             settings: settings::plan(&self.node.records, self.settings.as_deref(), contents.settings.as_ref()),
             missing_keys: self.missing_keys(contents.key_ids()),
             others: take(&mut contents.others),
             ..Report::default()
         };
-        if terms.base.is_some_and(|base| base != report.settings.base) {
-            return Err(NotDone::refused(RestoreRefusal::PreviewOutdated));
-        }
 
         let target = self.target(terms).await?;
         self.restore_people(&target, &mut contents, terms, &mut report).await?;
@@ -102,11 +116,7 @@ impl Backups {
             // Last, because a new gateway replaces this one then.
             report.settings.store(&target.records).await?;
         }
-
-        let book = self.users.list.phone_book_at_hand();
-        let name_of =
-            |address: &Address| names.get(address).cloned().or_else(|| Some(book.name_of(&address.sip())?.to_owned()));
-        Ok(report.view(terms.dry_run, &name_of))
+        Ok(report)
     }
 
     async fn target(&self, terms: RestoreTerms) -> Result<Target, NotDone> {

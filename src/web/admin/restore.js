@@ -110,7 +110,7 @@ async function restore() {
   try {
     show(await upload(`base=${shown?.base}`), false);
   } catch (error) {
-    // The settings may have changed since the preview.
+    // The site may have changed since the preview.
     if (error instanceof Refused) await preview();
     throw error;
   }
