@@ -195,7 +195,9 @@ impl PhonePage {
         let written = WrittenNumber::read(favourite);
         let is_doubtful = |written: &WrittenNumber| {
             let rules = self.node.rules.load();
+            // The stored text may lack the blanks and words that make a click ask.
             written.is_doubtful(&rules.dial_plan, &rules.phone_context)
+                || written.shorter_text(&rules.dial_plan).is_some()
         };
         let favourite = match &written {
             Ok(written) if is_doubtful(written) => return Err(PhoneProblem::InvalidNumber.refused()),

@@ -8,7 +8,7 @@ use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::number::{NumberError, Numbers, Readings, Source, Target};
 use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::machine::written_number::{Pin, ReadError, WrittenNumber};
+use lyncpin_proto::machine::written_number::{Pin, ReadError, WrittenNumber, punctuated_emergency};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -88,6 +88,9 @@ impl TypedNumber {
 }
 
 pub(crate) fn read(numbers: Option<Numbers<'_>>, text: &str) -> Result<TypedNumber, ReadError> {
+    if let Some(digits) = numbers.and_then(|numbers| punctuated_emergency(text, numbers.plan)) {
+        return Ok(TypedNumber::plain(&digits));
+    }
     let mut written = match WrittenNumber::read(text) {
         Err(ReadError::NoNumber) if user_hash(text).is_some() => return Ok(TypedNumber::plain(text)),
         written => written?,
@@ -103,12 +106,12 @@ pub(crate) fn read(numbers: Option<Numbers<'_>>, text: &str) -> Result<TypedNumb
     if numbers.is_some_and(|numbers| written.is_doubtful_emergency(numbers.plan, numbers.phone_context)) {
         return Err(ReadError::NoNumber);
     }
+    let shorter_text = numbers.and_then(|numbers| written.shorter_text(numbers.plan)).map(str::to_owned);
     // A failed call shows its number as it was typed. A session reads that text too, unless it has more than a number.
     let is_only_number = written.pin.is_none() && Tel::parse(text).is_ok_and(|tel| tel == written.tel);
-    if is_only_number {
+    if is_only_number && shorter_text.is_none() {
         return Ok(TypedNumber::plain(text));
     }
-    let shorter_text = numbers.and_then(|numbers| written.shorter_text(numbers.plan)).map(str::to_owned);
     Ok(TypedNumber { text: written.text, pin: written.pin, shorter_text })
 }
 

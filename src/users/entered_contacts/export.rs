@@ -2,8 +2,8 @@
 
 use std::io;
 
-use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::phone_book::uri_of_number;
+use lyncpin_proto::machine::dial_plan::{DialPlan, is_uncertain};
+use lyncpin_proto::machine::phone_book::{contact_uri, uri_of_number};
 use lyncpin_proto::text::csv_cell::csv_cell;
 
 use super::{ContactFields, ContactsView};
@@ -53,10 +53,13 @@ fn exported_number(number: String, plan: &DialPlan) -> String {
     if number.starts_with('+') || (is_figure && number.len() < NATIONAL_DIGITS_MIN) {
         return number;
     }
-    let Some(uri) = uri_of_number(plan, &number) else { return number };
+    // An import of one reading would end the doubt.
+    let uri_of =
+        |text: &str| contact_uri(plan, text).filter(|uri| is_uncertain(uri)).or_else(|| uri_of_number(plan, text));
+    let Some(uri) = uri_of(&number) else { return number };
     let readable = match uri.strip_prefix("tel:+") {
         Some(digits) => format!("+{}", digits.replace(";ext=", " x")),
         None => format!("tel:{}", number.trim_start_matches("tel:")),
     };
-    if readable == number || uri_of_number(plan, &readable).as_ref() == Some(&uri) { readable } else { uri }
+    if readable == number || uri_of(&readable).as_ref() == Some(&uri) { readable } else { uri }
 }

@@ -380,6 +380,11 @@ impl DialPlan {
         self.fit(number) == Fit::Usual
     }
 
+    /// Whether this is a valid national or international number of a rare length.
+    pub(in crate::machine) fn is_unusual_number(&self, number: &str) -> bool {
+        self.fit(number) == Fit::Assigned
+    }
+
     /// Whether the first digits of `number` can be called by themselves.
     pub(super) fn may_end_after(&self, first_digits: &str, number: &str) -> bool {
         if self.fit(first_digits) >= Fit::Assigned {

@@ -2,6 +2,7 @@
 
 use super::merge::{address_key, number_key};
 use super::{Contact, hash_of};
+use crate::machine::party::is_uncertain;
 
 /// People under one key. Two are enough to show that it is ambiguous.
 pub(super) const SHARERS_MAX: usize = 2;
@@ -25,8 +26,16 @@ impl Sharer {
         if let Some(key) = address_key(&contact.sip) {
             all.push(Self { hash: hash_of(&key), row, is_behind: false });
         }
+        let mut keys = Vec::new();
         for number in &contact.numbers {
             let Some(key) = number_key(number) else { continue };
+            // Doubtful digits may only lack their plus, and then still name their caller.
+            if is_uncertain(number) {
+                keys.push(format!("+{key}"));
+            }
+            keys.push(key);
+        }
+        for key in keys {
             all.push(Self { hash: hash_of(&key), row, is_behind: false });
             // A number with an extension is also listed without it.
             if let Some(end) = key.find(';')

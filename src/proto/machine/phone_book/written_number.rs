@@ -1,7 +1,7 @@
 //! Numbers as people write them in an address book.
 
-use crate::machine::dial_plan::{By, DialPlan, Origin, countries, italian_mobile_reading};
-use crate::machine::party::domain_of_extension;
+use crate::machine::dial_plan::{By, DialPlan, Origin, Writer, is_uncertain, italian_mobile_reading};
+use crate::machine::party::{domain_of_extension, uncertain};
 use crate::machine::tel::Tel;
 use crate::machine::written_number::WrittenNumber;
 
@@ -16,8 +16,8 @@ pub fn uri_of_number(plan: &DialPlan, number: &str) -> Option<String> {
     Some(Tel { ext: tel.ext.or(translated.ext), ..translated }.shown())
 }
 
-/// [`uri_of_number`] for a contact. It keeps what lets a click ask: the domain of `5102@example.net`, the brackets around
-/// an Italian zero that may be wrong, which RFC 3966 allows, and the groups of a number that is probably mistyped.
+/// [`uri_of_number`] for a contact. It keeps what lets a click ask: the domain of `5102@example.net`, and the brackets
+/// around an Italian zero that may be wrong, which RFC 3966 allows. Other doubtful digits become an uncertain party.
 pub fn contact_uri(plan: &DialPlan, number: &str) -> Option<String> {
     let uri = uri_of_number(plan, number)?;
     if number.contains('@')
@@ -27,42 +27,39 @@ pub fn contact_uri(plan: &DialPlan, number: &str) -> Option<String> {
         return Some(format!("tel:{};phone-context={domain}", tel.number));
     }
     let written = WrittenNumber::read(number).ok()?;
-    if is_abroad_by_mistake(plan, &written) {
-        return Some(format!("tel:{}", written.text.trim_start_matches("tel:")));
-    }
     if let Some(rest) = uri.strip_prefix("tel:+390")
         && italian_mobile_reading(plan, &written.tel, &written.text).is_some()
     {
         return Some(format!("tel:+39(0){rest}"));
     }
+    if is_uncertain(number) || needs_choice(plan, &written) {
+        // A global number has no context.
+        return Some(uncertain(Tel { number: written.tel.number.replace('+', ""), ..written.tel }));
+    }
     Some(uri)
 }
 
-/// Whether the plan assumes a plus and a foreign country code, although the groups show a national number with too many
-/// digits: `(312) 555-01234`, or `212-661-2345-10`.
-fn is_abroad_by_mistake(plan: &DialPlan, written: &WrittenNumber) -> bool {
-    let digits = written.tel.number.as_str();
-    let Some(own_code) = plan.settings().country_code.as_deref() else { return false };
-    let number = written.text.trim_start_matches("tel:").split(';').next().unwrap_or_default();
-    let (Some((first_group, _)), Some((before_last_group, _))) = (number.split_once('-'), number.rsplit_once('-'))
-    else {
-        return false;
-    };
-    let translated = plan.shown_from(&written.tel, Origin::Written, "");
-    let assumes_plus = translated.by == By::InternationalCall && translated.number.strip_prefix('+') == Some(digits);
-    if !assumes_plus || digits.starts_with(own_code) {
+/// Whether the page would ask about a `tel:` link with this text, which also has no outside line: it has several readings,
+/// or is abroad only because a plus is assumed.
+fn needs_choice(plan: &DialPlan, written: &WrittenNumber) -> bool {
+    let tel = &written.tel;
+    if written.before_postal_code(plan).is_some() {
+        return true;
+    }
+    let Some(own_code) = plan.settings().country_code.as_deref().filter(|_| !tel.is_global()) else { return false };
+    let translated = plan.shown_from(tel, Origin::Written, "");
+    if matches!(translated.by, By::Rule(_) | By::AddressBook(_)) {
         return false;
     }
-    let begins_as_national = Tel::parse(before_last_group)
-        .is_ok_and(|tel| plan.shown_from(&tel, Origin::Written, "").by == By::NationalCall);
-    begins_as_national || countries().all(|(code, _)| code != first_group)
+    let assumes_plus = translated.number.strip_prefix('+') == Some(tel.number.as_str());
+    (assumes_plus && !tel.number.starts_with(own_code))
+        || plan.typed_readings(tel, &written.text, Writer::Hyperlink, "").len() > 1
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::config::DialPlan as Settings;
-    use crate::machine::dial_plan::Writer;
 
     #[test]
     fn a_contact_with_a_doubtful_italian_zero_keeps_both_readings() {
@@ -83,10 +80,10 @@ mod tests {
     fn a_mistyped_national_number_does_not_become_one_abroad() {
         let new_york = crate::machine::dial_plan::tests::plan("country_code = '1'\noutside_line = '9'");
         for (text, uri) in [
-            ("(312) 555-01234", "tel:312-555-01234"),
-            ("212-661-2345-10", "tel:212-661-2345-10"),
-            ("44 20 7946 0123", "tel:+442079460123"),
-            ("442079460123", "tel:+442079460123"),
+            ("(312) 555-01234", "tel:31255501234;phone-context=uncertain.invalid"),
+            ("212-661-2345-10", "tel:212661234510;phone-context=uncertain.invalid"),
+            ("44 20 7946 0123", "tel:442079460123;phone-context=uncertain.invalid"),
+            ("442079460123", "tel:442079460123;phone-context=uncertain.invalid"),
             ("1 312 555 0123", "tel:+13125550123"),
         ] {
             assert_eq!(contact_uri(&new_york, text).as_deref(), Some(uri));

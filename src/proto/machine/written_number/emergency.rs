@@ -1,7 +1,29 @@
 //! A text calls the emergency service only if it plainly names it.
 
-use super::{WrittenNumber, words};
+use super::characters::normalised;
+use super::{WrittenNumber, is_frame, words};
 use crate::machine::dial_plan::DialPlan;
+use crate::machine::tel::{is_separator, unescape};
+
+/// The digits to dial for an emergency number with any punctuation: `(911)`, `9,911`, `9.1.1`. `None`: the text is
+/// something else, such as the extension `-112`, the price `1.10` or the date `9/11`.
+pub fn punctuated_emergency(text: &str, plan: &DialPlan) -> Option<String> {
+    let text = normalised(&unescape(text))?;
+    let digits: String = text.chars().filter(char::is_ascii_digit).collect();
+    let fits =
+        |c: char| c.is_ascii_digit() || c.is_alphabetic() || is_separator(c) || is_frame(c) || ",;:!".contains(c);
+    if !plan.is_emergency(&digits) || !text.chars().all(fits) || !words::fit_emergency(&text) {
+        return None;
+    }
+    let (label, from_digits) = text.split_at(text.find(|c: char| c.is_ascii_digit())?);
+    let number = from_digits.trim_end_matches(|c: char| !c.is_ascii_digit());
+    let has_one_sign = number.len() == digits.len() + 1;
+    // In `9,911`, the sign only ends the outside line.
+    let is_figure =
+        has_one_sign && number.split_once(['.', ',', '/', ':']).is_some_and(|(_, rest)| !plan.is_emergency(rest));
+    let is_extension = label.trim_end().ends_with('-');
+    (!is_figure && !is_extension).then_some(digits)
+}
 
 impl WrittenNumber {
     /// Whether its digits are an emergency number, but the text may mean something else: `x112`, `1.10`, or

@@ -13,6 +13,7 @@ mod pin;
 mod words;
 
 use self::characters::{digit_count, normalised};
+pub use self::emergency::punctuated_emergency;
 pub use self::pin::Pin;
 use super::dial_plan::DialPlan;
 use super::tel::{TEXT_BYTES_MAX, Tel, is_separator, trunk_zero, unescape};
@@ -28,6 +29,8 @@ const E164_DIGITS_MAX: usize = 15;
 const WHOLE_DIGITS_MIN: usize = 7;
 /// Digits of an extension that is written after a number.
 const EXTENSION_DIGITS_MAX: usize = 6;
+/// A shorter last group is usually an extension.
+const POSTAL_CODE_DIGITS_MIN: usize = 5;
 
 /// One number, with what is written beside it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +43,8 @@ pub struct WrittenNumber {
     is_plain: bool,
     /// `tel` and `text` without the last group of digits, if that group may belong to the words after it.
     without_last_group: Option<(Tel, String)>,
+    /// The same, if a blank sets that group apart, and it is as long as a postal code.
+    without_long_group: Option<(Tel, String)>,
 }
 
 /// Why a text is not read. It has no part of the text, which may hold a PIN.
@@ -60,7 +65,8 @@ impl WrittenNumber {
             let tel = Tel::parse(text).map_err(|_| ReadError::NoNumber)?;
             // `112@contoso.com` may be a mail address.
             let is_plain = text.contains(':');
-            return Ok(Self { tel, text: text.trim().to_owned(), pin: None, is_plain, without_last_group: None });
+            let text = text.trim().to_owned();
+            return Ok(Self { tel, text, pin: None, is_plain, without_last_group: None, without_long_group: None });
         }
         let (text, mut parameters) = split_parameters(&normalised(&unescape(text)).ok_or(ReadError::NoNumber)?);
         let (label, number, mut rest) = split_number(&text);
@@ -94,6 +100,7 @@ impl WrittenNumber {
                 pin,
                 is_plain,
                 without_last_group,
+                without_long_group: without_long_group(number),
             })
         } else if digit_count(&tel.number) >= WHOLE_DIGITS_MIN && digit_count(rest) >= WHOLE_DIGITS_MIN {
             Err(ReadError::SeveralNumbers)
@@ -104,8 +111,16 @@ impl WrittenNumber {
 
     /// The other number that the text may mean: `030-555012` for `030 555012 10115 Berlin`. A person chooses between both.
     pub fn shorter_text(&self, plan: &DialPlan) -> Option<&str> {
-        let (tel, text) = self.without_last_group.as_ref()?;
-        plan.may_end_after(&tel.number, &self.tel.number).then_some(text)
+        match &self.without_last_group {
+            Some((tel, text)) if plan.may_end_after(&tel.number, &self.tel.number) => Some(text.as_str()),
+            _ => self.before_postal_code(plan),
+        }
+    }
+
+    /// `030-555012` for `030 555012 10115`: the number has a usual length only without its last group.
+    pub(in crate::machine) fn before_postal_code(&self, plan: &DialPlan) -> Option<&str> {
+        let (tel, text) = self.without_long_group.as_ref()?;
+        (plan.is_usual_number(&tel.number) && plan.is_unusual_number(&self.tel.number)).then_some(text.as_str())
     }
 
     /// Whether the number must not be stored, because the text probably means something else. `own_context`: the site's
@@ -264,6 +279,16 @@ fn without_group_of_words(number: &str, rest: &str) -> Option<(Tel, String)> {
         return None;
     }
     let (before, _) = number.rsplit_once(' ')?;
+    Some((Tel::parse(before).ok()?, grouped(before)))
+}
+
+/// The number before a blank and a last group that may be a postal code.
+fn without_long_group(number: &str) -> Option<(Tel, String)> {
+    let (before, group) = number.rsplit_once(' ')?;
+    let is_long = group.len() >= POSTAL_CODE_DIGITS_MIN && digit_count(group) == group.len();
+    if !is_long || !before.trim_end().ends_with(|c: char| c.is_ascii_digit()) {
+        return None;
+    }
     Some((Tel::parse(before).ok()?, grouped(before)))
 }
 
