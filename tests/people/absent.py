@@ -78,12 +78,31 @@ def a_phone_is_not_followed_for_a_person_whose_access_has_ended(site: Site) -> N
     for name, device in [("Bert", "5102"), ("Carl", "5103"), ("Dora", "5104")]:
         signs_out(site, name, device)
     watches(site, "5101", "5102", "5103", "5104")
-    site.admin("DELETE", f"people/{ANNA}/access")
+    site.remove("5101")
     site.admin("DELETE", "accounts/5102")
     site.change("5103", is_licensed=False)
     watches(site, "5104")
     site.configure({"calls": {"list": "full", "watch": False}})
     watches(site)
+
+
+def a_phone_is_followed_for_a_person_who_may_sign_in_again(site: Site) -> None:
+    site.configure(BY_DEFAULT)
+    site.add("Anna", "5101", ANNA)
+    anna = Person("5101")
+    anna.is_at("5101")
+    site.admin("DELETE", f"people/{ANNA}/access")
+    anna.loses_access()
+    watches(site, "5101")
+    gives_up(site, "5101", FIRST)
+    anna = Person("5101")
+    owes(anna, FIRST)
+
+    site.change("5101", is_licensed=False)
+    anna.loses_access()
+    watches(site)
+    site.change("5101", is_licensed=True)
+    watches(site, "5101")
 
 
 def a_phone_is_not_followed_for_a_disabled_domain_account(site: Site) -> None:
@@ -122,6 +141,7 @@ CASES: list[Callable[[Site], None]] = [
     a_caller_of_a_long_weekend_gets_a_call_back,
     a_long_weekend_outlasts_a_single_sign_on,
     a_phone_is_not_followed_for_a_person_whose_access_has_ended,
+    a_phone_is_followed_for_a_person_who_may_sign_in_again,
     a_phone_is_not_followed_for_a_disabled_domain_account,
     a_site_token_for_events_reads_the_calls_of_all,
 ]

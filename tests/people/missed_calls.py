@@ -84,6 +84,53 @@ def message_for_a_removed_person_returns_to_its_sender(site: Site) -> None:
     owes(anna)
 
 
+def the_front_desk_has_the_call_backs_that_their_people_cannot_see(site: Site) -> None:
+    def has_page(number: str) -> Any:
+        return anna.page("GET", f"/call-back?number={number}")["has_page"]
+
+    def messages() -> list[Any]:
+        found = [row["message"] for row in bert.page()["recent"] if row["message"]]
+        return [(message["recipient"], message["is_returned"]) for message in found]
+
+    for device, name in enumerate(["Anna Berg", "Bert Ott", "Carl Uhl", "Dora Eck"], 5101):
+        site.add(name, str(device), f"{name.split()[0].lower()}@contoso.com")
+    site.configure({"phone_page": SETTINGS["phone_page"] | {"callers_shown_to": ["sip:anna@contoso.com"]}})
+    anna, bert = Person("5101"), Person("5102")
+    for device, caller in [("5102", FIRST), ("5103", SECOND), ("5104", THIRD)]:
+        person = Person(device)
+        person.misses_call(site, device, caller)
+        owes(person, caller)
+    assert has_page("5102")
+    owes(anna)
+
+    site.change("5102", is_licensed=False)
+    owes(anna, FIRST)
+    assert not has_page("5102")
+    bert.loses_access()
+    site.change("5102", is_licensed=True)
+    owes(anna)
+    bert = Person("5102")
+    owes(bert, FIRST)
+
+    site.admin("DELETE", "accounts/5103")
+    owes(anna, SECOND)
+    presses(anna, "done", SECOND)
+    owes(anna)
+    presses(anna, "not-reached", SECOND)
+    owes(anna, SECOND)
+
+    bert.is_at("5102")
+    bert.page("POST", "/call-back", {"call": "ended", "number": "5104", "caller": FOURTH, "text": "At ten"})
+    until("he has sent it", lambda: messages() == [("Dora Eck", False)])
+    site.change("5104", name="Zoe Quast")
+    owes(anna, SECOND, THIRD, FOURTH)
+    until("it has returned to him", lambda: messages() == [(None, True)])
+
+    anna.page("POST", "/done-all", {"at_ms": max(row["at_ms"] for row in anna.page()["recent"])})
+    owes(anna)
+    owes(bert, FIRST)
+
+
 def a_site_without_a_history_keeps_its_call_backs(site: Site) -> None:
     site.add("Anna", "5101")
     anna = Person("5101")
@@ -132,6 +179,7 @@ def a_caller_who_gives_up_on_hold_is_owed_a_call(site: Site) -> None:
 CASES: list[Callable[[Site], None]] = [
     call_backs_follow_a_restore_a_removal_and_the_privacy_setting,
     message_for_a_removed_person_returns_to_its_sender,
+    the_front_desk_has_the_call_backs_that_their_people_cannot_see,
     a_site_without_a_history_keeps_its_call_backs,
     a_caller_who_gets_through_at_once_is_owed_no_call,
     a_caller_who_gives_up_on_hold_is_owed_a_call,

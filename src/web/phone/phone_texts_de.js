@@ -150,7 +150,7 @@ export const de = {
   message_settled_by: "erledigt von {who}",
   message_mail_waiting: "E-Mail noch nicht gesendet",
   message_mail_refused: "die E-Mail wurde abgelehnt",
-  message_returned: "der Empfänger wurde entfernt",
+  message_returned: "der Empfänger ist ausgeschieden oder kann sich nicht anmelden",
   message_notification: "Bitte zurückrufen: {who}",
   messages_sent: "Ihre Nachrichten für Kollegen",
   recent_earlier: "Frühere Anrufe anzeigen",

@@ -150,7 +150,7 @@ export const en = {
   message_settled_by: "settled by {who}",
   message_mail_waiting: "mail not sent yet",
   message_mail_refused: "the mail was refused",
-  message_returned: "its recipient was removed",
+  message_returned: "its recipient has left or cannot sign in",
   message_notification: "Please call back: {who}",
   messages_sent: "Your messages for colleagues",
   recent_earlier: "Show earlier calls",

@@ -150,7 +150,7 @@ export const ja = {
   message_settled_by: "{who} が対応済み",
   message_mail_waiting: "メール未送信",
   message_mail_refused: "メールが拒否されました",
-  message_returned: "宛先のユーザーは削除されました",
+  message_returned: "宛先のユーザーは削除されたか、サインインできません",
   message_notification: "折り返しの依頼: {who}",
   messages_sent: "同僚への伝言",
   recent_earlier: "以前の通話を表示",
