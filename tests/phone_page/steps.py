@@ -990,6 +990,7 @@ class Steps:
         page.shows("[data-state=talking]", "0301230")
         page.shows("#recent-calls", "Hafen GmbH")
         self.hang_up(GRACE)
+        page.use(f"{CALL_BACK} [data-do=done]")
 
     def lost_connection(self) -> None:
         self.office.node.send_signal(signal.SIGSTOP)

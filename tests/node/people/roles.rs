@@ -98,24 +98,25 @@ fn a_new_password_in_the_domain_ends_the_sign_ins_at_both_pages() {
     run(async {
         let mut domain = Domain::part("Passwords").await;
         let (site, phone, admin) = at_both_pages(&mut domain, "robbed", "").await;
-        let request = json!({ "name": "CRM", "scope": "dial" });
-        let created = ask(site.page, &phone, "POST", "phone/tokens", request).await.1;
+        let create_token = async |sign_in: &str| {
+            let request = json!({ "name": "CRM", "scope": "dial" });
+            ask(site.page, sign_in, "POST", "phone/tokens", request).await.1["token"].as_str().unwrap().to_owned()
+        };
+        let stolen = create_token(&phone).await;
         // 403: it is valid, but not for this route.
-        let token_status = async || site.phone(created["token"].as_str().unwrap()).await.0;
+        assert_eq!(site.phone(&stolen).await.0, 403);
         domain.set_password("robbed", OTHER_PASSWORD).await;
         let new = site.sign_in("robbed", OTHER_PASSWORD).await.1["token"].as_str().unwrap().to_owned();
         site.until_signed_out(&phone).await;
         until_signed_out(&site, &admin).await;
-        assert_eq!((site.phone(&new).await.0, token_status().await), (200, 403));
+        assert_eq!((site.phone(&new).await.0, site.phone(&stolen).await.0), (200, 401));
 
+        let own = create_token(&new).await;
+        assert_eq!(site.phone(&own).await.0, 403);
         // "User must change password at next logon".
         domain.set("robbed", &[("pwdLastSet", "0")]).await;
         site.until_signed_out(&new).await;
-        assert_eq!(token_status().await, 401);
-        domain.set("robbed", &[("pwdLastSet", "-1")]).await;
-        WAIT_FOR_API.until_async("the token continues", async || token_status().await == 403).await;
-        domain.set("robbed", &[("userAccountControl", "514")]).await;
-        WAIT_FOR_API.until_async("the token pauses", async || token_status().await == 401).await;
+        assert_eq!(site.phone(&own).await.0, 401);
     });
 }
 
