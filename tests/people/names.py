@@ -13,7 +13,7 @@ from pathlib import Path
 from domain import PASSWORD
 from installation import PAGE, Site
 from providers import OidcProvider
-from rig import Lab, accepted, exchange, until
+from rig import Lab, exchange, until
 from single_sign_on import (
     PAGES,
     at_admin_page,
@@ -176,10 +176,8 @@ def disabled_domain_account(site: Site) -> None:
         carl.is_enabled = True
         company.publish(carl)
         person.sign_in = at_phone(company.provider, "carl", "5103").sign_in
-        until(
-            "the token works again",
-            lambda: accepted("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, person.token),
-        )
+        status, _ = exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, person.token)
+        assert status == 401, "a token ends permanently with its disabled account"
 
 
 def domain_account_returns_after_eight_days(site: Site) -> None:
