@@ -81,7 +81,12 @@ SAMPLE: Sample = {
         "genesys": ["from_lync", "kill"],
         "avaya": ["from_lync", "kill"],
         "origins": WHOLE,
-        "spare": ["both_run::other_server", "primary_killed::one_by_one", "phones_return::one_by_one"],
+        "spare": [
+            "both_run::other_server",
+            "both_run::primary_hangs",
+            "primary_killed::one_by_one",
+            "phones_return::one_by_one",
+        ],
     },
     "trunk": {
         "sites": WHOLE,

@@ -199,7 +199,7 @@ pub struct MessageView {
     #[serde(default)]
     #[schema(required)]
     pub is_mail_refused: bool,
-    /// The colleague was removed, so this person has the message instead.
+    /// The colleague has left or cannot sign in, so this person has the message instead.
     #[serde(default)]
     #[schema(required)]
     pub is_returned: bool,
