@@ -108,7 +108,8 @@ fn checked_scrape() -> String {
         until("the link has reconnected", || entry.reconnects() == 1).await;
 
         // The node is not ready for a moment if the machine has stalled for longer than a lease.
-        let is_ready = async || accept_if(scrape().await, |text| samples(text)["lyncpin_ready"] == 1.0);
+        let is_settled = |found: BTreeMap<&str, f64>| found["lyncpin_ready"] == 1.0 && found["lyncpin_sessions"] >= 4.0;
+        let is_ready = async || accept_if(scrape().await, |text| is_settled(samples(text)));
         let text = WAIT.every_ms(100).until_async("the node is ready", is_ready).await;
         let found = samples(&text);
         let names: BTreeSet<&str> = found.keys().map(|sample| sample.split('{').next().unwrap()).collect();
@@ -125,7 +126,8 @@ fn checked_scrape() -> String {
             ("lyncpin_services_total{service=\"HoldCall\",outcome=\"refused\"}", 1.0),
             (links[0].as_str(), 0.0),
             (links[1].as_str(), 1.0),
-            ("lyncpin_sessions", 2.0),
+            // Two clients, and their phones, which are watched for the webhook.
+            ("lyncpin_sessions", 4.0),
             ("lyncpin_calls", 1.0),
             ("lyncpin_cluster_leader", 1.0),
             ("lyncpin_takeovers_total", 0.0),

@@ -44,7 +44,7 @@ pub(crate) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_sessions",
         kind: Gauge,
-        help: "Sessions of signed-in users that this node serves.",
+        help: "Sessions that this node serves: Lync clients, people at the phone page, and watched phones.",
         samples: |scrape| service_sample(scrape, |service| service.sessions as u64),
     },
     Metric {
