@@ -133,6 +133,88 @@ def administrator_completes_the_dial_plan(site: Site) -> None:
     )
 
 
+def stored_numbers_ask_as_typed_ones_do(site: Site) -> None:
+    doubtful = {
+        "Zurich": "41 44 5550123",
+        "Own": "89 7654321",
+        "Postal": "030 555012 10115",
+        "Global": "+49 30 555013 10115",
+        "London": "44 20 7946 0123",
+    }
+    certain = {"Berlin": "030 555012", "Bern": "0041 31 5550123", "Local": "765 4321"}
+    site.configure({"dial_plan": MUNICH})
+    site.add("Anna Berg", PHONE)
+    site.import_users("Name,Extension,mobile\nBert Ulm,5102,89 7654322\n")
+    rows = "".join(f"{name},{number}\n" for name, number in (doubtful | certain).items())
+    site.admin("POST", "contacts/import", f"name,phone\n{rows}".encode())
+    site.admin("POST", "contacts", {"name": "Form", "numbers": ["89 7654323"]})
+    anna = Person(PHONE)
+    anna.is_at(PHONE)
+
+    def number_of(name: str) -> str:
+        until(f"{name} is listed", lambda: anna.page("GET", f"/directory?search={name}")["entries"])
+        return str(anna.page("GET", f"/directory?search={name}")["entries"][0]["numbers"][-1])
+
+    def choices(number: str) -> set[str]:
+        status, refusal = call_from_page(anna, number)
+        assert status == 409 and "ambiguous_number" in refusal, (number, refusal)
+        return {choice["shown"] for choice in anna.page("POST", "/number", {"text": number})["choices"]}
+
+    for name, meant in {
+        "Zurich": "+41445550123",
+        "Own": "+49897654321",
+        "Postal": "+493055501210115",
+        "Global": "+493055501310115",
+        "London": "+442079460123",
+        "Ulm": "+49897654322",
+        "Form": "+49897654323",
+    }.items():
+        assert f"tel:{meant}" in choices(number_of(name)), name
+    assert [number_of(name) for name in certain] == ["tel:+4930555012", "tel:+41315550123", "tel:+49897654321"]
+    assert choices(doubtful["Postal"]) == {"tel:+4930555012", "tel:+493055501210115"}
+
+    for number in (doubtful["Zurich"], number_of("Own")):
+        anna.page("POST", "/command", {"do": "add_favourite", "number": number})
+    assert [bool(choices(one["number"])) for one in anna.page("GET", "/people")["favourites"]] == [True, True]
+    favourite = {"do": "add_favourite", "number": f"Tel. {doubtful['Postal']}"}
+    assert exchange("POST", f"{PAGE}/api/v1/phone/command", favourite, anna.sign_in)[0] == 409
+    exported = site.command("contacts", "export").stdout
+    assert "tel:89 7654321" in exported and "+4989897654321" not in exported, exported
+
+    page = new_browser()
+    page.open(PAGE)
+    page.type("#phone-account", PHONE)
+    page.type("#phone-password", PASSWORD + "\n")
+    page.type("#dial-text", "Zurich\n")
+    page.shows("#readings", "Switzerland")
+    assert site.phone_system("calls")["calls"] == []
+    page.click("#readings [data-number='tel:+41445550123']")
+    until("her phone dials", lambda: site.phone_system("calls")["calls"])
+    assert dialled(site) == ["00041445550123"]
+
+    site.phone_system("ring", device=PHONE, **{"from": "+442079460123"})
+    until("the caller has his name", lambda: [call["name"] for call in anna.page()["calls"]] == ["London"])
+
+
+def emergency_number_passes_with_any_punctuation(site: Site) -> None:
+    site.configure({"dial_plan": {"country_code": "1", "area_code": "206", "outside_line": "9"}})
+    site.add("Anna Berg", PHONE)
+    anna = Person(PHONE)
+    anna.is_at(PHONE)
+    for digits, texts in {
+        "911": ["(911)", "[911]", "9.1.1", "9,1,1", "9-11", "911!", "Emergency: (911)"],
+        "9911": ["9,911", "9,,911", "(9) 911", "9.911", "tel:9%2C911"],
+    }.items():
+        for text in texts:
+            assert call_from_page(anna, text)[0] == 200, text
+            assert dialled(site) == [digits], text
+            until("the call has ended", lambda: not anna.page()["calls"])
+    for text in ("9.11", "9/11", "-911", "x911", "$911"):
+        assert call_from_page(anna, text)[0] == 409, text
+    assert exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": "9,911"}, anna.token)[0] == 200
+    assert dialled(site) == ["9911"]
+
+
 def new_password_can_be_shown(site: Site) -> None:
     browser = signed_in_administrator(site)
     browser.has("['account-password', 'edit-password'].every((id) => document.getElementById(`${id}-shown`))")
@@ -180,6 +262,8 @@ def transfer_names_who_is_unavailable_and_who_has_asked(site: Site) -> None:
 CASES: list[Callable[[Site], None]] = [
     doubt_about_callers_holds_at_both_nodes_and_after_a_failover,
     administrator_completes_the_dial_plan,
+    stored_numbers_ask_as_typed_ones_do,
+    emergency_number_passes_with_any_punctuation,
     new_password_can_be_shown,
     transfer_names_who_is_unavailable_and_who_has_asked,
 ]

@@ -10,7 +10,7 @@ from browser import Browser
 from crm import PORT, Crm
 from installation import ADMIN, SETTINGS, Person, Site, new_browser
 from questions import CALLER, with_account
-from rig import PASSWORD, until
+from rig import PASSWORD, exchange, until
 
 RECEIVER = {
     "name": "crm",
@@ -153,6 +153,39 @@ def page_restores_a_removed_person(site: Site) -> None:
     Person("5101").is_at("5101")
 
 
+def restore_adds_only_what_its_preview_showed(site: Site) -> None:
+    for name, device in {"Anna": "5101", "Bert": "5102", "Carl": "5103"}.items():
+        site.add(name, device)
+    site.admin("POST", "contacts", {"name": "Hafen", "numbers": ["+4940555012"]})
+    assert site.ctl("backup", str(site.folder / "backup")).returncode == 0
+    backup = (site.folder / "backup").read_bytes()
+
+    def restore(query: str) -> tuple[int, Any]:
+        return exchange("POST", f"{ADMIN}/api/v1/restore?also_removed=true&{query}", backup, site.token())
+
+    def remove(device: str) -> None:
+        site.remove(device)
+        until("the account has ended", lambda: device not in [one["name"] for one in site.admin("GET", "accounts")])
+
+    def remove_contact() -> None:
+        [contact] = site.admin("GET", "contacts")["contacts"]
+        site.admin("DELETE", f"contacts/{contact['id']}")
+
+    remove("5102")
+    for change in (lambda: remove("5103"), remove_contact):
+        preview = restore("dry_run=true")[1]
+        change()
+        status, refusal = restore(f"base={preview['base']}")
+        assert status == 409 and "changed after the preview" in refusal, refusal
+        assert [user["name"] for user in site.admin("GET", "users")["users"]] == ["Anna"]
+
+    preview = restore("dry_run=true")[1]
+    Person("5101").misses_call(site, "5101", CALLER)
+    status, result = restore(f"base={preview['base']}")
+    assert status == 200 and result["restored"] == preview["restored"], (preview, result)
+    assert (result["accounts"], result["users"]) == (2, 2), result
+
+
 def recovery_key(site: Site) -> None:
     assert site.admin("GET", "recovery-key")["is_due"]
     [file] = site.admin("POST", "recovery-key")
@@ -241,6 +274,7 @@ CASES: list[Callable[[Site], None]] = [
     restore_brings_calls_changes_and_webhooks_back,
     page_previews_a_restore_and_takes_the_key,
     page_restores_a_removed_person,
+    restore_adds_only_what_its_preview_showed,
     recovery_key,
     restore_of_people,
     restore_beside_successors,
