@@ -74,8 +74,8 @@ def draft_is_rebased_on_the_changes_of_others(site: Company, page: Page) -> None
 def forms_keep_their_input_until_it_is_in_use(site: Company, page: Page) -> None:
     site.ensure_account("ada", "administrator")
     page.open(f"{Balancer(ADMIN[1], ADMIN[2]).url}/#settings")
-    # This button shows "Sign in" to a visitor.
-    page.activate("#sign-out")
+    # The site gives its token to each page that has none.
+    page.run("sessionStorage['lyncpin-token'] = ''; location.reload()")
     page.sign_in("#account", "ada")
     page.shows("#me-name", "ada")
 
