@@ -92,8 +92,8 @@ def the_front_desk_has_the_call_backs_that_their_people_cannot_see(site: Site) -
         found = [row["message"] for row in bert.page()["recent"] if row["message"]]
         return [(message["recipient"], message["is_returned"]) for message in found]
 
-    for device, name in enumerate(["Anna Berg", "Bert Ott", "Carl Uhl", "Dora Eck"], 5101):
-        site.add(name, str(device), f"{name.split()[0].lower()}@contoso.com")
+    for number, name in enumerate(["Anna Berg", "Bert Ott", "Carl Uhl", "Dora Eck"], 5101):
+        site.add(name, str(number), f"{name.split()[0].lower()}@contoso.com")
     site.configure({"phone_page": SETTINGS["phone_page"] | {"callers_shown_to": ["sip:anna@contoso.com"]}})
     anna, bert = Person("5101"), Person("5102")
     for device, caller in [("5102", FIRST), ("5103", SECOND), ("5104", THIRD)]:

@@ -70,9 +70,12 @@ def addresses_after_an_import(site: Site) -> None:
         company.hire(
             Colleague("anna", "domain", "5101", "am@contoso.test", "anna@contoso.test", "amiller@contoso.test")
         )
-        for person in Person("am@contoso.test", DOMAIN_PASSWORD), anna:
-            person.is_at("5101")
-            assert (person.callers(), favourites(person)) == own
+        anna.is_at("5101")
+        assert (anna.callers(), favourites(anna)) == own
+        # This sign-in ends the local one.
+        anna = Person("am@contoso.test", DOMAIN_PASSWORD)
+        anna.is_at("5101")
+        assert (anna.callers(), favourites(anna)) == own
         assert site.admin("GET", "questions")["questions"] == []
 
 

@@ -172,7 +172,8 @@ def restore_adds_only_what_its_preview_showed(site: Site) -> None:
         site.admin("DELETE", f"contacts/{contact['id']}")
 
     remove("5102")
-    for change in (lambda: remove("5103"), remove_contact):
+    changes: list[Callable[[], None]] = [lambda: remove("5103"), remove_contact]
+    for change in changes:
         preview = restore("dry_run=true")[1]
         change()
         status, refusal = restore(f"base={preview['base']}")
