@@ -120,17 +120,24 @@ def missing_row_and_corrected_preset(site: Site) -> None:
     bert = "sip,line,device\nbert@contoso.com,tel:5102,5102\n"
     site.use_table("file", both := f"{bert}anna@contoso.com,tel:5101,5101\n")
     site.configure(settings(provider))
-    sign_ins = [with_account(site, "anna", "5101"), at_phone(provider, "anna", "5101")]
-    sign_ins[0].misses_call(site, "5101", CALLER)
+    anna = with_account(site, "anna", "5101")
+    anna.misses_call(site, "5101", CALLER)
     site.save_users_file(bert)
-    for anna in sign_ins:
-        anna.has_no_access()
+    anna.has_no_access()
     assert exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD})[0] != 200
     site.save_users_file(both)
-    for anna in [Person("anna"), *sign_ins]:
-        anna.is_at("5101")
-        assert anna.callers() == [CALLER]
-    sign_ins[0].dials_from(site, "5101")
+    for person in Person("anna"), anna:
+        person.is_at("5101")
+        assert person.callers() == [CALLER]
+
+    # Single sign-on replaces the local account, and rests in the same way.
+    anna = at_phone(provider, "anna", "5101")
+    site.save_users_file(bert)
+    anna.has_no_access()
+    site.save_users_file(both)
+    anna.is_at("5101")
+    assert anna.callers() == [CALLER]
+    anna.dials_from(site, "5101")
     site.configure(settings(provider, "entra"))
     assert at_phone(provider, "anna", "5101").page("GET", "/renewal")["login_hint"] == "anna@contoso.com"
 
