@@ -564,7 +564,7 @@ def callers_leave_before_their_events_arrive(office: Office) -> None:
         office.crm.gets("ended", phone, result="missed", number="")
         assert "307778" not in str(office.page(phone))
     assert "307778" not in str(office.crm.by_id)
-    for number, team in {"+49304821": [A], "+49304822": [B, C]}.items():
+    for number, team in {"+49304821": [A], "+49304822": [B, C, F]}.items():
         office.owes(number, *team)
         office.presses_done(team[0], number)
 

@@ -157,6 +157,8 @@ def corrected_number_keeps_the_caller(office: Office) -> None:
 
 
 def reply_goes_to_the_sender_and_a_mailed_text_needs_no_done(office: Office) -> None:
+    # No earlier case has a mail server.
+    assert office.page(F, f"/call-back?number={C}") == {"name": f"Person {C}", "has_page": True, "gets_mail": False}
     with mail_server(office) as postfix:
         postfix.start()
         request = {"call": "ended", "number": C, "caller": "0308080", "text": "to be answered"}
@@ -168,7 +170,6 @@ def reply_goes_to_the_sender_and_a_mailed_text_needs_no_done(office: Office) -> 
 
 
 def mail_survives_a_stopped_server_and_a_killed_node(office: Office) -> None:
-    assert office.page(F, f"/call-back?number={C}") == {"name": f"Person {C}", "has_page": True, "gets_mail": False}
     with mail_server(office) as postfix:
         postfix.start()
         assert [office.page(F, f"/call-back?number={phone}")["gets_mail"] for phone in (B, C)] == [False, True]
