@@ -26,9 +26,9 @@ fn the_page_controls_the_phone_that_it_shows_after_the_entry_has_changed() {
         site.until_ready(&anna, "10003").await;
         assert_eq!(site.dial(&anna).await.as_deref(), Some("10003"));
         site.until_lync_signs_in("bert", "10001").await;
-        WAIT_FOR_API.until_async("he has no licence", async || site.phone(&carl).await.1["status"] == "refused").await;
+        site.until_signed_out(&carl).await;
         site.enter("carl", "10004", true).await;
-        site.until_ready(&carl, "10004").await;
+        site.until_ready(&site.token("carl").await, "10004").await;
     });
 }
 

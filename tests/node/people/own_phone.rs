@@ -48,8 +48,10 @@ fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_f
         domain.add_person("amiller", "10001").await;
         let site = domain.site("").await;
         site.until_listed("amiller", "10001").await;
+        // In this order, because a domain sign-in removes the person's local account.
+        let anna = site.token("amiller").await;
         site.add_account("anna.spare", "amiller").await;
-        let (anna, spare) = (site.token("amiller").await, site.token("anna.spare").await);
+        let spare = site.token("anna.spare").await;
         site.miss_a_call(&anna, "10001").await;
 
         domain.set("amiller", &[("sAMAccountName", "aberg"), ("userPrincipalName", "aberg@contoso.test")]).await;
