@@ -23,7 +23,11 @@ the Unix socket that the first line of output names; its answer is a line of JSO
   variable DB(CF/5101)    the value of a dial plan function
   unload res_pjsip_notify a module of Asterisk; `load` undoes it
   cli core show uptime    any command of Asterisk's own command line
+  qualify 5101 5102       Asterisk checks these phones every minute, as FreePBX does
   kill, stop, start, freeze, continue
+  wind_down stop          `core stop gracefully`, or `restart`. Until its last call ends, Asterisk refuses every manager action
+  console core abort shutdown   a command through Asterisk's own socket, which works also then
+  ended, booted           waits until Asterisk has stopped by itself, or has restarted
   expire 5101 5102        while Asterisk is stopped, the registrations of these phones expire
   @2 5101 dial 5102       the same at the second node
 """

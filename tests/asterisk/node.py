@@ -6,7 +6,7 @@ import signal
 import sqlite3
 import subprocess
 import time
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
@@ -34,6 +34,8 @@ class Node:
         self.relay = Relay(host)
         self.softphones: dict[str, Softphone] = {}
         self.process: asyncio.subprocess.Process | None = None
+        # The command of a graceful stop, which returns only with its end.
+        self.winding_down: asyncio.Task[list[str]] | None = None
 
     def configure(self) -> None:
         """The lab's files on top of Debian's own."""
@@ -107,6 +109,35 @@ class Node:
                 await self.process.wait()
         self.process = None
 
+    async def console(self, command: str) -> list[str]:
+        program = ["chroot", str(self.root), "asterisk", "-C", f"{self.inside}/etc/asterisk.conf", "-rx", command]
+        console = await asyncio.create_subprocess_exec(*program, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+        return (await console.communicate())[0].decode().splitlines()
+
+    async def wind_down(self, how: str) -> None:
+        """Returns as soon as Asterisk takes no new calls."""
+        self.winding_down = asyncio.create_task(self.console(f"core {how} gracefully"))
+        with suppress(ConnectionError):
+            async with asyncio.timeout(BOOTS_WITHIN):
+                while ("Response", "Success") in (await self.manager.ask("Ping"))[0]:
+                    await asyncio.sleep(0.02)
+
+    async def until_ended(self) -> None:
+        if self.process:
+            await asyncio.wait_for(self.process.wait(), BOOTS_WITHIN)
+        await self.stop()
+
+    async def until_restarted(self) -> None:
+        async with asyncio.timeout(BOOTS_WITHIN):
+            if self.winding_down:
+                await self.winding_down
+            await self.until_booted()
+
+    async def qualify(self, names: list[str]) -> None:
+        with (self.folder / "etc/phones.conf").open("a") as file:
+            file.writelines(f"[{name}](+type=aor)\nqualify_frequency = 60\n" for name in names)
+        await self.cli("module reload res_pjsip.so")
+
     async def close(self) -> None:
         for softphone in self.softphones.values():
             await softphone.stop()
@@ -128,6 +159,8 @@ class Node:
         found = []
         for block in await self.manager.ask("Status", until="StatusComplete"):
             one = dict(block)
+            if one.get("Response") == "Error":
+                raise ValueError(one["Message"])
             if one.get("Event") != "Status":
                 continue
             state = one["ChannelStateDesc"]
@@ -194,6 +227,16 @@ class Node:
                 return self.relay.damage(event, name)
             case "cli", [*words]:
                 return await self.cli(" ".join(words))
+            case "console", [*words]:
+                return await self.console(" ".join(words))
+            case "qualify", [*names]:
+                return await self.qualify(names)
+            case "wind_down", [("stop" | "restart") as how]:
+                return await self.wind_down(how)
+            case "ended", []:
+                return await self.until_ended()
+            case "booted", []:
+                return await self.until_restarted()
             case "stop", []:
                 return await self.stop()
             case "kill", []:

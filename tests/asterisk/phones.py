@@ -526,6 +526,8 @@ class Wire(asyncio.DatagramProtocol):
             self.ring(phone, message, number_of(uri), to, reply)
         elif call:
             self.asked_in_call(call, method, message, reply)
+        elif method == "OPTIONS":
+            reply("200 OK")
         else:
             phone.has_messages = "messages-waiting: yes" in message.body.lower()
             reply("200 OK")

@@ -35,7 +35,14 @@ class Habit(Enum):
 class AsteriskWithSpare(RealAsterisk):
     """The phones have each habit in turn, and begin at the primary. A phone takes calls from each server that has its address."""
 
-    def __init__(self, processes: Processes, phones: Sequence[str] = PHONES, habits: Iterable[Habit] = Habit) -> None:
+    def __init__(
+        self,
+        processes: Processes,
+        phones: Sequence[str] = PHONES,
+        habits: Iterable[Habit] = Habit,
+        qualified: Sequence[str] = (),
+    ) -> None:
+        """`qualified`: the phones that both servers check every minute."""
         self.phones = phones
         super().__init__(processes, servers=2)
         self.servers = self.primary, self.spare = self.lab.servers()
@@ -49,7 +56,7 @@ class AsteriskWithSpare(RealAsterisk):
             # The usual 30 s would only make the tests wait.
             with (server.folder / "etc/pjsip.conf").open("a") as file:
                 file.write("\n[global](+)\ncontact_expiration_check_interval = 1\n")
-            server.ask("cli module reload res_pjsip.so")
+            server.ask(f"qualify {' '.join(qualified)}")
         for phone in phones:
             if self.habits[phone] is Habit.AT_BOTH:
                 self.register(phone, self.spare)
@@ -107,6 +114,19 @@ class AsteriskWithSpare(RealAsterisk):
         self.primary.ask('cli database query "COMMIT; BEGIN"')
         self.primary.ask("kill")
         self.running = [self.spare]
+
+    def wind_down_primary(self, how: str = "stop") -> None:
+        """`core stop gracefully`. The primary needs a call, or it stops at once. Only its phones and `console` work from now on."""
+        self.primary.ask(f"wind_down {how}")
+        self.running = [self.spare]
+
+    def abort_wind_down(self) -> None:
+        self.primary.ask("console core abort shutdown")
+        self.running = list(self.servers)
+
+    def until_primary_has_stopped(self) -> None:
+        """After the end of its last call. `start_primary` may follow."""
+        self.primary.ask("ended")
 
     def start_primary(self) -> None:
         """It has the registrations that have outlasted the outage."""
