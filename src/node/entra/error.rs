@@ -28,7 +28,7 @@ pub enum EntraError {
 
 impl EntraError {
     /// Keeps the first line of the description. The others differ in each response.
-    pub(super) fn refusal(HttpResponse { status, retry_after_ms, body }: HttpResponse) -> Self {
+    pub(super) fn refusal(HttpResponse { status, retry_after_ms, body, .. }: HttpResponse) -> Self {
         let body: Value = serde_json::from_slice(&body).unwrap_or_default();
         let texts = [&body["error_description"], &body["error"]["message"], &body["error"]["code"]];
         let text = texts.into_iter().filter_map(Value::as_str).find(|text| !text.is_empty()).unwrap_or("no details");

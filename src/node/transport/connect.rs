@@ -121,13 +121,8 @@ impl Connector {
         deadline: Instant,
     ) -> io::Result<Stream> {
         let mut outcome = Err(io::Error::new(io::ErrorKind::NotFound, "the name has no address"));
-        let mut left = u32::try_from(addresses.len()).unwrap_or(u32::MAX);
-        for address in addresses {
-            // Each address gets an equal share of the remaining time. So an address that never answers leaves
-            // time for the others.
-            let share = deadline.saturating_duration_since(Instant::now()) / left;
-            left -= 1;
-            outcome = timeout(share, self.one(host, *address, engine)).await.unwrap_or_else(|_| Err(timed_out()));
+        for (address, share) in shares(addresses, deadline) {
+            outcome = timeout(share, self.one(host, address, engine)).await.unwrap_or_else(|_| Err(timed_out()));
             if outcome.is_ok() {
                 break;
             }
@@ -146,6 +141,14 @@ impl Connector {
             None => Ok(Stream::tcp(socket)),
         }
     }
+}
+
+/// Each address with an equal share of the time that remains at its turn. So an address that never answers leaves time for
+/// the others.
+pub fn shares(addresses: &[SocketAddr], deadline: Instant) -> impl Iterator<Item = (SocketAddr, Duration)> + use<> {
+    let counts = (1..=addresses.len()).rev().map(|left| u32::try_from(left).unwrap_or(u32::MAX));
+    let turns: Vec<(SocketAddr, u32)> = addresses.iter().copied().zip(counts).collect();
+    turns.into_iter().map(move |(address, left)| (address, deadline.saturating_duration_since(Instant::now()) / left))
 }
 
 /// Rotates the addresses, so that another one comes first at each turn.
@@ -178,6 +181,15 @@ mod tests {
         let deadline = Instant::now() + Duration::from_secs(5);
         let stream = connector.first_of("fe", &[closed_port().await, alive], None, deadline).await.unwrap();
         assert_eq!(stream.remote_address(), Some(alive));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_address_leaves_its_unused_time_to_the_others() {
+        let all: Vec<SocketAddr> = (1..4).map(|port| SocketAddr::from(([127, 0, 0, 1], port))).collect();
+        let mut shares = shares(&all, Instant::now() + Duration::from_secs(12)).map(|(_, share)| share.as_secs());
+        assert_eq!([shares.next(), shares.next()], [Some(4), Some(6)]);
+        tokio::time::advance(Duration::from_secs(6)).await;
+        assert_eq!([shares.next(), shares.next()], [Some(6), None]);
     }
 
     #[test]

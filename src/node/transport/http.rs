@@ -10,7 +10,7 @@ use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper::header::{HOST, PROXY_AUTHORIZATION, RETRY_AFTER, USER_AGENT};
+use hyper::header::{DATE, HOST, HeaderName, LOCATION, PROXY_AUTHORIZATION, RETRY_AFTER, USER_AGENT};
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use lyncpin_proto::config::{HttpUrl, Proxy, SecretError};
@@ -80,6 +80,10 @@ pub struct HttpResponse {
     pub status: u16,
     /// The delay of `Retry-After` as the server has sent it; the caller limits it.
     pub retry_after_ms: Option<u64>,
+    /// The target of a redirect.
+    pub location: Option<String>,
+    /// By how much the server's `Date` is ahead of this machine's clock.
+    pub clock_ahead_s: Option<i64>,
     /// Cut off at [`BODY_BYTES_MAX`].
     pub body: Bytes,
 }
@@ -187,8 +191,15 @@ impl HttpClient {
             idle.push(Idle { origin: url.origin().to_owned(), until: Instant::now() + IDLE_TIMEOUT, connection });
         }
         body.truncate(BODY_BYTES_MAX);
-        let retry_after_ms = head.headers.get(RETRY_AFTER).and_then(|value| retry_after_ms(value.to_str().ok()?));
-        Ok(HttpResponse { status: head.status.as_u16(), retry_after_ms, body: body.into() })
+        let header = |name: HeaderName| head.headers.get(name)?.to_str().ok();
+        let date = header(DATE).and_then(|date| OffsetDateTime::parse(date, &Rfc2822).ok());
+        Ok(HttpResponse {
+            status: head.status.as_u16(),
+            retry_after_ms: header(RETRY_AFTER).and_then(retry_after_ms),
+            location: header(LOCATION).map(str::to_owned),
+            clock_ahead_s: date.map(|date| seconds_until(date.unix_timestamp())),
+            body: body.into(),
+        })
     }
 }
 

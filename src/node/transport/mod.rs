@@ -11,6 +11,7 @@
 //! on Windows Server 2012 R2 offer no cipher suite that rustls supports.
 
 mod certificate;
+mod cipher_suites;
 mod client_tls;
 mod connect;
 mod descriptors;
@@ -43,8 +44,9 @@ mod weak;
 mod tests;
 
 pub use certificate::{CertificateFacts, ClientPurpose};
+pub use cipher_suites::{OLD_CIPHER_SUITES, has_hung_up, has_no_common_suite};
 pub use client_tls::{ClientTls, ClientTlsOptions};
-pub use connect::{ConnectOptions, Connector};
+pub use connect::{ConnectOptions, Connector, shares};
 pub use descriptors::{OpenFiles, RESERVE_MAX, are_short, raise_limit};
 pub use file_form::FileForm;
 pub use gate::Gate;
