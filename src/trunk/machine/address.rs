@@ -8,6 +8,7 @@ use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::sip::{Message, NameAddr, Uri, dialog, transaction};
 
 use super::identity::is_anonymous;
+use super::key::unescaped;
 use super::leg::Leg;
 use super::{Settings, Side};
 
@@ -15,6 +16,11 @@ pub(super) const ANONYMOUS: &str = "\"Anonymous\" <sip:anonymous@anonymous.inval
 
 /// A rule of the dial plan that gives a caller this many digits or fewer has made an extension.
 const EXTENSION_DIGITS_MAX: usize = 6;
+
+/// Parameters of a called URI that do not pass as they are: the configuration decides the way to a peer, and the gateway
+/// writes the number and the mailbox itself.
+const REPLACED_PARAMS: [&str; 10] =
+    ["transport", "maddr", "ttl", "lr", "method", "user", "ext", "phone-context", "target", "cause"];
 
 /// The gateway's own address, as one peer reaches it.
 pub(super) struct LocalAddress<'s> {
@@ -93,6 +99,20 @@ pub(super) fn hop_over(route: Option<&str>, message: &Message, peer: &str, setti
 /// The Request-URI of a call to a peer.
 pub(super) fn peer_uri(user: &str, peer: &TrunkPeer) -> String {
     format!("sip:{user}@{};user=phone", host_text(&peer.address.host))
+}
+
+/// The parameters of a transfer's or redirection's URI, such as `ms-opaque`, for the INVITE to `to` (RFC 3261 §19.1.5).
+/// They belong to the server that the URI names, or else to the peer that has written it. No other peer gets them.
+pub(super) fn own_params(uri: &Uri, written_by: (&str, Side), to: &TrunkPeer, settings: &Settings) -> String {
+    let owner = peer_at(uri, settings).map_or(written_by.0, |peer| peer.name.as_str());
+    if owner != to.name || written_by.1 != Side::from(to.side) || uri.host.is_empty() {
+        return String::new();
+    }
+    let passes = |param: &&str| {
+        let name = unescaped(param.split('=').next().unwrap_or_default());
+        !name.is_empty() && !REPLACED_PARAMS.iter().any(|replaced| replaced.eq_ignore_ascii_case(&name))
+    };
+    uri.params.split(';').filter(passes).flat_map(|param| [";", param]).collect()
 }
 
 /// A host as a URI has it: an IPv6 address stands in brackets.

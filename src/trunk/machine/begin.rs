@@ -145,6 +145,7 @@ impl Setup {
             exact: exact.map(|beyond| Exact { target: beyond.target, replaces: beyond.replaces.value() }),
             rings_until: now.after_ms(u64::from(settings.trunk.ring_timeout_s) * 1000),
             redirects: 0,
+            referrer: None,
         })
     }
 

@@ -1,11 +1,12 @@
 //! A call in set-up: which peer is asked, which phones ring, who answers.
 
+use lyncpin_proto::config::TrunkPeer;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::transaction::timeout_at;
 use lyncpin_proto::sip::{Message, Uri};
 use serde::{Deserialize, Serialize};
 
-use super::address::{called, caller, dialled_target, loop_mark, peer_at, peer_uri, subscriber};
+use super::address::{called, caller, dialled_target, loop_mark, own_params, peer_at, peer_uri, subscriber};
 use super::answered_elsewhere::answered_in_lync;
 use super::attempt::{Attempt, Stage, Wanted, companion};
 use super::code::{self, Verdict};
@@ -33,6 +34,22 @@ pub(super) struct Setup {
     pub exact: Option<Exact>,
     pub rings_until: Moment,
     pub redirects: u8,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub referrer: Option<Referrer>,
+}
+
+/// The Referred-By of a REFER, as this peer has written it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Referrer {
+    pub peer: (String, Side),
+    pub value: String,
+}
+
+impl Referrer {
+    /// Whether this peer gets it unchanged (RFC 3892 §2.2). Any other one needs the number in its own form.
+    fn is_understood_by(&self, peer: &TrunkPeer) -> bool {
+        self.peer.0 == peer.name || (self.peer.1 == Side::Lync && Side::from(peer.side) == Side::Lync)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -110,6 +127,7 @@ impl Step<'_> {
                 let number = emergency::number(&requested.user, settings).unwrap_or(user);
                 peer_uri(&called(&number, from, peer, settings)?, peer)
                     + &Parties { from, to: peer, settings }.mailbox(&requested)
+                    + &own_params(&requested, from, peer, settings)
             }
         };
         let crossing = Crossing::new(caller_at, (name, peer.side.into()), settings);
@@ -125,7 +143,11 @@ impl Step<'_> {
             crossing,
             replaces: setup.exact.as_ref().map(|exact| exact.replaces.as_str()),
         };
-        Some(wanted.invite(name, Side::from(peer.side), &mut self.call.names, settings))
+        let mut message = wanted.invite(name, Side::from(peer.side), &mut self.call.names, settings);
+        if let Some(referrer) = setup.referrer.as_ref().filter(|referrer| referrer.is_understood_by(peer)) {
+            message.headers.set("Referred-By", referrer.value.clone());
+        }
+        Some(message)
     }
 
     pub fn call_peer(&mut self, name: &str, invite: Message) {

@@ -25,7 +25,7 @@ use super::refresh::POSTPONED_MS;
 use super::sdp::Description;
 use super::sent::{RequestKind, Sent};
 use super::served::Served;
-use super::setup::{Exact, Origin, Setup};
+use super::setup::{Exact, Origin, Referrer, Setup};
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Note, Reason, Settings, Side, header, identity};
@@ -87,7 +87,9 @@ impl Step<'_> {
         if targets.is_empty() {
             return None;
         }
-        let invite = self.transfer_invite(by, with, refer, target);
+        let is_withheld = identity::withholds(refer).unwrap_or(by.is_withheld);
+        let referrer = refer.headers.get("Referred-By").filter(|value| !is_withheld && NameAddr::parse(value).is_ok());
+        let invite = self.transfer_invite(by, with, referrer, target);
         Some(Setup {
             origin: Origin::Refer { by: by.no, with: with.no },
             invite: StoredMessage::new(invite),
@@ -98,11 +100,12 @@ impl Step<'_> {
             exact: beyond.map(|beyond| Exact { target: beyond.target, replaces: beyond.replaces.value() }),
             rings_until: self.now().after_ms(u64::from(settings.trunk.ring_timeout_s) * 1000),
             redirects: 0,
+            referrer: referrer.map(|value| Referrer { peer: (by.peer.clone(), by.side), value: value.to_owned() }),
         })
     }
 
     /// The INVITE with which the party that stays would call the target.
-    fn transfer_invite(&self, by: &Leg, with: &Leg, refer: &Message, target: &NameAddr) -> Message {
+    fn transfer_invite(&self, by: &Leg, with: &Leg, referrer: Option<&str>, target: &NameAddr) -> Message {
         let mut invite = Message::request("INVITE", target.uri.text.as_str());
         invite.headers.push("Allow", &with.allows);
         if with.is_withheld {
@@ -119,8 +122,6 @@ impl Step<'_> {
             description.resumed().put_into(&mut invite);
         }
         // RFC 3892 §2.2.
-        let referrer =
-            refer.headers.get("Referred-By").filter(|_| !identity::withholds(refer).unwrap_or(by.is_withheld));
         let referrer = referrer.zip(self.at.settings.trunk.peer(&by.peer));
         if let Some(referrer) = referrer.and_then(|(value, peer)| identity::written_by(value, peer)) {
             invite.headers.push("Referred-By", referrer);
