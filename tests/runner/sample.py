@@ -81,6 +81,7 @@ SAMPLE: Sample = {
         "genesys": ["from_lync", "kill"],
         "avaya": ["from_lync", "kill"],
         "origins": WHOLE,
+        "spare_calls": ["reset"],
         "spare": [
             "both_run::other_server",
             "both_run::primary_hangs",

@@ -54,7 +54,8 @@ async fn sweep(records: &Records, seat: &str, now_ms: u64, keep_ms: u64) -> Stor
         let before_ms = if is_abandoned() { u64::MAX } else { now_ms.saturating_sub(keep_ms) };
         let is_due = |key: &str| {
             let Some(queued) = outbox::load(records, key) else { return false };
-            queued.event.at_ms() < before_ms && queued.restored_ms.is_none_or(|at_ms| at_ms + RESTORED_KEPT_MS < now_ms)
+            queued.waiting_since_ms() < before_ms
+                && queued.restored_ms.is_none_or(|at_ms| at_ms + RESTORED_KEPT_MS < now_ms)
         };
         let batch: Vec<_> = keys.iter().filter(|key| is_due(key)).map(|key| (key.clone(), None)).collect();
         if batch.is_empty() {

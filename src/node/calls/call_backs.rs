@@ -262,7 +262,7 @@ impl Room {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use lyncpin_proto::config::examine;
     use lyncpin_proto::machine::call_journal::{OpenCall, PartyChange, Source, Whole};
 
@@ -273,7 +273,7 @@ mod tests {
 
     const FRONT_DESK: &str = "callers_shown_to = ['desk@contoso.com']\nfront_desk_numbers = ['all']";
 
-    async fn feed(page: &str, list: &str) -> Arc<CallFeed> {
+    pub async fn feed(page: &str, list: &str) -> Arc<CallFeed> {
         feed_with(page, &format!("list = '{list}'")).await
     }
 

@@ -97,8 +97,9 @@ impl JournalSummary {
         self.open.iter().flat_map(|open| &open.call.users).chain(&self.users)
     }
 
-    fn talking(&self) -> impl Iterator<Item = &String> {
-        self.open.iter().filter(|open| open.call.answered_ms.is_some()).flat_map(|open| &open.call.users)
+    fn talking<'a>(&'a self, links: &'a Links) -> impl Iterator<Item = &'a String> {
+        let answered = self.open.iter().filter(|open| open.call.answered_ms.is_some());
+        answered.filter(move |open| !links.is_out_of_reach(open)).flat_map(|open| &open.call.users)
     }
 
     fn call(&self, id: &str) -> Option<&PhoneCall> {
@@ -195,17 +196,17 @@ impl CallFeed {
         super::payload::users_of(call).iter().map(|user| describe(user, &call.line)).collect()
     }
 
-    /// Whether this user has an answered call.
+    /// Whether this user has an answered call, except at a server that no node reaches.
     pub fn is_in_call(&self, user: &str) -> bool {
         let user = user_hash(user);
         let index = self.index.lock();
         let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
-        phones.flat_map(JournalSummary::talking).any(|other| user_hash(other) == user)
+        phones.flat_map(|phone| phone.talking(&self.links)).any(|other| user_hash(other) == user)
     }
 
     pub fn users_in_call(&self) -> Vec<String> {
         let users: BTreeSet<String> =
-            self.index.lock().phones.values().flat_map(JournalSummary::talking).cloned().collect();
+            self.index.lock().phones.values().flat_map(|phone| phone.talking(&self.links)).cloned().collect();
         users.into_iter().collect()
     }
 

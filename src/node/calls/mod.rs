@@ -65,6 +65,9 @@ pub struct QueuedEvent {
     /// When a restore has brought it back. The settings with its receivers follow later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restored_ms: Option<u64>,
+    /// When an end that no link has seen was entered. That can be long after the time at which it is dated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub entered_ms: Option<u64>,
 }
 
 impl RecordBody for QueuedEvent {
@@ -74,7 +77,12 @@ impl RecordBody for QueuedEvent {
 
 impl QueuedEvent {
     pub fn new(event: CallEvent) -> Self {
-        Self { event, people: Vec::new(), done: Vec::new(), restored_ms: None }
+        Self { event, people: Vec::new(), done: Vec::new(), restored_ms: None, entered_ms: None }
+    }
+
+    /// Since when it waits for its receivers.
+    pub fn waiting_since_ms(&self) -> u64 {
+        self.entered_ms.unwrap_or_else(|| self.event.at_ms())
     }
 
     pub fn key(&self) -> String {

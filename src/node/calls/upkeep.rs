@@ -82,7 +82,9 @@ impl Upkeep {
         let now = feed.clock.now();
         let unseen = std::mem::take(&mut self.unseen);
         let mut updates = Vec::new();
-        for (key, open) in feed.open_calls() {
+        let open_calls = feed.open_calls();
+        feed.links.keep_lost(&open_calls.iter().map(|(_, open)| open.call.pbx_id.as_str()).collect());
+        for (key, open) in open_calls {
             let is_gone = match &open.source {
                 Some(source) => feed.links.show_end_of(&open, source),
                 // Only its stored call could end this entry.
@@ -95,7 +97,8 @@ impl Upkeep {
             let since = unseen.get(&open.call.id).copied().unwrap_or(now);
             self.unseen.insert(open.call.id.clone(), since);
             if now.ms_from(since) >= ABANDONED_AFTER_MS {
-                updates.push((key, Update::Abandoned(open, since)));
+                let ended_at = feed.links.last_answer_about(&open).unwrap_or(since);
+                updates.push((key, Update::Abandoned(open, ended_at)));
             }
         }
         updates

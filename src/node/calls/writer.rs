@@ -37,7 +37,7 @@ pub(super) enum Update {
     },
     /// A driver reports this entry of a whole call.
     Merge(OpenCall),
-    /// No link has had this call since then.
+    /// No link has this call any more. It is dated at this moment.
     Abandoned(OpenCall, Moment),
     /// Calls have become too old, or the site keeps less than it did.
     Tidy,
@@ -234,7 +234,7 @@ impl CallFeed {
                     call_back = take_call_back(&mut late.call.clone())
                 }
                 Update::Merge(call) => events.extend(journal.merge(call, now)),
-                Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
+                Update::Abandoned(open, at) => events.extend(journal.end_abandoned(open, *at, now)),
                 // A key without its stored call would keep this journal permanently.
                 Update::Tidy => {
                     journal
@@ -259,7 +259,8 @@ impl CallFeed {
         }
         if self.has_outbox {
             for event in events.into_iter().filter(|event| !event.call.is_only_for_history()) {
-                let queued = QueuedEvent { people: self.people_of(&event.call), ..QueuedEvent::new(event) };
+                let entered_ms = (event.call.is_estimated && event.call.ended_ms.is_some()).then_some(now.0);
+                let queued = QueuedEvent { people: self.people_of(&event.call), entered_ms, ..QueuedEvent::new(event) };
                 outbox.extend(self.records.creation(&queued.key(), &queued)?);
             }
         }

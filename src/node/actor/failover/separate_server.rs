@@ -4,7 +4,7 @@
 //! | the other node | what happens |
 //! |---|---|
 //! | still reaches that server, and all that this node reaches | it gets the sessions of the phone system, and cannot be drained |
-//! | has lost it too | the server's calls end in the journals after [`GONE_AFTER_MS`] |
+//! | has lost it too | the server's calls no longer count as conversations, and end in the journals after [`GONE_AFTER_MS`] |
 
 use std::sync::Arc;
 
@@ -26,7 +26,9 @@ const GONE_AFTER_MS: u64 = 30_000;
 pub(super) async fn make_up_for(node: &Arc<Node>, lost: &LinkEntry) {
     lost.check_soon(LinkCheck::Retry);
     let (other, steady_links) = standby_with_links(node).await.unwrap_or_default();
-    if !steady_links.contains(&lost.name) {
+    let is_reached = steady_links.contains(&lost.name);
+    node.call_feed.other_node_reaches(&lost.name, is_reached);
+    if !is_reached {
         let now = node.clock.now();
         if let Reach::Lost { for_ms: for_ms @ GONE_AFTER_MS.. } = lost.observe(now) {
             node.call_feed.server_is_gone(&lost.name, &lost.system, for_ms);

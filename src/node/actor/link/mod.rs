@@ -31,6 +31,7 @@ mod whole_calls;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
+use std::io::ErrorKind;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
@@ -115,6 +116,9 @@ pub struct LinkActor {
     /// Called if a monitored phone begins to ring for this caller.
     on_caller: Box<dyn Fn(Party<'_>) + Send>,
     on_calls: OnCalls,
+    /// Called with the time of the server's last answer, if the link goes down.
+    on_loss: Box<dyn Fn(Moment) + Send>,
+    received_at: Moment,
     /// `None`: the site records no calls, or the driver reports whole ones.
     legs: Option<Legs>,
     on_sent: OnSent,
@@ -169,6 +173,8 @@ impl LinkActor {
             on_caller: Box::new(|_| {}),
             on_faults: Box::new(drop),
             on_calls: Box::new(|_, _| {}),
+            on_loss: Box::new(drop),
+            received_at: Moment::default(),
             legs: None,
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
@@ -312,6 +318,9 @@ impl LinkActor {
             return;
         }
         let now = self.clock.now();
+        // The machine of a crashed server closes the connection at once, however long the link has been idle.
+        let has_closed = matches!(failure, Trouble::ClosedByPbx | Trouble::Broken(ErrorKind::ConnectionReset));
+        (self.on_loss)(if has_closed { now } else { self.received_at });
         for ticket in std::mem::take(&mut self.late_monitors) {
             self.driver.abandon(ticket, now);
         }
@@ -325,7 +334,8 @@ impl LinkActor {
             return;
         }
         self.record_received(bytes);
-        let outputs = self.driver.received(bytes, self.clock.now());
+        self.received_at = self.clock.now();
+        let outputs = self.driver.received(bytes, self.received_at);
         self.driven(outputs, ctx);
         self.after_step(ctx);
     }

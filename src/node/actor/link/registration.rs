@@ -73,6 +73,10 @@ impl LinkActor {
             let (node, entry) = (node.clone(), entry.clone());
             Box::new(move |news, phones| super::whole_calls::deliver(&node, &entry, phones, news))
         };
+        self.on_loss = {
+            let (feed, name) = (node.call_feed.clone(), entry.name.clone());
+            Box::new(move |last_answer| feed.link_is_down(&name, last_answer))
+        };
     }
 
     /// Publishes a contact centre's reports and statuses, and the link's faults.

@@ -319,8 +319,10 @@ mod tests {
             let mut journal = Journal::default();
             reports("a", false)[..steps].iter().for_each(|report| drop(journal.merge(report, Moment(1))));
             let open = journal.open[0].clone();
-            let ended = journal.end_abandoned(&open, Moment(9)).unwrap().call;
-            assert_eq!((ended.result(), ended.is_estimated), (result, true));
+            let ended = journal.end_abandoned(&open, Moment(4), Moment(9)).unwrap().call;
+            assert_eq!((ended.result(), ended.is_estimated, ended.ended_ms), (result, true, Some(4)));
+            journal.forget_finished(Moment(8 + FINISHED_MS));
+            assert_eq!(journal.finished.len(), 1, "it stops a late report for a minute after its entry");
             journal.forget_finished(Moment(9 + FINISHED_MS));
             assert_eq!(journal.finished, []);
         }

@@ -362,11 +362,11 @@ impl Journal {
     }
 
     /// Ends a call that no link follows, unless one has reported it since.
-    pub fn end_abandoned(&mut self, abandoned: &OpenCall, at: Moment) -> Option<CallEvent> {
+    pub fn end_abandoned(&mut self, abandoned: &OpenCall, at: Moment, now: Moment) -> Option<CallEvent> {
         let index = self.open.iter().position(|open| open == abandoned)?;
         let mut open = self.open.remove(index);
         open.call.estimate_end();
-        Some(if open.source.is_some() { self.finish(open, at, at) } else { self.end(open.call, at) })
+        Some(if open.source.is_some() { self.finish(open, at, now) } else { self.end(open.call, at) })
     }
 
     /// Names the people of each call that is not in `before`.
