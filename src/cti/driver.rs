@@ -114,6 +114,9 @@ pub trait Driver: Send {
     /// The driver must change nothing because of it.
     fn set_lookout(&mut self, _xref: &str, _is_standby: bool) {}
 
+    /// The phone system has further servers, so a session can repeat a call there that does not reach its phone here.
+    fn expect_other_servers(&mut self) {}
+
     /// From now on the driver follows all calls of the phone system, if it can do that without monitors.
     fn follow_all_calls(&mut self) {}
 

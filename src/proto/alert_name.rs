@@ -67,6 +67,7 @@ alert_names! {
         StoreMissing = "store_missing",
         CallListsShortened = "call_lists_shortened",
         StandbyEnded = "standby_ended",
+        ServerStops = "server_stops",
         QueuesMissing = "queues_missing",
         CallerNumbers = "caller_numbers",
         StatusStale = "status_stale",

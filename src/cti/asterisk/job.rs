@@ -62,6 +62,8 @@ pub enum Step {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Goal {
     Begun(ChannelId),
+    /// Its phone has accepted or refused it. See [`silent_phones`](super::silent_phones) for one that does neither.
+    Acknowledged(ChannelId),
     /// Its phone rings, or has picked up.
     Accepted(ChannelId),
     Up(ChannelId),
@@ -81,6 +83,7 @@ pub enum Goal {
 impl Goal {
     fn channel(&self) -> &str {
         let (Self::Begun(id)
+        | Self::Acknowledged(id)
         | Self::Accepted(id)
         | Self::Up(id)
         | Self::Held(id)
@@ -113,6 +116,7 @@ impl Goal {
         Some(match self {
             Self::Begun(_) => channel.is_some(),
             Self::Ended(_) => channel.is_none(),
+            Self::Acknowledged(_) => channel.is_none_or(|channel| channel.stage > Stage::Down),
             Self::Accepted(_) => channel?.stage >= Stage::Ringing,
             Self::Up(_) => channel?.stage == Stage::Up,
             Self::Held(_) => channel?.is_held,
@@ -231,6 +235,13 @@ impl Job {
         self.plan_again(on_failure, now);
         self.failure = Some(failure);
         self.answers.clear();
+    }
+
+    /// Drops the remaining steps, and refuses the service at this time.
+    pub fn fail_at(&mut self, failure: Failure, at: Moment) {
+        self.steps = [Step::Pause(0)].into();
+        self.until = Some(at);
+        self.finish = Some(Finish::Is(Outcome::Failed(failure)));
     }
 
     /// Drops the remaining steps. With the next tick, it sends these actions and makes a new plan.

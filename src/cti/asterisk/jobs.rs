@@ -4,9 +4,11 @@ use lyncpin_proto::csta::{Event, Failure, Outcome, Service};
 use lyncpin_proto::id::Moment;
 
 use super::actions::{ANSWERS, read};
+use super::availability::SHUTTING_DOWN;
 use super::block::Block;
-use super::channel::ChannelId;
+use super::channel::{ChannelId, Stage};
 use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, REPEATS_MAX, STEP_TIMEOUT_MS, Step, ticket_of};
+use super::monitors::Endpoint;
 use super::parking_lots::ParkingLots;
 use super::plan::{Planner, Stop, device_of};
 use super::refusal::Refusal;
@@ -100,7 +102,16 @@ impl AsteriskDriver {
         });
         let Some(job) = self.jobs.get_mut(&ticket) else { return };
         match plan {
-            Ok((steps, finish)) => (job.steps, job.finish) = (steps.into(), Some(finish)),
+            Ok((mut steps, finish)) => {
+                // A phone with a call here has not left this server.
+                if let Finish::Is(Outcome::MakeCall { calling }) = &finish
+                    && self.has_other_servers
+                    && self.channels.of_device(&calling.device).all(|channel| channel.stage == Stage::Down)
+                {
+                    steps.push(Step::AwaitPhone(Goal::Acknowledged(calling.call.as_str().into()), Ok(Vec::new())));
+                }
+                (job.steps, job.finish) = (steps.into(), Some(finish));
+            }
             Err(Stop::Ask(questions)) => job.insert(vec![Step::Send(questions)]),
             Err(Stop::Await(goal)) => job.insert(vec![Step::Until(goal)]),
             Err(Stop::Refuse(refusal)) => self.fail(ticket, refusal, now, outputs),
@@ -123,6 +134,11 @@ impl AsteriskDriver {
             Ok(_) => {}
             Err(message) if job.finish.is_none() && ANSWERS.contains(&message) => {
                 job.answers.insert(action, message.to_owned());
+            }
+            // A client whose first monitor is refused does not ask again, and the phone may have a call here.
+            Err(SHUTTING_DOWN) if matches!(job.service, Service::MonitorStart { .. }) => {
+                job.finish = Some(Finish::Monitor(Endpoint { is_unread: true, ..Endpoint::default() }));
+                return self.finish(ticket, now, outputs);
             }
             Err(message) => drop(job.refusal.get_or_insert_with(|| Refusal::of_message(message))),
         }
@@ -237,10 +253,14 @@ impl AsteriskDriver {
         match finish {
             Finish::Is(outcome) => answer(outcome),
             Finish::Monitor(endpoint) => {
+                let is_unavailable = endpoint.is_unavailable;
                 let xref = self.monitors.start(device, endpoint, &self.channels, now);
                 answer(Outcome::MonitorStart { xref: xref.clone(), existing_calls: None });
                 let first = self.monitors.first_event(device);
                 outputs.extend(first.map(|body| Output::Received(Received::Event(Event { xref, body }))));
+                if is_unavailable {
+                    outputs.extend(self.request_first_check(device, now));
+                }
             }
             Finish::ForUser(extension, outcome) => {
                 if let Outcome::GetForwarding { list } = &outcome {

@@ -14,6 +14,7 @@
 //! refused, unless the site has accepted its side effects.
 
 mod actions;
+mod availability;
 pub mod block;
 mod channel;
 mod channels;
@@ -38,6 +39,7 @@ mod refusal;
 mod report;
 mod requested_list;
 mod route;
+mod silent_phones;
 mod snapshot;
 mod stand_in;
 mod survey;
@@ -77,6 +79,7 @@ pub use self::refusal::Forbidden;
 pub use self::requested_list::ListOf;
 use self::requested_list::{REQUESTED_LIST, RequestedList};
 use self::route::USER_BUSY;
+use self::silent_phones::SilentPhones;
 use self::snapshot::{Doubt, SNAPSHOT};
 use self::stand_in::StandIns;
 use self::survey::{SURVEY, Survey};
@@ -108,6 +111,11 @@ pub struct AsteriskDriver {
     stand_ins: StandIns,
     interruptions: Interruptions,
     monitors: Monitors,
+    silent_phones: SilentPhones,
+    /// See [`Driver::expect_other_servers`].
+    has_other_servers: bool,
+    /// Until then, Asterisk may not have checked a qualified phone since its start.
+    first_checks_until: Moment,
     /// Kept across connections.
     phones: Phones,
     survey: Survey,
@@ -137,6 +145,9 @@ impl AsteriskDriver {
             stand_ins: StandIns::default(),
             interruptions: Interruptions::default(),
             monitors: Monitors::default(),
+            silent_phones: SilentPhones::default(),
+            has_other_servers: false,
+            first_checks_until: Moment(0),
             phones: Phones::default(),
             survey: Survey::default(),
             dial_context: DialContext::new(link.context_for_all()),
@@ -199,6 +210,7 @@ impl AsteriskDriver {
         if let Some(examination) = &mut self.examination {
             examination.received(event, block, now);
         }
+        self.follow_stop(block, outputs);
         match event {
             _ if id == login::CHALLENGE => {
                 outputs.push(login::answer_challenge(block, self.link.user().unwrap_or_default(), &self.password));
@@ -215,14 +227,19 @@ impl AsteriskDriver {
             "StatusComplete" if id == login::STATUS => self.listed(now, outputs),
             "" | "Status" | "DBGetResponse" => self.answered(id, block, now, outputs),
             "BridgeListItem" => self.channels.list_bridge(block),
-            "FullyBooted" => outputs.push(self.login.booted()),
+            "FullyBooted" => {
+                self.note_uptime(block, now);
+                outputs.push(self.login.booted());
+            }
             "Shutdown" => outputs.push(Output::Received(Received::Status(SystemStatus::Unusable))),
             "EndpointList" => self.survey.listed(block),
             "EndpointListComplete" if id == SURVEY => self.surveyed(now, outputs),
             "DeviceStateChange" => {
                 self.correct_answers(block.get("Device"), block.get("State"));
                 self.monitors.device_changed(block.get("Device"), block.get("State"), outputs);
+                self.forget_if_unavailable(block, outputs);
             }
+            "ContactStatus" => self.contact_changed(block, outputs),
             "AttendedTransfer" => {
                 if let Some(calls) = &mut self.whole_calls {
                     calls.transferred(block, now);
@@ -252,6 +269,7 @@ impl AsteriskDriver {
 
         let Some(change) = self.channels.apply(event, block, now) else { return };
         self.follow_up(event, block, &change, now, outputs);
+        self.follow_responses(block, &change, now, outputs);
         if let Some(whole_calls) = &mut self.whole_calls {
             outputs.extend(whole_calls.follow_caller(block, &self.link, &self.channels));
         }
@@ -430,6 +448,10 @@ impl AsteriskDriver {
                 }
             }
             (Some((SNAPSHOT, ticket)), _) => outputs.extend(self.confirm_snapshot(ticket, now)),
+            (Some((silent_phones::RESPONSES, channel)), Ok(keys)) => outputs.extend(self.responses_read(channel, keys)),
+            (Some((silent_phones::REGISTRATION, device)), _) => {
+                self.registration_read(device, value.ok(), now, outputs)
+            }
             (Some((monitors::USER, device)), Ok(user)) => {
                 self.monitors.logged_in(device, user, &self.channels, now, outputs);
             }
@@ -500,6 +522,7 @@ impl Driver for AsteriskDriver {
         self.missing_channels = MissingChannels::default();
         self.interruptions = Interruptions::default();
         self.monitors.clear();
+        self.silent_phones = SilentPhones::default();
         self.survey.reset();
         self.dial_context.reset();
         self.doubt = Doubt::default();
@@ -511,6 +534,10 @@ impl Driver for AsteriskDriver {
 
     fn follow_all_calls(&mut self) {
         self.whole_calls = Some(WholeCalls::default());
+    }
+
+    fn expect_other_servers(&mut self) {
+        self.has_other_servers = true;
     }
 
     fn set_lookout(&mut self, xref: &str, is_standby: bool) {
@@ -573,9 +600,9 @@ impl Driver for AsteriskDriver {
     }
 
     fn take_changed_faults(&mut self) -> Option<Vec<CentreFault>> {
-        let of_context = self.dial_context.centre_fault();
+        let of_queues = self.whole_calls.as_ref().and_then(WholeCalls::queues_fault);
         let faults =
-            Vec::from_iter(of_context.into_iter().chain(self.whole_calls.as_ref().and_then(WholeCalls::queues_fault)));
+            Vec::from_iter([self.stop_fault(), self.dial_context.centre_fault(), of_queues].into_iter().flatten());
         (faults != self.reported_faults).then(|| {
             self.reported_faults.clone_from(&faults);
             faults
@@ -587,6 +614,7 @@ impl Driver for AsteriskDriver {
             self.jobs.values().filter_map(|job| job.until).min(),
             self.monitors.deadline(),
             self.checks.deadline(),
+            self.silent_phones.deadline(),
             self.stand_ins.deadline(),
             self.login.deadline(),
             self.survey.deadline(),
@@ -609,6 +637,7 @@ impl Driver for AsteriskDriver {
             whole_calls.tick(&self.link, &self.channels, now, &mut outputs);
         }
         self.check_channels(now, &mut outputs);
+        self.check_silent_phones(now, &mut outputs);
         self.end_missing_channels(now, &mut outputs);
         self.resume_interrupted(now, &mut outputs);
         self.jobs_overdue(now, &mut outputs);

@@ -3,6 +3,8 @@
 use lyncpin_proto::config::{Cti, PhoneSystem, SideEffect};
 use lyncpin_proto::csta::Failure;
 
+use super::availability::SHUTTING_DOWN;
+
 pub const WHO_MAY_FORWARD: &str = "decide who may forward calls to outside numbers. Asterisk does not check a phone's \
     rights when it forwards, so a barred phone could reach any number that way. Until you decide, clients can forward \
     only to colleagues, unless their phone is in FreePBX's context from-internal. Under \"Contexts that may forward to \
@@ -59,6 +61,8 @@ impl Refusal {
             Failure::invalid_connection_id()
         } else if mentions("Permission denied") {
             Failure::security_violation()
+        } else if mentions(SHUTTING_DOWN) {
+            Failure::resource_out_of_service()
         } else if mentions("unknown command") {
             Failure::service_not_supported()
         } else {

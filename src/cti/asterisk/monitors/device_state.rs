@@ -33,16 +33,14 @@ pub struct Endpoint {
     pub is_unavailable: bool,
     /// The expected user is not logged in there, so its calls are not reported.
     pub is_lent: bool,
+    /// Asterisk was shutting down, and has answered no question about it.
+    pub is_unread: bool,
 }
 
 impl Endpoint {
     /// Whether a device state means that no phone is registered.
     pub fn is_unavailable(state: &str) -> bool {
         state.eq_ignore_ascii_case("unavailable") || state.eq_ignore_ascii_case("invalid")
-    }
-
-    fn is_out_of_service(&self) -> bool {
-        self.is_unavailable || self.is_lent
     }
 }
 
@@ -65,8 +63,42 @@ impl Monitors {
         } else if let Some(device) = name.strip_prefix("PJSIP/")
             && let Some(monitor) = self.all.get_mut(device)
         {
-            monitor.change(device, |endpoint| endpoint.is_unavailable = Endpoint::is_unavailable(state), outputs);
+            monitor.endpoint.is_unavailable = Endpoint::is_unavailable(state);
+            monitor.report_service(device, self.is_server_stopping, outputs);
         }
+    }
+
+    pub fn is_server_stopping(&self) -> bool {
+        self.is_server_stopping
+    }
+
+    /// If the stop is aborted, the monitors that began during it end, so that the next ones read their endpoints.
+    pub fn set_server_stopping(&mut self, is_stopping: bool, outputs: &mut Vec<Output>) {
+        self.is_server_stopping = is_stopping;
+        let mut ended = Vec::new();
+        for (device, monitor) in &mut self.all {
+            if monitor.endpoint.is_unread && !is_stopping {
+                monitor.report(&EventBody::MonitorStopped, outputs);
+                ended.extend(monitor.xrefs.iter().cloned());
+            } else {
+                monitor.report_service(device, is_stopping, outputs);
+            }
+        }
+        for xref in ended {
+            self.stop(&xref);
+        }
+    }
+
+    pub fn is_silent(&self, device: &str) -> bool {
+        self.all.get(device).is_some_and(|monitor| monitor.is_silent)
+    }
+
+    /// Returns whether the device is monitored.
+    pub fn set_silent(&mut self, device: &str, is_silent: bool, outputs: &mut Vec<Output>) -> bool {
+        let Some(monitor) = self.all.get_mut(device) else { return false };
+        monitor.is_silent = is_silent;
+        monitor.report_service(device, self.is_server_stopping, outputs);
+        true
     }
 
     /// This channel has ended. A feature code can change a forwarding without changing a lamp.
@@ -115,7 +147,8 @@ impl Monitors {
         let expected = monitor.endpoint.expected_user.as_deref();
         let is_lent = !user.is_empty() && expected.is_some_and(|expected| expected != user);
         if is_lent != monitor.endpoint.is_lent {
-            monitor.change(device, |endpoint| endpoint.is_lent = is_lent, outputs);
+            monitor.endpoint.is_lent = is_lent;
+            monitor.report_service(device, self.is_server_stopping, outputs);
             self.check(&device.into(), channels, now, outputs);
         }
     }
@@ -153,19 +186,24 @@ impl Monitors {
         }
     }
 
-    /// The event for a new monitor of a phone that is not registered, or that another user has.
+    /// The event for a new monitor of a phone that is out of service.
     pub fn first_event(&self, device: &str) -> Option<EventBody> {
-        self.all.get(device).filter(|monitor| monitor.endpoint.is_out_of_service()).map(|_| service_event(device, true))
+        self.all.get(device).filter(|monitor| monitor.is_out_of_service).map(|_| service_event(device, true))
     }
 }
 
 impl Monitor {
-    /// Changes the endpoint, and reports if that takes it out of service or back.
-    fn change(&mut self, device: &str, change: impl FnOnce(&mut Endpoint), outputs: &mut Vec<Output>) {
-        let was_out_of_service = self.endpoint.is_out_of_service();
-        change(&mut self.endpoint);
-        if self.endpoint.is_out_of_service() != was_out_of_service {
-            self.report(&service_event(device, !was_out_of_service), outputs);
+    /// A silent phone, and one at a server that stops, stay until the end of their last call is reported.
+    pub(super) fn is_usable(&self, is_server_stopping: bool) -> bool {
+        let is_dismissed = (self.is_silent || is_server_stopping) && self.reported.is_empty();
+        !(self.endpoint.is_unavailable || self.endpoint.is_lent || is_dismissed)
+    }
+
+    /// Reports if the phone has gone out of service, or has come back.
+    pub(super) fn report_service(&mut self, device: &str, is_server_stopping: bool, outputs: &mut Vec<Output>) {
+        let is_out_of_service = !self.is_usable(is_server_stopping);
+        if std::mem::replace(&mut self.is_out_of_service, is_out_of_service) != is_out_of_service {
+            self.report(&service_event(device, is_out_of_service), outputs);
         }
     }
 }

@@ -21,7 +21,7 @@ use super::{Output, Received};
 
 /// When calls are joined or end, several events arrive within a few milliseconds, in any order. After this
 /// time they are reported as one step.
-const SETTLE_MS: u64 = 30;
+pub const SETTLE_MS: u64 = 30;
 
 /// The state that all CSTA monitors of one device share.
 #[derive(Debug, Default)]
@@ -32,6 +32,10 @@ struct Monitor {
     /// Until then the events of one step are collected.
     collects_until: Option<Moment>,
     endpoint: Endpoint,
+    /// See [`silent_phones`](super::silent_phones).
+    is_silent: bool,
+    /// As last reported.
+    is_out_of_service: bool,
     /// The last known target of each type of forwarding, empty if it is off.
     targets: BTreeMap<String, String>,
 }
@@ -47,6 +51,8 @@ pub struct Monitors {
     /// When to check which device, even without an event.
     due: BTreeSet<(Moment, Arc<str>)>,
     last_xref: u64,
+    /// Asterisk stops gracefully.
+    is_server_stopping: bool,
 }
 
 impl Monitors {
@@ -82,6 +88,7 @@ impl Monitors {
             Monitor { reported: view.legs, ..Monitor::default() }
         });
         monitor.endpoint = endpoint;
+        monitor.is_out_of_service = !monitor.is_usable(self.is_server_stopping);
         monitor.xrefs.push(xref.clone());
         self.devices.insert(xref.as_str().into(), device);
         xref
@@ -184,6 +191,7 @@ impl Monitors {
             monitor.report(&event, outputs);
         }
         monitor.endings.retain(|call, _| monitor.reported.contains_key(call));
+        monitor.report_service(device, self.is_server_stopping, outputs);
     }
 }
 

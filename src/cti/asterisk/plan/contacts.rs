@@ -63,6 +63,11 @@ impl<'a> Planner<'a> {
         Ok(ids.into_iter().flat_map(list).take(CONTACTS_MAX).collect())
     }
 
+    /// The questions for the times at which the device's registrations expire.
+    pub fn expiry_questions(&self, device: &str) -> Planned<Vec<Action>> {
+        Ok(self.contact_ids(device)?.iter().map(|id| read(&format!("PJSIP_CONTACT({id},expiration_time)"))).collect())
+    }
+
     /// The reachable contacts, the preferred one first.
     pub fn contacts(&self, device: &str) -> Planned<Vec<Contact<'a>>> {
         let ids = self.contact_ids(device)?;

@@ -99,6 +99,7 @@ impl Planner<'_> {
             mailboxes: self.mailboxes(device)?,
             is_unavailable: Endpoint::is_unavailable(state),
             is_lent: self.is_lent(device)?,
+            is_unread: false,
         })
     }
 

@@ -1,5 +1,6 @@
 //! The driver's output for given bytes. Its services meet a real Asterisk in `tests/node/asterisk`.
 
+mod availability;
 mod early_response;
 mod late_ringing;
 mod replay;

@@ -33,6 +33,13 @@ impl LinkActor {
         self.publish_faults();
     }
 
+    /// The link is down, and its own finding names the server from now on.
+    pub(super) fn end_stop_fault(&mut self) {
+        if self.faults.of_driver.extract_if(.., |fault| fault.name == AlertName::ServerStops.as_str()).count() > 0 {
+            self.publish_faults();
+        }
+    }
+
     pub(super) fn report_standby_refusal(&mut self, result: &Result<Outcome, LinkFailed>) {
         // Where monitors cost nothing, a refusal is no limit of the phone system. The serving node reports the phone.
         if self.config.has_whole_calls() {

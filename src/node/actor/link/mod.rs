@@ -313,6 +313,8 @@ impl LinkActor {
             _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
         }
 
+        self.end_stop_fault();
+
         // If the link has not been up since the last interruption, the table and the sessions have nothing to lose.
         if !std::mem::take(&mut self.has_served) {
             return;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use actix::{Actor, Addr};
 use lyncpin_cti::centre::CentreAsk;
-use lyncpin_proto::config::Cti;
+use lyncpin_proto::config::{Cti, PhoneSystem};
 use lyncpin_proto::machine::link::LinkState;
 use lyncpin_proto::machine::party::Party;
 use tokio::sync::watch;
@@ -35,6 +35,9 @@ impl LinkActor {
             Arc::new(move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device))
         };
         self.driver.mark_parties(is_ambiguous);
+        if self.config.address.system == PhoneSystem::Asterisk {
+            self.machine.expect_quick_restarts();
+        }
         entry.set_features_by_phone(self.config.has_features_by_phone());
 
         let config = self.config.clone();
@@ -109,6 +112,7 @@ impl LinkActor {
         if node.links.system_of(entry).has_choice() && self.may_follow_unasked() {
             node.links.system_of(entry).forget_reports(entry.position);
             self.phones.report_presence();
+            self.driver.expect_other_servers();
             let (node, entry) = (node.clone(), entry.clone());
             self.on_presence =
                 Box::new(move |device, presence| node.links.system_of(&entry).report(device, entry.position, presence));

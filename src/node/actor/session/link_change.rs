@@ -3,8 +3,10 @@
 //! The former link may still be up, and its messages carry no sender. So the session drops every message of a link until
 //! the former one has confirmed that it sends no more, and binds to the new one only then.
 
+use std::sync::Arc;
+
 use actix::{AsyncContext, Context, WrapFuture};
-use lyncpin_proto::csta::{Event, EventBody, Outcome, Service};
+use lyncpin_proto::csta::{Event, EventBody, Failure, Outcome, Service};
 use lyncpin_proto::machine::input::Input;
 use lyncpin_proto::machine::server_choice::Seeker;
 use lyncpin_proto::machine::session::{Session, outdate_message_lamp};
@@ -45,15 +47,31 @@ impl SessionActor {
     pub(super) fn on_link_input(&mut self, input: Input, ctx: &mut Context<Self>) {
         if self.link_in_use.is_some() && !self.is_between_links() {
             match &input {
-                Input::Settled { result: Ok(Outcome::Failed(_)), .. }
-                | Input::PbxEvent { event: Event { body: EventBody::OutOfService { .. }, .. } } => {
+                Input::Settled { ask, result: Ok(Outcome::Failed(failure)) } => {
                     self.is_move_due = true;
+                    match self.server_for_repetition(failure) {
+                        Some(other) if self.session.repeat_at_next_link(*ask) => self.change_link(&other, ctx),
+                        _ => {
+                            self.move_if_due(ctx);
+                        }
+                    }
+                }
+                Input::PbxEvent { event: Event { body: EventBody::OutOfService { .. }, .. } } => {
+                    self.is_move_due = true;
+                    if self.awaits_results() {
+                        self.withheld_outage = Some(Box::new(input));
+                        return;
+                    }
                     self.move_if_due(ctx);
                 }
                 // The phone may have had calls at another server, which this one has not reported.
                 Input::PbxEvent { event: Event { body: EventBody::BackInService { .. }, .. } } => {
                     self.inputs.push_back(Input::Missed);
+                    if self.withheld_outage.take().is_some() {
+                        return;
+                    }
                 }
+                Input::LinkDown => self.withheld_outage = None,
                 _ => {}
             }
         }
@@ -62,15 +80,42 @@ impl SessionActor {
         }
     }
 
-    /// Returns whether the session has moved. It first waits for the results of its client's services, which only the
-    /// present link can deliver.
+    fn awaits_results(&self) -> bool {
+        self.session.asked.iter().any(|pending| !pending.is_unsettled)
+    }
+
+    fn better_link(&self) -> Option<Arc<LinkEntry>> {
+        phone_links::replacement(&self.node, &self.session.appearance, &self.session.link, Seeker::Running).cloned()
+    }
+
+    /// The link that gets a refused command. With these failures, a separate server has not rung the phone or changed a
+    /// setting, because it is shutting down or the phone has left it.
+    fn server_for_repetition(&self, failure: &Failure) -> Option<Arc<LinkEntry>> {
+        let failures = [Failure::resource_out_of_service(), Failure::calling_device_out_of_service()];
+        self.better_link().filter(|other| other.is_separate_server() && failures.contains(failure))
+    }
+
+    /// Returns whether the session has moved, or has a new input because it stays. It first waits for the results of its
+    /// client's services, which only the present link can deliver.
     pub(super) fn move_if_due(&mut self, ctx: &mut Context<Self>) -> bool {
-        if !self.is_move_due || self.session.asked.iter().any(|pending| !pending.is_unsettled) {
+        if !self.is_move_due || self.awaits_results() {
             return false;
         }
         self.is_move_due = false;
-        let (phone, present) = (&self.session.appearance, &self.session.link);
-        let Some(other) = phone_links::replacement(&self.node, phone, present, Seeker::Running) else { return false };
+        if let Some(other) = self.better_link() {
+            self.change_link(&other, ctx);
+        } else if let Some(outage) = self.withheld_outage.take() {
+            self.inputs.push_back(*outage);
+        } else {
+            return false;
+        }
+        true
+    }
+
+    fn change_link(&mut self, other: &LinkEntry, ctx: &mut Context<Self>) {
+        self.is_move_due = false;
+        self.withheld_outage = None;
+        let present = &self.session.link;
 
         // Commands wait for the new link, as they do after a lost one. The record gets its name with the next step.
         // A MonitorStart waits already, and would be granted at once without a link.
@@ -90,6 +135,5 @@ impl SessionActor {
             own_address.do_send(SessionNotice::BindAgain { link });
         };
         ctx.spawn(binding.into_actor(self));
-        true
     }
 }

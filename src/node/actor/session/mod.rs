@@ -112,6 +112,8 @@ pub struct SessionActor {
     link_in_use: Option<Arc<LinkUse>>,
     /// Another link may be better now.
     is_move_due: bool,
+    /// The event that the phone is out of service, while the move waits. The client gets it only if the session stays.
+    withheld_outage: Option<Box<Input>>,
 }
 
 impl Drop for SessionActor {
@@ -164,6 +166,7 @@ impl SessionActor {
             is_tester: false,
             link_in_use: None,
             is_move_due: false,
+            withheld_outage: None,
         }
     }
 

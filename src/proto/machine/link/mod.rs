@@ -29,6 +29,10 @@ use super::service_request::LinkFailed;
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
 
+/// See [`Link::expect_quick_restarts`].
+const QUICK_RETRY_MS: u64 = 500;
+const QUICK_RETRIES_MAX: u32 = 120;
+
 /// One CTI link.
 ///
 /// ```text
@@ -50,6 +54,7 @@ pub struct Link {
     /// Attempts to connect since the link was last up for `backoff_max_ms`. The back-off grows with them.
     tries: u32,
     has_password: bool,
+    has_quick_restarts: bool,
     rest: Rest,
     last_trouble: Option<Trouble>,
     rtt_ms: Option<u64>,
@@ -114,6 +119,7 @@ impl Link {
             generation: 0,
             tries: 0,
             has_password: false,
+            has_quick_restarts: false,
             rest: Rest::ALONE,
             last_trouble: None,
             rtt_ms: None,
@@ -121,6 +127,12 @@ impl Link {
             quirks: Quirks::default(),
             snapshot_support: SnapshotSupport::default(),
         }
+    }
+
+    /// The server restarts within seconds, and takes calls at once. So the back-off stays short for the first attempts to
+    /// connect. It grows as usual if the server accepts the connection and the log-in fails.
+    pub fn expect_quick_restarts(&mut self) {
+        self.has_quick_restarts = true;
     }
 
     pub fn state(&self) -> LinkState {
@@ -282,7 +294,11 @@ impl Link {
     /// Doubles with each attempt, up to `backoff_max_ms`. Jitter then shortens it.
     fn backoff_ms(&self) -> u64 {
         let first_ms = self.timing.backoff_min_ms.max(1);
-        let ceiling_ms = self.timing.backoff_max_ms.max(1);
+        let mut ceiling_ms = self.timing.backoff_max_ms.max(1);
+        let may_restart = matches!(self.state, State::Up { .. } | State::Connecting { .. });
+        if self.has_quick_restarts && may_restart && self.tries < QUICK_RETRIES_MAX {
+            ceiling_ms = ceiling_ms.min(QUICK_RETRY_MS.max(first_ms));
+        }
         Backoff { first_ms, ceiling_ms }.delay_ms(self.tries.saturating_add(1))
     }
 

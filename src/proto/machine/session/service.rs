@@ -162,7 +162,9 @@ impl Session {
 
         let ask = self.next_ask(cx, &open);
         match self.with_pbx_ids(cx, service.clone(), ask) {
-            Ok(service) => {
+            Ok(translated) => {
+                self.note_repeatable(ask, service);
+                let service = translated;
                 let deadline = cx.now.after_ms(cx.rules.request_timeout_ms).min(until);
                 effects.push(Effect::Invoke { ask, service: service.clone(), deadline });
                 self.asked.push(Asked {
@@ -182,6 +184,30 @@ impl Session {
                 self.answer_service(cx, &open, &namespace, failure, effects);
             }
         }
+    }
+
+    /// A command that names no call needs no particular server.
+    fn note_repeatable(&mut self, ask: ServiceId, service: Service) {
+        if matches!(service, Service::MakeCall { .. } | Service::SetForwarding { .. } | Service::SetDoNotDisturb { .. })
+        {
+            self.pbx.repeatable.retain(|(earlier, _)| self.asked.iter().any(|pending| pending.ask == *earlier));
+            self.pbx.repeatable.push((ask, service));
+        }
+    }
+
+    /// The server has definitely not carried out this command, and the session is about to move to another one. The
+    /// command then waits for the new link. Returns false if it cannot be repeated, or if other services are open.
+    pub fn repeat_at_next_link(&mut self, ask: ServiceId) -> bool {
+        let is_only_one = matches!(&self.asked[..], [pending] if pending.ask == ask && !pending.is_unsettled);
+        if is_only_one
+            && let Some(at) = self.pbx.repeatable.iter().position(|(open, _)| *open == ask)
+            && let Some(Asked { open, namespace, answer_by: until, .. }) = self.asked.pop()
+        {
+            let (_, service) = self.pbx.repeatable.remove(at);
+            self.waiting.insert(0, Waiting { open, namespace, service, until });
+            return true;
+        }
+        false
     }
 
     /// Queues a request until the link is ready. Its deadline stays the same, however often it is queued.
@@ -300,6 +326,8 @@ impl Session {
             self.on_internal_settled(cx, ask, result, effects);
             return self.pump(cx, effects);
         }
+        self.pbx.repeatable.retain(|(open, _)| *open != ask);
+        self.pbx.repeatable.shrink_to_fit();
         let Some(at) = self.asked.iter().position(|pending| pending.ask == ask) else { return };
         if self.asked[at].open.is_question {
             let pending = self.asked.remove(at);

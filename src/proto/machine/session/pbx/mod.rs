@@ -99,6 +99,8 @@ pub struct Pbx {
     pub(super) failed_without_reason: Option<ServiceId>,
     /// The commands that were open when the session left a link. If that server only hangs, it may still carry them out.
     pub(super) at_former_link: Vec<ServiceId>,
+    /// The open commands that another server could carry out, as the client has requested them.
+    pub(super) repeatable: Vec<(ServiceId, Service)>,
     /// The PBX answers no heartbeats either. So its silence shows nothing about a call.
     pub(super) is_link_silent: bool,
     /// The calls in the record that this session has resumed, until its first synchronisation ends.
