@@ -45,6 +45,9 @@ pub struct PhoneOrder {
     pub id: Option<String>,
     /// `None`: the time counts from the request's arrival.
     pub deadline: Option<NodeTime>,
+    /// The only ringing or parked call that the command may fetch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -250,6 +250,8 @@ pub struct FrontDeskView {
 /// A caller who waits in a parking space of the phone system.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct ParkedCallView {
+    /// Names this caller in a command's `parked_call`. Two servers may use the same space at the same time.
+    pub id: String,
     /// A call to this number retrieves it.
     pub space: String,
     pub caller: WaitingCallerView,

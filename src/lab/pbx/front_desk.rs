@@ -110,7 +110,8 @@ impl Model {
 
             let number = self.call(at.call).calling.as_device().unwrap_or_default().to_owned();
             let party = NamedParty { number, ..NamedParty::default() };
-            let caller = WaitingCaller { party, since: Moment(now_ms()), known_to: Vec::new() };
+            let caller =
+                WaitingCaller { id: format!("{:?}", at.call), party, since: Moment(now_ms()), known_to: Vec::new() };
             let space = if is_parked { desk.free_space(&before) } else { None };
             desk.waiting.insert(at.call, Waiting { caller, space });
         }

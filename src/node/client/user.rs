@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use lyncpin_proto::csta::{self, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::deadline;
+use lyncpin_proto::machine::{deadline, named_server};
 use lyncpin_proto::sip::Message;
 use tokio::time::{Instant, timeout_at};
 
@@ -24,6 +24,8 @@ pub struct RccUser {
     pub(super) state: Arc<UserState>,
     /// Sent with each request of this handle.
     deadline: Option<Moment>,
+    /// Sent with each request of this handle.
+    server: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -63,12 +65,17 @@ struct Exchange {
 
 impl RccUser {
     pub(super) fn new(state: Arc<UserState>) -> Self {
-        Self { state, deadline: None }
+        Self { state, deadline: None, server: None }
     }
 
     /// A handle whose services expire at this time of the node's clock.
     pub fn with_deadline(self, deadline: Moment) -> Self {
         Self { deadline: Some(deadline), ..self }
+    }
+
+    /// A handle whose services are sent only through the link with this name. `None`: through the phone's link.
+    pub fn at_server(self, server: Option<String>) -> Self {
+        Self { server, ..self }
     }
 
     /// INVITE with RequestSystemStatus, ACK, then GetCSTAFeatures and MonitorStart without waiting in between. A second
@@ -237,6 +244,9 @@ impl RccUser {
                     Some((cseq, message)) => core.reopen(*cseq, method, service.clone(), message),
                 };
                 self.deadline.into_iter().for_each(|at| deadline::set(&mut ready.message, at));
+                if let Some(server) = &self.server {
+                    named_server::set(&mut ready.message, server);
+                }
                 core.sent_on(ready.cseq, flow.id);
                 shared.tap(Direction::Out, flow.id, &ready.message);
                 room.send(ready.message.to_bytes());

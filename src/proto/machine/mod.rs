@@ -26,6 +26,7 @@ pub mod input;
 pub mod link;
 pub mod media;
 pub mod monitored_call;
+pub mod named_server;
 pub mod nearest;
 pub mod number;
 pub mod out_of_dialog;

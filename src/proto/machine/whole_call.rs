@@ -180,6 +180,9 @@ pub struct FrontDesk {
 /// A caller who is parked or in a queue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WaitingCaller {
+    /// The server's id of the waiting party, which is the same at each link to that server.
+    #[serde(default)]
+    pub id: String,
     pub party: NamedParty,
     pub since: Moment,
     /// The devices that have had this parked caller as their party.

@@ -103,11 +103,11 @@ impl PhonePage {
             return Err(problem.unwrap_or(PhoneProblem::PhoneNotChosen).refused().into());
         }
         client.lend_to_program();
-        let Some(key) = key else { return self.execute(client, &command, id, deadline).await };
+        let Some(key) = key else { return self.execute(client, &command, None, id, deadline).await };
         // If the phone cannot be reached, the key stays unused.
         client.session(Duration::from_millis(deadline.ms_from(self.node.clock.now()))).await?;
         edit(&self.node, &record, &|keys: &mut UsedKeys| keys.begin(key, now_ms())).await?;
-        let result = self.execute(client, &command, None, deadline).await.map_err(|error| match error {
+        let result = self.execute(client, &command, None, None, deadline).await.map_err(|error| match error {
             OrderError::Late | OrderError::Unanswered => PhoneProblem::MaybeDialled.failed(),
             error => error.into(),
         });

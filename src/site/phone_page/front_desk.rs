@@ -1,22 +1,25 @@
 //! The front desk: pickup, mailboxes, parked calls and queues.
 //!
 //! Each function dials a number or transfers to one, as the person could at the phone. So the dial plan decides who may
-//! use it, and it survives a takeover like any other call. Each node reads the lists from its own link.
+//! use it, and it survives a takeover like any other call. Each node reads the lists from its own links, one
+//! for each server.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::{FrontDeskView, ParkedCallView, PhoneCommand, PhoneError, QueueView, WaitingCallerView};
-use lyncpin_node::actor::node::phone_links;
+use lyncpin_node::actor::node::desks::{self, Desk};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::accepts_call_backs;
 use lyncpin_proto::config::front_desk::{EVERYONE, is_dialable};
 use lyncpin_proto::config::{self, Cti};
 use lyncpin_proto::machine::call_back::Owner;
-use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::server_choice::Presence;
 use lyncpin_proto::machine::tel::Tel;
-use lyncpin_proto::machine::whole_call::{Queue, WaitingCaller};
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::whole_call::{Queue, QueueMember, WaitingCaller};
 
 use super::PhonePage;
 use crate::phone_check::can_decline;
@@ -116,7 +119,7 @@ impl PhonePage {
         })
     }
 
-    /// The queues to which each person's phone is logged in at its server, by the key of the person. While a phone system cannot be
+    /// The queues to which each person's phone is logged in at a server that can ring it, by the key of the person. While a phone system cannot be
     /// reached, its last list counts. The front desk has every queue.
     pub(super) fn queues_by_member(&self) -> BTreeMap<String, Vec<Owner>> {
         let users = self.node.rules.load().directory.clone();
@@ -127,8 +130,7 @@ impl PhonePage {
                 let mut keys = BTreeSet::clone(&self.people.rights.front_desk());
                 for member in members {
                     let Some(device) = users.device_of_number(&member.phone, system) else { continue };
-                    if phone_links::link_of_device(&self.node, system, device).is_some_and(|own| own.name == link.name)
-                    {
+                    if desks::can_ring(&self.node, link, device) {
                         keys.extend(users.entries_of_device(device, system).map(|entry| key(entry.sip)));
                     }
                 }
@@ -144,7 +146,28 @@ impl PhonePage {
         queues
     }
 
-    /// The parked calls and the queues of this phone. A caller's number and name appear only if the user may see all
+    /// The [`user_hash`] of each colleague whose phone rings through one of several separate servers. A colleague's session
+    /// has only the calls of one server.
+    pub(super) fn ringing_at_any_server(&self, phone: &Appearance) -> BTreeSet<u64> {
+        let system = phone.system.as_deref();
+        let mut ringing = BTreeSet::new();
+        if desks::are_separate(&self.node, system) {
+            let users = self.node.rules.load().directory.clone();
+            for device in desks::of_phone(&self.node, phone).iter().flat_map(|desk| desk.link.ringing.devices()) {
+                ringing.extend(users.entries_of_device(&device, system).filter_map(|entry| user_hash(entry.sip)));
+            }
+        }
+        ringing
+    }
+
+    /// The id of a parked caller's row, which is the same at both nodes. Two separate servers may use the same ids.
+    pub(super) fn parked_id(&self, desk: &Desk<'_>, caller: &WaitingCaller) -> String {
+        let is_separate = desks::are_separate(&self.node, desk.link.system.as_deref());
+        let server = if is_separate { desk.link.name.as_str() } else { "" };
+        format!("{:016x}", fingerprint(format!("{}\n{server}", caller.id).as_bytes()))
+    }
+
+    /// The parked calls and the queues at all servers of this phone's system. A caller's number and name appear only if the user may see all
     /// callers, or if the phone has had that caller.
     pub(super) fn front_desk_of(&self, user: &str, phone: &Appearance) -> FrontDeskView {
         let Some(link) = self.link_of(phone) else { return FrontDeskView::default() };
@@ -153,8 +176,7 @@ impl PhonePage {
             own_mailbox_number: link.own_mailbox_number.clone(),
             ..FrontDeskView::default()
         };
-        let Some(connected) = phone_links::link_of(&self.node, phone).filter(|link| link.is_up()) else { return view };
-        let desk = connected.front_desk.load_full();
+        let desks = desks::of_phone(&self.node, phone);
         let rules = self.node.rules.load();
         let numbers = rules.numbers(&link.name);
         let sees_callers = self.sees_all_callers(user);
@@ -170,22 +192,31 @@ impl PhonePage {
         };
 
         if link.park_number.is_some() {
-            // Two parking lots may have the same space. Only a phone that has had the caller is known to reach its lot.
-            let is_unique = |space: &String| desk.parked.iter().filter(|(other, _)| other == space).count() == 1;
-            for (space, waiting) in &desk.parked {
-                if is_known(waiting) || is_unique(space) {
-                    view.parked.push(ParkedCallView { space: space.clone(), caller: caller(waiting) });
+            let mut listed = Listed::default();
+            for desk in &desks {
+                let parked = &desk.callers.parked;
+                // Two parking lots of one server may have the same space. Only a phone that has had the caller is known to
+                // reach its lot.
+                let is_unique = |space: &String| parked.iter().filter(|(other, _)| other == space).count() == 1;
+                for (space, waiting) in parked {
+                    if (is_known(waiting) || is_unique(space)) && listed.add(waiting) {
+                        let id = self.parked_id(desk, waiting);
+                        view.parked.push(ParkedCallView { id, space: space.clone(), caller: caller(waiting) });
+                    }
                 }
             }
+            view.parked.sort_by(|one, other| one.space.cmp(&other.space));
         }
 
-        let is_own = |member: &str| numbers.directory.device_of_number(member, numbers.system) == Some(&phone.device);
-        for queue in &desk.queues {
-            let member = queue.members.iter().find(|member| is_own(&member.phone));
-            let log_in_number = match member {
-                Some(member) if member.is_fixed => None,
-                _ => queue_number(queue, queue.log_in_code.as_deref(), link.queue_log_in_code.as_deref()),
-            };
+        let agent = Agent { desks: &desks, link, numbers, device: &phone.device };
+        for name in queue_names(&desks) {
+            let membership = agent.membership(name);
+            let member = membership.map(|(.., member)| member);
+            let queue =
+                membership.map(|(_, queue, _)| queue).or_else(|| desks.iter().find_map(|desk| queue_at(desk, name)));
+            let Some(queue) = queue else { continue };
+            let log_in_number =
+                if member.is_some_and(|member| member.is_fixed) { None } else { agent.log_in_number(queue) };
             let sees_queue = member.is_some() || self.is_front_desk(user);
             if !sees_queue && log_in_number.is_none() {
                 continue;
@@ -195,12 +226,88 @@ impl PhonePage {
                 is_logged_in: member.is_some(),
                 is_paused: member.is_some_and(|member| member.is_paused),
                 log_in_number,
-                pause_number: queue_number(queue, queue.pause_code.as_deref(), link.queue_pause_code.as_deref()),
-                callers: if sees_queue { queue.callers.iter().map(caller).collect() } else { Vec::new() },
+                pause_number: agent.pause_number(queue),
+                callers: if sees_queue {
+                    callers_in(&desks, name).into_iter().map(caller).collect()
+                } else {
+                    Vec::new()
+                },
             });
         }
         view
     }
+}
+
+/// A phone in the queues of all servers.
+pub(super) struct Agent<'a> {
+    pub desks: &'a [Desk<'a>],
+    pub link: &'a Cti,
+    pub numbers: Numbers<'a>,
+    pub device: &'a str,
+}
+
+impl<'a> Agent<'a> {
+    /// The server that decides the phone's state in a queue. The phone counts as logged out or paused only if no server
+    /// would ring it.
+    pub fn membership(&self, name: &str) -> Option<(&'a Desk<'a>, &'a Queue, &'a QueueMember)> {
+        let Numbers { directory, system, .. } = self.numbers;
+        let is_own = |member: &&QueueMember| directory.device_of_number(&member.phone, system) == Some(self.device);
+        let with_phone = self.desks.iter().filter(|desk| desk.is_own || desk.phone >= Presence::Served);
+        let memberships = with_phone.filter_map(|desk| {
+            let queue = queue_at(desk, name)?;
+            Some((desk, queue, queue.members.iter().find(is_own)?))
+        });
+        memberships.min_by_key(|(desk, _, member)| (member.is_paused, !desk.is_own))
+    }
+
+    pub fn log_in_number(&self, queue: &Queue) -> Option<String> {
+        queue_number(queue, queue.log_in_code.as_deref(), self.link.queue_log_in_code.as_deref())
+    }
+
+    pub fn pause_number(&self, queue: &Queue) -> Option<String> {
+        queue_number(queue, queue.pause_code.as_deref(), self.link.queue_pause_code.as_deref())
+    }
+}
+
+/// The callers who have a row. Two links to one server report each of them twice.
+#[derive(Default)]
+struct Listed<'a>(BTreeSet<(&'a str, &'a str)>);
+
+impl<'a> Listed<'a> {
+    /// False: the caller has a row already.
+    fn add(&mut self, caller: &'a WaitingCaller) -> bool {
+        self.0.insert((&caller.id, &caller.party.number))
+    }
+}
+
+/// The queues of all servers, each once.
+pub(super) fn queue_names<'a>(desks: &'a [Desk<'a>]) -> Vec<&'a str> {
+    let mut names: Vec<&str> = Vec::new();
+    for queue in desks.iter().flat_map(|desk| &desk.callers.queues) {
+        if !names.iter().any(|name| name.eq_ignore_ascii_case(&queue.name)) {
+            names.push(&queue.name);
+        }
+    }
+    names
+}
+
+/// Asterisk ignores the case of a queue's name.
+fn queue_at<'a>(desk: &'a Desk<'a>, name: &str) -> Option<&'a Queue> {
+    desk.callers.queues.iter().find(|queue| queue.name.eq_ignore_ascii_case(name))
+}
+
+/// A queue's callers at all servers. Those of one server keep its order, and those of several are sorted by their wait.
+fn callers_in<'a>(desks: &'a [Desk<'a>], name: &str) -> Vec<&'a WaitingCaller> {
+    let mut listed = Listed::default();
+    let mut callers: Vec<&WaitingCaller> = Vec::new();
+    for queue in desks.iter().filter_map(|desk| queue_at(desk, name)) {
+        let of_earlier_servers = callers.len();
+        callers.extend(queue.callers.iter().filter(|caller| listed.add(caller)));
+        if (1..callers.len()).contains(&of_earlier_servers) {
+            callers.sort_by_key(|caller| caller.since);
+        }
+    }
+    callers
 }
 
 /// A feature code followed by the queue's name. A code that the PBX reports overrides the configured one.

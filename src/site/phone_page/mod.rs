@@ -10,6 +10,7 @@ mod closed_pages;
 pub(super) mod dialling;
 mod failed_commands;
 mod feed;
+mod fetching;
 mod front_desk;
 mod holders;
 mod home;

@@ -87,7 +87,7 @@ impl PhonePage {
 
     /// Carries out an order on this node, which is the home node. Copies of an order get the first one's result.
     pub(super) async fn order_here(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
-        let PhoneOrder { action, id, deadline } = order;
+        let PhoneOrder { action, id, deadline, call } = order;
         let now = self.node.clock.now();
         let Some(deadline) = deadline else { return Err(OrderError::Late) };
         if deadline.clock != self.home.clock || deadline.at <= now {
@@ -109,20 +109,22 @@ impl PhonePage {
                 client.poll.notify_one();
                 Ok(Done::new("done"))
             }
-            PhoneAction::Command(command) => {
-                self.execute(&client, &command, id.as_deref(), deadline).await.map(|_| Done::new("done"))
-            }
+            PhoneAction::Command(command) => self
+                .execute(&client, &command, call.as_deref(), id.as_deref(), deadline)
+                .await
+                .map(|_| Done::new("done")),
         };
         let recording =
             async || carrying_out().await.inspect_err(|error: &OrderError| record_failure(&error.clone().into()));
         client.result_of(id.as_deref()).get_or_init(recording).await.clone()
     }
 
-    /// Returns the id of the call that the command has begun.
+    /// Returns the id of the call that the command has begun. `call`: see [`PhoneOrder::call`].
     pub(super) async fn execute(
         &self,
         client: &PhoneClient,
         command: &PhoneCommand,
+        call: Option<&str>,
         id: Option<&str>,
         deadline: Moment,
     ) -> Result<Option<String>, OrderError> {
@@ -143,7 +145,9 @@ impl PhonePage {
             PhoneCommand::Refresh => client.refresh.notify_one(),
             _ => {
                 let (command, pin) = self.read_command(user, command, Source::Program).await?;
-                return self.execute_at_phone(client, &self.as_dialled(user, &command)?, pin, id, deadline).await;
+                let command = self.as_dialled(user, &command)?;
+                let server = self.server_for(user, &command, call).await?;
+                return self.execute_at_phone(client, &command, server, pin, id, deadline).await;
             }
         }
         Ok(None)
@@ -153,6 +157,7 @@ impl PhonePage {
         &self,
         client: &PhoneClient,
         command: &PhoneCommand,
+        server: Option<String>,
         pin: Option<Pin>,
         id: Option<&str>,
         deadline: Moment,
@@ -162,7 +167,7 @@ impl PhonePage {
         let mut unrecorded_call = if places_call { id } else { None };
         while !left(0).is_zero() {
             let lasting = client.session(left(0)).await?;
-            let session = lasting.clone().with_deadline(deadline);
+            let session = lasting.clone().with_deadline(deadline).at_server(server.clone());
             if pin.is_some() && !client.can("generateDigits") {
                 return Err(PhoneProblem::NotSupported.refused().into());
             }

@@ -130,20 +130,23 @@ impl Lists {
         }
         has_changed |= self.follow_ringing(phones, user, &book);
         let phone = phones.node.rules.load().directory.chosen_appearance(user, None, self.chosen.as_ref());
+        let ringing = phone.as_ref().map(|phone| phones.ringing_at_any_server(phone)).unwrap_or_default();
         let front_desk = phone.map(|phone| phones.front_desk_of(user, &phone)).unwrap_or_default();
         has_changed |= self.view.front_desk != front_desk;
         self.view.front_desk = front_desk;
-        has_changed |= self.update_states(phones, user);
+        has_changed |= self.update_states(phones, user, &ringing);
         has_changed.then(|| self.view.clone())
     }
 
     /// Updates each row's state, forwarding and ringing call. Returns whether one has changed.
-    fn update_states(&mut self, phones: &PhonePage, user: &str) -> bool {
+    /// `ringing`: see [`PhonePage::ringing_at_any_server`].
+    fn update_states(&mut self, phones: &PhonePage, user: &str, ringing: &BTreeSet<u64>) -> bool {
         let mut has_changed = false;
         let rows = self.view.favourites.iter_mut().chain(&mut self.view.colleagues);
         for ((row, hash), (sip, sees_caller)) in rows.zip(&self.users).zip(&self.addresses) {
             let state = phones.states.state_of(*hash);
-            let is_ringing = hash.is_some_and(|hash| phones.states.is_ringing(hash));
+            let has_second_call = |hash| state == PhoneState::InCall && ringing.contains(&hash);
+            let is_ringing = hash.is_some_and(|hash| phones.states.is_ringing(hash) || has_second_call(hash));
             let (call, caller) = if is_ringing { phones.ringing_at(sip, user) } else { (None, None) };
             let caller = if *sees_caller { caller } else { None };
             has_changed |= row.state != state || row.ringing_call != call || row.caller != caller;

@@ -74,10 +74,10 @@ export function report(text) {
 
 /**
  * @param {Api.PhoneCommand} what
- * @param {string} [ringing_call] the only call that a pickup may get
+ * @param {string} [call] the only ringing or parked call that the command may fetch
  * @returns {Promise<string | null>} the failure, which the page shows already
  */
-export async function execute(what, ringing_call) {
+export async function execute(what, call) {
   // A person who sees no effect presses again. That must not dial twice.
   const is_repeated = [...under_way].some((other) => JSON.stringify(other) === JSON.stringify(what));
   if (is_repeated && what.do !== "digits") return null;
@@ -88,7 +88,7 @@ export async function execute(what, ringing_call) {
   show_busy();
   try {
     await resume_for(what);
-    await command(what, () => shown.phone, ringing_call);
+    await command(what, () => shown.phone, call);
     // The event with the new state may arrive a moment after the answer.
     if (what.do === "do_not_disturb" && shown.phone) shown.phone.is_do_not_disturb = what.is_on;
     return null;

@@ -79,11 +79,11 @@ function is_fulfilled(what, phone) {
 /**
  * @param {Api.PhoneCommand} what
  * @param {() => Api.PhoneView | null} phone returns its present state
- * @param {string} [ringing_call] the only call that a pickup may get
+ * @param {string} [call] the only ringing or parked call that the command may fetch
  */
-export async function command(what, phone, ringing_call) {
+export async function command(what, phone, call) {
   const query = new URLSearchParams({ source: "person" });
-  if (ringing_call) query.set("ringing_call", ringing_call);
+  if (call) query.set(what.do === "pick_up" ? "ringing_call" : "parked_call", call);
   try {
     // The next node cannot know whether digits were sent.
     await send_with_retries("POST", `/api/v1/phone/command?${query}`, what, t(`do_${what.do}`), what.do !== "digits");

@@ -26,7 +26,7 @@ export const is_back_from_parking = (call) =>
 
 /** @param {Api.ParkedCallView[]} parked */
 function note_unparked(parked) {
-  const gone = were_parked.filter((former) => !parked.some(({ space }) => space === former.space));
+  const gone = were_parked.filter((former) => !parked.some(({ id }) => id === former.id));
   if (!shown.phone?.calls.length) unparked = unparked.filter(({ at_ms }) => now_ms() - at_ms < RETURN_MS);
   for (const { caller } of gone) unparked.push({ number: caller.number, at_ms: now_ms() });
   were_parked = parked;
@@ -42,8 +42,8 @@ function portrait(caller, place) {
 }
 
 /** @param {Api.ParkedCallView} parked */
-const parked_row = ({ space, caller }) =>
-  el("li", { "data-key": `${space} ${caller.number}` }, callable(space, portrait(caller, t("parked_at", { space }))));
+const parked_row = ({ id, space, caller }) =>
+  el("li", { "data-key": id }, callable(space, portrait(caller, t("parked_at", { space })), { "data-parked": id }));
 
 /**
  * @param {string | null} number

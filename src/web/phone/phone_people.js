@@ -107,10 +107,11 @@ export function face(name, state) {
  * The main part of a row. It is a button if there is a number that the phone can call.
  * @param {string} number
  * @param {Element[]} content
+ * @param {object} [data] further attributes of the button
  */
-export function callable(number, content) {
+export function callable(number, content, data) {
   if (!number || !can("call")) return el("div.person", {}, ...content);
-  const attributes = { type: "button", "data-key": "call", "data-number": number, title: t("do_call") };
+  const attributes = { type: "button", "data-key": "call", "data-number": number, title: t("do_call"), ...data };
   return el("button.person", attributes, ...content, icon("handset"));
 }
 
@@ -188,8 +189,8 @@ export const row = (person, ...buttons) =>
   el("li", { "data-key": person.id }, callable(person.number, portrait(person)), ...buttons);
 
 /** @param {DOMStringMap} button of a row */
-export function act_on_row({ number, id, ringing, do: what }) {
-  if (number) void execute({ do: "call", number });
+export function act_on_row({ number, id, ringing, parked, do: what }) {
+  if (number) void execute({ do: "call", number }, parked);
   if (id && (what === "add_favourite" || what === "remove_favourite" || what === "pick_up"))
     void execute({ do: what, number: id }, ringing);
 }

@@ -286,6 +286,10 @@ export const de = {
   problem_phone_not_connected: "Ihr Telefon ist nicht verbunden.",
   problem_unknown_user: "Wählen Sie dafür eine interne Durchwahl.",
   problem_call_ended: "Dieses Gespräch ist beendet.",
+  problem_caller_out_of_reach:
+    "Dieser Anruf liegt auf einem Server der Telefonanlage, an dem Ihr Telefon nicht registriert ist.",
+  problem_in_call_elsewhere:
+    "Dieser Anruf liegt auf einem anderen Server der Telefonanlage. Beenden oder parken Sie zuerst Ihr Gespräch.",
   problem_not_supported: "Das kann Ihr Telefon von hier aus nicht.",
   problem_refused: "Die Telefonanlage hat das abgelehnt.",
   problem_side_effect_forbidden:

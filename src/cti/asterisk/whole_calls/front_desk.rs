@@ -1,15 +1,16 @@
 //! The parked calls and the queues. Events of queues need a further right, so they are read once a second instead.
+//! Between two readings, the events of the callers' channels keep the lists current.
 
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::whole_call::{CallNews, FrontDesk, Queue, QueueMember, WaitingCaller};
 
-use super::WholeCalls;
+use super::{COLLECT_MS, WholeCalls};
 use crate::Output;
 use crate::asterisk::block::{Action, Block};
 use crate::asterisk::channel::Channel;
-use crate::asterisk::channels::Channels;
+use crate::asterisk::channels::{Change, Channels};
 use crate::centre::CentreFault;
 
 /// ActionID of both lists.
@@ -23,6 +24,8 @@ const QUEUES_REMEDY: &str = "correct the link's `queues`; `asterisk -rx \"queue 
 pub(super) struct DeskReader {
     /// `None`: the site shows neither list.
     due: Option<Moment>,
+    /// When to show a change that an event has reported.
+    show_at: Option<Moment>,
     /// The lists that are being read.
     open: usize,
     queues: Vec<Queue>,
@@ -41,7 +44,24 @@ impl DeskReader {
     }
 
     pub fn deadline(&self) -> Option<Moment> {
-        self.due
+        self.due.into_iter().chain(self.show_at).min()
+    }
+
+    /// Follows the callers who are parked, are fetched or hang up.
+    pub fn changed(&mut self, change: &Change, channels: &Channels, now: Moment) {
+        let Some(shown) = &self.shown else { return };
+        let was_parked = |id: &str| shown.parked.iter().any(|(_, caller)| caller.id == id);
+        let mut changed = change.channels.iter().filter_map(|id| channels.get(id));
+        let mut has_changed = changed.any(|channel| channel.parking_space.is_some() || was_parked(&channel.id));
+        if let Some((ended, _)) = &change.ended {
+            has_changed |= was_parked(&ended.id);
+            for queue in &mut self.queues {
+                has_changed |= queue.callers.extract_if(.., |caller| *caller.id == *ended.id).count() > 0;
+            }
+        }
+        if has_changed {
+            self.show_at.get_or_insert(now.after_ms(COLLECT_MS));
+        }
     }
 
     /// Call it between two rounds. Asterisk ignores the case of a queue's name.
@@ -63,6 +83,9 @@ impl WholeCalls {
 
     /// An Asterisk that has not answered the last round gets no further one.
     pub(super) fn read_front_desk(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+        if self.desk.show_at.take_if(|at| *at <= now).is_some() {
+            self.show_front_desk(channels);
+        }
         if self.desk.due.is_none_or(|due| now < due) {
             return;
         }
@@ -110,6 +133,24 @@ impl WholeCalls {
         }
     }
 
+    /// Lists a channel whose `Status` shows that it waits in a queue. Asterisk answers in order, so a reading that is
+    /// still open has the channel anyway.
+    pub(super) fn list_in_queue(&mut self, channel: &Channel, status: &Block, channels: &Channels, now: Moment) {
+        let is_waiting = status.get("Application").eq_ignore_ascii_case("Queue") && channel.bridge.is_none();
+        if !is_waiting || self.desk.open > 0 {
+            return;
+        }
+        let name = status.get("Data").split(',').next().unwrap_or_default();
+        let caller = self.queued(&channel.id, now, channels);
+        if let Some(queue) = self.desk.queues.iter_mut().find(|queue| queue.name.eq_ignore_ascii_case(name))
+            && queue.callers.len() < ROWS_MAX
+            && queue.callers.iter().all(|listed| listed.id != caller.id)
+        {
+            queue.callers.push(caller);
+            self.show_front_desk(channels);
+        }
+    }
+
     /// A caller whom the page lists gets the queue's call-back, even if no question has found that queue yet.
     fn note_queue(&mut self, row: &Block, channels: &Channels) {
         // The agent's answer can overtake the row.
@@ -123,13 +164,16 @@ impl WholeCalls {
 
     fn queue_caller(&self, row: &Block, channels: &Channels, now: Moment) -> WaitingCaller {
         let waited_ms = row.get("Wait").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
-        let since = Moment(now.0.saturating_sub(waited_ms));
-        let caller = channels.get(row.get("Uniqueid")).and_then(|channel| caller_at(channel, channels));
+        self.queued(row.get("Uniqueid"), Moment(now.0.saturating_sub(waited_ms)), channels)
+    }
+
+    fn queued(&self, id: &str, since: Moment, channels: &Channels) -> WaitingCaller {
+        let caller = channels.get(id).and_then(|channel| caller_at(channel, channels));
         let party = caller.map(|caller| self.party_at(caller)).unwrap_or_default();
-        // The row has whole seconds. A caller who was listed before keeps that time, so the list stays the same.
-        let before = self.desk.shown.iter().flat_map(|desk| &desk.queues).flat_map(|queue| &queue.callers);
-        let mut same = before.filter(|caller| caller.party == party && caller.since.0.abs_diff(since.0) < 2_000);
-        same.next().cloned().unwrap_or(WaitingCaller { party, since, known_to: Vec::new() })
+        // A row has whole seconds. A caller who was listed before keeps that time, so the list stays the same.
+        let mut before = self.desk.shown.iter().flat_map(|desk| &desk.queues).flat_map(|queue| &queue.callers);
+        let same = before.find(|caller| caller.id == id && caller.since.0.abs_diff(since.0) < 2_000);
+        WaitingCaller { id: id.to_owned(), party, since: same.map_or(since, |same| same.since), known_to: Vec::new() }
     }
 
     fn parked_caller(&self, channel: &Channel, channels: &Channels) -> WaitingCaller {
@@ -137,6 +181,7 @@ impl WholeCalls {
         let known_to =
             |caller: &Channel| Some(self.trackers.get(&self.members.get(&caller.id)?.call)?.devices_that_met(caller));
         WaitingCaller {
+            id: channel.id.to_string(),
             party: caller.map(|caller| self.party_at(caller)).unwrap_or_default(),
             since: channel.moved_at.unwrap_or_default(),
             known_to: caller.and_then(known_to).unwrap_or_default(),

@@ -94,6 +94,7 @@ impl WholeCalls {
         if !self.is_listed {
             return;
         }
+        self.desk.changed(change, channels, now);
         if let Some((channel, cause)) = &change.ended
             && let Some(member) = self.members.remove(&channel.id)
             && let Some(tracker) = self.trackers.get_mut(&member.call)

@@ -163,6 +163,10 @@ impl WholeCalls {
             self.check_at(&id.into(), site.now.after_ms(super::COLLECT_MS));
         }
 
+        if let (QUEUE, Some(channel)) = (kind, site.channels.get(id)) {
+            self.list_in_queue(channel, block, site.channels, site.now);
+        }
+
         let Some(member) = self.members.get_mut(id) else { return Vec::new() };
         let Some(channel) = site.channels.get(id) else { return Vec::new() };
         let mut outputs = Vec::new();

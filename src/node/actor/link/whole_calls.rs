@@ -4,7 +4,6 @@
 //! was meant for it and it has not rung. The entry of the whole call proposes the call-back.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::call_journal::result::CallResult;
@@ -20,8 +19,8 @@ use tracing::warn;
 
 use super::legs::client_session;
 use super::phones::Phones;
-use crate::actor::node::Node;
 use crate::actor::node::links::LinkEntry;
+use crate::actor::node::{Node, desks};
 use crate::actor::personal_phone::{choice, credited_users};
 use crate::calls::LostCall;
 
@@ -31,9 +30,13 @@ const SERVER_IN_IDS_SINCE: u32 = 5;
 pub(super) fn deliver(node: &Node, link: &LinkEntry, phones: &Phones, news: CallNews) {
     let feed = &node.call_feed;
     match news {
-        CallNews::Listed => feed.link_has_listed(&link.name, &link.system),
-        CallNews::FrontDesk(desk) => link.front_desk.store(Arc::new(desk)),
+        CallNews::Listed => {
+            desks::forget_callers(node, link);
+            feed.link_has_listed(&link.name, &link.system);
+        }
+        CallNews::FrontDesk(desk) => desks::show(node, link, desk),
         CallNews::Changed(change) => {
+            link.ringing.follow(&change);
             let rules = node.rules.load();
             let numbers = rules.numbers(&link.name);
             let call = &change.call;

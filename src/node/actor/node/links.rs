@@ -14,8 +14,9 @@ use lyncpin_proto::machine::link::Contact;
 use lyncpin_proto::machine::server_choice::LinkHealth;
 use lyncpin_proto::machine::whole_call::FrontDesk;
 use parking_lot::Mutex;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
+use super::desks::RingingCalls;
 use super::link_status::{AskStatus, LinkCheck};
 use super::phone_links::PhoneLinks;
 use super::service_results::ServiceResults;
@@ -89,6 +90,8 @@ pub struct LinkEntry {
     times_up: Arc<AtomicU64>,
     /// Outdated while the link is down.
     pub front_desk: ArcSwap<FrontDesk>,
+    /// Outdated while the link is down.
+    pub ringing: RingingCalls,
     pub services: ServiceResults,
     /// Phones of this node's sessions whose calls the link does not follow now. Refused ones have a list of their own.
     pub unmonitored_phones: Arc<AtomicUsize>,
@@ -227,6 +230,11 @@ impl LinkEntry {
         }
     }
 
+    /// Whether the callers that its server has reported are still there, as far as this node can tell.
+    pub(crate) fn has_current_callers(&self) -> bool {
+        self.is_up() && !self.is_given_up() && !self.is_silent.load(Ordering::Relaxed)
+    }
+
     pub(crate) fn is_steady(&self) -> bool {
         self.health() == LinkHealth::Steady
     }
@@ -294,6 +302,8 @@ pub struct Links {
     pub(crate) without_standby: Mutex<Option<usize>>,
     /// A phone system has refused a monitor because of a limit, which the other node must learn.
     pub(crate) limit_reached: Notify,
+    /// Signals each change of a link's [`FrontDesk`].
+    pub desk_changes: watch::Sender<()>,
     /// `None`: the node has no peers.
     handover: Mutex<Option<Handover>>,
 }
@@ -323,6 +333,7 @@ impl Links {
                 has_features_by_phone: AtomicBool::new(false),
                 times_up: Arc::default(),
                 front_desk: ArcSwap::default(),
+                ringing: RingingCalls::default(),
                 services: ServiceResults::default(),
                 unmonitored_phones: Arc::default(),
             });
@@ -340,6 +351,7 @@ impl Links {
             systems,
             without_standby: Mutex::default(),
             limit_reached: Notify::new(),
+            desk_changes: watch::Sender::new(()),
             handover: Mutex::default(),
         })
     }

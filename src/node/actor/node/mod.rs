@@ -1,6 +1,7 @@
 //! State that all actors of one node share: connections, links, sessions and counts. It changes nothing by itself.
 
 pub mod call_service;
+pub mod desks;
 pub mod far_flows;
 pub mod flows;
 pub mod front_ends;

@@ -180,6 +180,10 @@ impl PhoneLinks {
         self.places.lock().all.get(device)?.last_link
     }
 
+    pub fn presence_at(&self, device: &str, link: usize) -> Presence {
+        self.places.lock().all.get(device).map_or(Presence::Unknown, |place| place.presence[link])
+    }
+
     /// Stores what the server of this link reports about a phone.
     pub fn report(&self, device: &Arc<str>, link: usize, presence: Presence) {
         let mut places = self.places.lock();

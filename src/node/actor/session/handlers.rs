@@ -43,6 +43,10 @@ impl Handler<Inbound> for SessionActor {
 
 impl SessionActor {
     pub(super) fn on_sip(&mut self, mut inbound: Inbound, ctx: &mut Context<Self>) {
+        if inbound.message.as_deref_mut().is_some_and(|request| self.move_to_named_server(request, ctx)) {
+            // The session must first learn that it has left its link.
+            return self.mail.push_front(Mail::Sip(inbound));
+        }
         let Some(mut message) = inbound.message.take() else { return };
         self.node.takeovers.outages.lock().expire(&mut message);
         let is_request = message.method().is_some();
@@ -109,7 +113,7 @@ impl Handler<StopForSwitchover> for SessionActor {
 impl SessionActor {
     pub(super) fn stop_for_switchover(&mut self, at_once: bool, ctx: &mut Context<Self>) -> StopOutcome {
         let awaits_outcome = self.session.asked.iter().any(|pending| !pending.is_unsettled);
-        if awaits_outcome && !at_once {
+        if (awaits_outcome || self.waits_for_named_server()) && !at_once {
             return StopOutcome::Busy;
         }
         self.is_over = true;

@@ -7,15 +7,32 @@ use std::sync::Arc;
 
 use actix::{AsyncContext, Context, WrapFuture};
 use lyncpin_proto::csta::{Event, EventBody, Failure, Outcome, Service};
+use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::input::Input;
+use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::server_choice::Seeker;
 use lyncpin_proto::machine::session::{Session, outdate_message_lamp};
+use lyncpin_proto::machine::{deadline, named_server};
+use lyncpin_proto::sip::Message;
 use tracing::debug;
 
 use super::SessionActor;
 use crate::actor::messages::{SessionNotice, Unbind};
 use crate::actor::node::links::LinkEntry;
 use crate::actor::node::phone_links;
+
+/// Why a session keeps its link although another one may be better.
+///
+/// ```text
+/// Free ── a request names its server ─▶ ForRequest ── it is sent or refused ─▶ ForCall ── no call, or no server ─▶ Free
+/// ```
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stay {
+    Free,
+    ForRequest,
+    /// The session may have the call before its link reports it.
+    ForCall,
+}
 
 pub(super) fn move_to(session: &mut Session, link: &LinkEntry) {
     debug!(session = %session.id, was = %session.link, link = %link.name, "the session moves to another link of its phone system");
@@ -92,13 +109,15 @@ impl SessionActor {
     /// setting, because it is shutting down or the phone has left it.
     fn server_for_repetition(&self, failure: &Failure) -> Option<Arc<LinkEntry>> {
         let failures = [Failure::resource_out_of_service(), Failure::calling_device_out_of_service()];
-        self.better_link().filter(|other| other.is_separate_server() && failures.contains(failure))
+        let may_repeat = self.stay == Stay::Free && failures.contains(failure);
+        self.better_link().filter(|other| other.is_separate_server() && may_repeat)
     }
 
     /// Returns whether the session has moved, or has a new input because it stays. It first waits for the results of its
     /// client's services, which only the present link can deliver.
     pub(super) fn move_if_due(&mut self, ctx: &mut Context<Self>) -> bool {
-        if !self.is_move_due || self.awaits_results() {
+        self.review_stay();
+        if !self.is_move_due || self.stay != Stay::Free || self.awaits_results() {
             return false;
         }
         self.is_move_due = false;
@@ -112,15 +131,50 @@ impl SessionActor {
         true
     }
 
+    /// Returns whether the session has moved to the server that a request [names](named_server). If it cannot move, the
+    /// request expires, so that no other server gets it.
+    pub(super) fn move_to_named_server(&mut self, request: &mut Message, ctx: &mut Context<Self>) -> bool {
+        let Some(name) = named_server::of(request) else { return false };
+        let Session { dialog, link, appearance, calls, asked, waiting, .. } = &self.session;
+        if !is_phone_page(&dialog.user_agent) || !dialog.owns(request) {
+            return false;
+        }
+        if name == link.as_str() {
+            self.stay = Stay::ForRequest;
+            return false;
+        }
+
+        let mut services = asked.iter().map(|one| &one.service).chain(waiting.iter().map(|one| &one.service));
+        let is_idle = calls.is_empty() && !services.any(Service::changes_world);
+        let named = self.node.links.of_system(&appearance.system).find(|link| link.name == name).cloned();
+        let Some(named) = named.filter(|link| is_idle && link.has_current_callers()) else {
+            deadline::set(request, Moment(0));
+            return false;
+        };
+        self.change_link(&named, ctx);
+        true
+    }
+
+    pub(super) fn waits_for_named_server(&self) -> bool {
+        self.stay == Stay::ForRequest && !self.session.waiting.is_empty()
+    }
+
+    fn review_stay(&mut self) {
+        if self.stay == Stay::Free || self.waits_for_named_server() {
+            return;
+        }
+        let has_call = !self.session.calls.is_empty() || !self.session.asked.is_empty();
+        let has_server = self.node.links.by_name(&self.session.link).is_some_and(|link| link.has_current_callers());
+        self.stay = if has_call && has_server { Stay::ForCall } else { Stay::Free };
+    }
+
     fn change_link(&mut self, other: &LinkEntry, ctx: &mut Context<Self>) {
         self.is_move_due = false;
         self.withheld_outage = None;
-        let present = &self.session.link;
-
         // Commands wait for the new link, as they do after a lost one. The record gets its name with the next step.
         // A MonitorStart waits already, and would be granted at once without a link.
         let awaits_monitor = self.session.waiting.iter().any(|one| matches!(one.service, Service::MonitorStart { .. }));
-        if !awaits_monitor && self.node.links.by_name(present).is_some_and(|link| !link.is_given_up()) {
+        if !awaits_monitor && self.node.links.by_name(&self.session.link).is_some_and(|link| !link.is_given_up()) {
             self.inputs.push_back(Input::LinkDown);
         }
         move_to(&mut self.session, other);

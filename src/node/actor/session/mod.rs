@@ -40,6 +40,7 @@ use lyncpin_proto::sip;
 use tracing::{error, info};
 
 use self::answers::Answers;
+use self::link_change::Stay;
 use self::mail::Mail;
 use crate::actor::messages::{Announce, Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::Node;
@@ -114,6 +115,7 @@ pub struct SessionActor {
     is_move_due: bool,
     /// The event that the phone is out of service, while the move waits. The client gets it only if the session stays.
     withheld_outage: Option<Box<Input>>,
+    stay: Stay,
 }
 
 impl Drop for SessionActor {
@@ -167,6 +169,7 @@ impl SessionActor {
             link_in_use: None,
             is_move_due: false,
             withheld_outage: None,
+            stay: Stay::Free,
         }
     }
 

@@ -65,7 +65,7 @@ pub(super) fn read_order(action: PhoneAction, headers: &HeaderMap) -> Result<Pho
         Some(deadline) => Some(deadline.parse().map_err(|_| HeaderError::Deadline)?),
         None => None,
     };
-    Ok(PhoneOrder { action, id: id.map(str::to_owned), deadline })
+    Ok(PhoneOrder { action, id: id.map(str::to_owned), deadline, call: None })
 }
 
 fn is_command_id(id: &str) -> bool {

@@ -6,7 +6,7 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use lyncpin_admin::backend::phone_order::PhoneAction;
+use lyncpin_admin::backend::phone_order::{PhoneAction, PhoneOrder};
 use lyncpin_admin::http::json_body::JsonBody;
 use lyncpin_admin::http::response::{answer, problem};
 use lyncpin_admin::routes::audit::Audit;
@@ -80,7 +80,7 @@ async fn choose(
     headers: HeaderMap,
     JsonBody(choice): JsonBody<Choice>,
 ) -> Response {
-    order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice)).await
+    order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice), None).await
 }
 
 /// The query parameters of a command.
@@ -89,6 +89,9 @@ async fn choose(
 struct CommandParameters {
     /// With `pick_up`: the colleague's `ringing_call`. The command is refused unless that call still rings there.
     ringing_call: Option<String>,
+    /// With `call` to a parking space: the `id` of the parked call. The command is refused unless that caller still waits
+    /// there.
+    parked_call: Option<String>,
     /// Who has written the number. Default: `program`. If the person must choose among its readings, the command is
     /// refused with the code `ambiguous_number`.
     #[param(inline)]
@@ -106,11 +109,11 @@ async fn command(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     headers: HeaderMap,
-    Query(CommandParameters { ringing_call, source }): Query<CommandParameters>,
+    Query(CommandParameters { ringing_call, parked_call, source }): Query<CommandParameters>,
     JsonBody(mut command): JsonBody<PhoneCommand>,
 ) -> Response {
-    if let (PhoneCommand::PickUp { number }, Some(call), Ok(page)) = (&command, ringing_call, state.page())
-        && !page.is_ringing_at(&owner.user, number, &call)
+    if let (PhoneCommand::PickUp { number }, Some(call), Ok(page)) = (&command, &ringing_call, state.page())
+        && !page.is_ringing_at(&owner.user, number, call)
     {
         page.record_failure(&owner.user, &PhoneAction::Command(command), None, &PhoneProblem::CallEnded.refused());
         return answer(Err(PhoneProblem::CallEnded.refused()));
@@ -124,11 +127,19 @@ async fn command(
             }
         };
     }
-    order(state, owner.user.clone(), &headers, PhoneAction::Command(command)).await
+    let call = if matches!(command, PhoneCommand::PickUp { .. }) { ringing_call } else { parked_call };
+    order(state, owner.user.clone(), &headers, PhoneAction::Command(command), call).await
 }
 
-pub(super) async fn order(state: Arc<PhoneState>, user: String, headers: &HeaderMap, action: PhoneAction) -> Response {
-    order_with(state, user, headers, action, |done| answer(Ok::<_, NotDone>(done))).await
+/// `call`: see [`PhoneOrder::call`].
+async fn order(
+    state: Arc<PhoneState>,
+    user: String,
+    headers: &HeaderMap,
+    action: PhoneAction,
+    call: Option<String>,
+) -> Response {
+    order_with(state, user, headers, action, call, |done| answer(Ok::<_, NotDone>(done))).await
 }
 
 /// Carries out an action like [`order`], with another answer to a success.
@@ -137,10 +148,11 @@ pub(super) async fn order_with(
     user: String,
     headers: &HeaderMap,
     action: PhoneAction,
+    call: Option<String>,
     success: fn(Done) -> Response,
 ) -> Response {
     let order = match read_order(action, headers) {
-        Ok(order) => order,
+        Ok(order) => PhoneOrder { call, ..order },
         Err(error) => return problem(StatusCode::BAD_REQUEST, error.to_string()),
     };
     let has_deadline = order.deadline.is_some();

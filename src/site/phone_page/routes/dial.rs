@@ -116,5 +116,5 @@ async fn dial(
 
     info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");
     let dialled = |Done { done, pbx_id, .. }| Json(DialledView { done, pbx_id }).into_response();
-    order_with(state, user, &headers, PhoneAction::Dial { number, key }, dialled).await
+    order_with(state, user, &headers, PhoneAction::Dial { number, key }, None, dialled).await
 }

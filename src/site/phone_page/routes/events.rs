@@ -51,6 +51,8 @@ struct Following {
     silence: Option<Duration>,
     /// `None`: they are not requested.
     people: Option<PeopleChanges>,
+    /// The parked and the queued callers have changed. `None`: they are not requested.
+    desk: Option<watch::Receiver<()>>,
     polled: Option<Instant>,
 }
 
@@ -74,26 +76,37 @@ impl Following {
         let node = self.state.backend();
         let user = self.owner.user.clone();
         // Err: the next poll reads them.
-        spawn_task(async move { node.phone()?.order(user, PhoneOrder { action, id: None, deadline }).await });
+        spawn_task(
+            async move { node.phone()?.order(user, PhoneOrder { action, id: None, deadline, call: None }).await },
+        );
+    }
+
+    /// Waits for a change, and returns whether it is one of the phone.
+    async fn changed(&mut self) -> Result<bool, watch::error::RecvError> {
+        let Some(desk) = &mut self.desk else { return self.phone.changed().await.map(|()| true) };
+        tokio::select! {
+            changed = self.phone.changed() => changed.map(|()| true),
+            changed = desk.changed() => changed.map(|()| false),
+        }
     }
 
     /// `None`: the person is signed out, or the node stops.
     async fn next(mut self) -> Option<(Result<String, !>, Self)> {
         let changed = match self.silence {
-            None => Ok(Ok(())),
-            Some(silence) => timeout(silence, self.phone.changed()).await,
+            None => Ok(Ok(true)),
+            Some(silence) => timeout(silence, self.changed()).await,
         };
         // Err: the accounts cannot be read. The page connects again.
         if self.state.refusal(&self.owner, Action::UsePhone) != Ok(None) {
             return None;
         }
         let mut event = match changed {
-            Ok(Ok(())) => {
+            Ok(Ok(true)) => {
                 let view = self.phone.borrow_and_update().clone();
                 format!("data: {}\n\n", serde_json::to_string(&*view).unwrap_or_default())
             }
             Ok(Err(_)) => return None,
-            Err(_) => String::new(),
+            Ok(Ok(false)) | Err(_) => String::new(),
         };
         if let Some(people) = self.people.as_mut().and_then(|changes| changes()) {
             event += &format!("event: people\ndata: {}\n\n", serde_json::to_string(&people).unwrap_or_default());
@@ -146,6 +159,7 @@ async fn events(
     };
     let people =
         if wanted.people { state.backend().phone().ok().map(|backend| backend.people(&owner.user)) } else { None };
-    let following = Following { state, owner, phone, silence: None, people, polled: None };
+    let desk = state.page().ok().filter(|_| wanted.people).map(|page| page.node.links.desk_changes.subscribe());
+    let following = Following { state, owner, phone, silence: None, people, desk, polled: None };
     event_stream(Body::from_stream(unfold(following, Following::next)), open)
 }
