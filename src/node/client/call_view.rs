@@ -1,9 +1,11 @@
 //! A user's view of its calls, computed from events alone (no clock, no I/O).
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, LocalState};
+use lyncpin_proto::csta::{
+    ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, FORWARDING_TYPES, LocalState,
+};
 use lyncpin_proto::machine::call_journal::result::is_answered_elsewhere;
 use lyncpin_proto::machine::device::is_address;
 use serde::Serialize;
@@ -14,6 +16,10 @@ use super::classify;
 const ENDED_MAX: usize = 16;
 /// Event names kept for each call, oldest dropped first.
 const EVENTS_MAX: usize = 32;
+/// The types of each kind of forwarding: for all callers, for external ones, and for internal ones.
+const IMMEDIATE: [&str; 3] = ["forwardImmediate", "forwardImmExt", "forwardImmInt"];
+const BUSY: [&str; 3] = ["forwardBusy", "forwardBusyExt", "forwardBusyInt"];
+const NO_ANSWER: [&str; 3] = ["forwardNoAns", "forwardNoAnsExt", "forwardNoAnsInt"];
 
 /// The calls of one monitored line, and its features.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,10 +30,8 @@ pub struct CallView {
     /// The last call that has rung here, unless it was answered here. A bridged appearance can still join it.
     unanswered: Option<Box<str>>,
     missed: VecDeque<Missed>,
-    /// Active forwarding: (type, destination).
-    pub forwarding: Option<(String, Option<String>)>,
-    /// Where calls go always, if the phone is busy, and if it is not answered.
-    pub forwarded_to: [Option<String>; 3],
+    /// The forwardings that are on, with their destinations, by their type in [`FORWARDING_TYPES`].
+    pub forwardings: BTreeMap<&'static str, Option<String>>,
     /// The last outgoing call that has failed, as it was then.
     pub last_failed: Option<Box<Call>>,
     pub do_not_disturb: bool,
@@ -119,8 +123,7 @@ impl CallView {
             ended: VecDeque::new(),
             unanswered: None,
             missed: VecDeque::new(),
-            forwarding: None,
-            forwarded_to: Default::default(),
+            forwardings: BTreeMap::new(),
             last_failed: None,
             do_not_disturb: false,
             message_waiting: false,
@@ -157,12 +160,22 @@ impl CallView {
     }
 
     pub(super) fn set_forwarding(&mut self, kind: &str, is_on: bool, to: Option<&str>) {
-        let to = if is_on { to.map(str::to_owned) } else { None };
-        // Each kind also exists for internal and for external callers alone.
-        if let Some(at) = ["forwardImm", "forwardBusy", "forwardNoAns"].iter().position(|one| kind.starts_with(one)) {
-            self.forwarded_to[at].clone_from(&to);
+        let Some(kind) = FORWARDING_TYPES.iter().copied().find(|known| *known == kind) else { return };
+        if is_on {
+            self.forwardings.insert(kind, to.map(str::to_owned));
+        } else {
+            self.forwardings.remove(kind);
         }
-        self.forwarding = is_on.then(|| (kind.to_owned(), to));
+    }
+
+    /// Where calls go always, if the phone is busy, and if it is not answered.
+    pub fn forwarded_to(&self) -> [Option<String>; 3] {
+        [IMMEDIATE, BUSY, NO_ANSWER].map(|types| types.iter().find_map(|kind| self.forwardings.get(kind)?.clone()))
+    }
+
+    /// The types of immediate forwarding that are on.
+    pub(super) fn immediate_forwardings(&self) -> Vec<&'static str> {
+        IMMEDIATE.into_iter().filter(|kind| self.forwardings.contains_key(kind)).collect()
     }
 
     /// Applies one event. The same view and event always give the same view and surprises.

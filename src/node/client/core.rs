@@ -393,8 +393,8 @@ impl Core {
                 self.view.do_not_disturb = *on;
             }
             (Outcome::GetForwarding { list }, _) => {
-                (self.view.forwarding, self.view.forwarded_to) = Default::default();
-                // The first active one counts.
+                self.view.forwardings.clear();
+                // Of each type, the first active one counts.
                 for item in list.iter().rev().filter(|item| item.on) {
                     self.view.set_forwarding(&item.forwarding_type, true, item.to.as_deref());
                 }

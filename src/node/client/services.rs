@@ -1,9 +1,9 @@
 //! One method for each service. A call is given by its call id. The device is always the user's own line, as
 //! in real clients.
 
-use lyncpin_proto::csta::{ConnectionId, Service};
+use lyncpin_proto::csta::{ConnectionId, FORWARDING_TYPES, Service};
 
-use super::{RccUser, Reply, Unanswered};
+use super::{CallView, RccUser, Reply, Unanswered};
 
 type Answered = Result<Reply, Unanswered>;
 
@@ -106,11 +106,24 @@ impl RccUser {
         .await
     }
 
-    /// `forwardImmediate`; `None` switches it off.
+    /// Sets `forwardImmediate`. `None` ends each immediate forwarding that is on, also one for only external or internal
+    /// callers. Returns the first refusal, or else the last reply.
     pub async fn forward(&self, to: Option<&str>) -> Answered {
+        let mut types = if to.is_some() { Vec::new() } else { self.with_view(CallView::immediate_forwardings) };
+        let last = types.pop().unwrap_or(FORWARDING_TYPES[0]);
+        let mut refused = None;
+        for kind in types {
+            let reply = self.set_forwarding(kind, None).await?;
+            refused = refused.or((!reply.is_done()).then_some(reply));
+        }
+        let reply = self.set_forwarding(last, to).await?;
+        Ok(refused.unwrap_or(reply))
+    }
+
+    async fn set_forwarding(&self, kind: &str, to: Option<&str>) -> Answered {
         self.invoke(Service::SetForwarding {
             device: self.line(),
-            forwarding_type: "forwardImmediate".to_owned(),
+            forwarding_type: kind.to_owned(),
             activate: to.is_some(),
             to: to.map(str::to_owned),
         })

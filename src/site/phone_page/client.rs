@@ -562,10 +562,10 @@ impl PhoneClient {
             view.calls.push(call_view);
         }
         phones.add_call_facts(&self.user, record, &mut view.calls);
+        [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] = seen.forwarded_to();
         let failed = if state.failure_until.is_some() { seen.last_failed } else { None };
         view.failed = failed.map(|call| phones.failed_view(&self.user, &call, session.number_dialled(&call.id)));
 
-        [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] = seen.forwarded_to;
         view.is_do_not_disturb = seen.do_not_disturb;
         view.has_voicemail = seen.message_waiting;
         if seen.is_in_service {

@@ -265,9 +265,9 @@ fn a_conference_joins_two_calls_and_survives_one_partys_leaving() {
 fn features_are_kept_apart_from_calls() {
     let mut view = view();
     walk(&mut view, &[("I03", &[]), ("I09", &[]), ("I16", &[])]);
-    assert!(view.forwarding.is_some() && view.do_not_disturb && !view.is_in_service);
+    assert!(view.forwardings.contains_key("forwardImmediate") && view.do_not_disturb && !view.is_in_service);
     walk(&mut view, &[("I06", &[]), ("I17", &[])]);
-    assert!(view.forwarding.is_none() && view.is_in_service);
+    assert!(view.forwardings.is_empty() && view.is_in_service);
 }
 
 #[test]
