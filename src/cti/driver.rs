@@ -5,6 +5,7 @@ use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::{LinkRequest, Received, Ticket, Unreadable};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::whole_call::CallNews;
+use serde::{Deserialize, Serialize};
 
 use super::asterisk::block::BlockError;
 use super::centre::{CentreAsk, CentreFault, CentreReport};
@@ -37,6 +38,32 @@ pub enum Output {
     Advise(&'static str),
     /// The contact centre's report, for the features that follow people's statuses.
     Centre(CentreReport),
+}
+
+/// A person's change of a forwarding or of do-not-disturb, at a server that does not share it with the others.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SettingChange {
+    /// The setting belongs to this extension, even if another user has the phone by now.
+    pub extension: String,
+    /// The SetForwarding or SetDoNotDisturb that has the same effect.
+    pub service: Service,
+}
+
+impl SettingChange {
+    /// The same for all changes of one setting of one extension.
+    pub fn name(&self) -> String {
+        match &self.service {
+            Service::SetForwarding { forwarding_type, .. } => format!("{}/{forwarding_type}", self.extension),
+            _ => format!("{}/doNotDisturb", self.extension),
+        }
+    }
+
+    pub fn device(&self) -> &str {
+        match &self.service {
+            Service::SetForwarding { device, .. } | Service::SetDoNotDisturb { device, .. } => device,
+            _ => "",
+        }
+    }
 }
 
 /// The connection is unusable. The link must close it and begin a new generation.
@@ -123,6 +150,23 @@ pub trait Driver: Send {
     /// Returns the driver's news about whole calls since this was last called.
     fn take_call_news(&mut self) -> Vec<CallNews> {
         Vec::new()
+    }
+
+    /// Returns people's changes of their settings since this was last called, if other servers do not share them.
+    fn take_setting_changes(&mut self) -> Vec<SettingChange> {
+        Vec::new()
+    }
+
+    /// Starts a service like [`Driver::send`]. If it is that of another server's [`SettingChange`] for this extension, the
+    /// person's rights are not checked again, and it is not reported as a change.
+    fn send_copy(
+        &mut self,
+        ticket: Ticket,
+        service: &Service,
+        _extension: &str,
+        now: Moment,
+    ) -> Result<Vec<Output>, EncodeError> {
+        self.send(ticket, service, now)
     }
 
     /// From now on the driver marks parties with their origin, at least the ambiguous ones. See [`crate::PartyOrigins`].

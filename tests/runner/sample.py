@@ -82,6 +82,7 @@ SAMPLE: Sample = {
         "avaya": ["from_lync", "kill"],
         "origins": WHOLE,
         "spare_calls": ["reset"],
+        "spare_settings": ["each_setting", "crash_and_return"],
         "spare": [
             "both_run::other_server",
             "both_run::primary_hangs",

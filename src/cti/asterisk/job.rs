@@ -16,6 +16,7 @@ use super::channels::Channels;
 use super::monitors::Endpoint;
 use super::originated::Purpose;
 use super::refusal::Refusal;
+use super::setting_changes::Occasion;
 
 /// Time-out of a step that events must confirm. It must end before the time-out of the whole service (5 s by
 /// default).
@@ -170,6 +171,7 @@ pub type Answers = BTreeMap<Action, String>;
 #[derive(Debug)]
 pub struct Job {
     pub service: Service,
+    pub occasion: Occasion,
     pub answers: Answers,
     pub steps: VecDeque<Step>,
     /// `None` while the plan is not complete.
@@ -202,6 +204,7 @@ impl Job {
     pub fn new(service: Service) -> Self {
         Self {
             service,
+            occasion: Occasion::Service,
             answers: Answers::new(),
             steps: [Step::Replan].into(),
             finish: None,
@@ -218,6 +221,10 @@ impl Job {
             last_sent: Vec::new(),
             is_abandoned: false,
         }
+    }
+
+    pub fn on(self, occasion: Occasion) -> Self {
+        Self { occasion, ..self }
     }
 
     /// Resumes a call although no session has asked for it.

@@ -12,6 +12,7 @@ use super::monitors::Endpoint;
 use super::parking_lots::ParkingLots;
 use super::plan::{Planner, Stop, device_of};
 use super::refusal::Refusal;
+use super::setting_changes::Occasion;
 use super::{AsteriskDriver, Output, Received, Ticket};
 
 impl AsteriskDriver {
@@ -90,9 +91,10 @@ impl AsteriskDriver {
         let takes_one_call = job.busy_after.is_some();
         let planner =
             Planner { link, channels, phones, missing, answers, held: &job.held, takes_one_call, ticket, now };
-        let plan = match &job.failure {
-            Some(failure) => planner.undo(failure),
-            None => planner.plan(&job.service),
+        let plan = match (&job.failure, &job.occasion) {
+            (Some(failure), _) => planner.undo(failure),
+            (None, Occasion::Copy(extension)) => planner.copy(&job.service, extension),
+            (None, Occasion::Service | Occasion::Code) => planner.plan(&job.service),
         };
         let plan = plan.and_then(|plan| {
             if let (Some(examination), None) = (&self.examination, &job.failure) {
@@ -245,9 +247,16 @@ impl AsteriskDriver {
     }
 
     fn finish(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
-        let Some(Job { service, finish: Some(finish), is_abandoned: false, .. }) = self.jobs.remove(&ticket) else {
+        let Some(Job { service, occasion, finish: Some(finish), is_abandoned: false, .. }) = self.jobs.remove(&ticket)
+        else {
             return;
         };
+        if let Some(changes) = &mut self.setting_changes {
+            changes.finished(&service, &occasion, &finish);
+        }
+        if matches!(occasion, Occasion::Code) {
+            return;
+        }
         let device = device_of(&service);
         let mut answer = |outcome| outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         match finish {

@@ -39,6 +39,7 @@ mod refusal;
 mod report;
 mod requested_list;
 mod route;
+mod setting_changes;
 mod silent_phones;
 mod snapshot;
 mod stand_in;
@@ -79,6 +80,7 @@ pub use self::refusal::Forbidden;
 pub use self::requested_list::ListOf;
 use self::requested_list::{REQUESTED_LIST, RequestedList};
 use self::route::USER_BUSY;
+use self::setting_changes::{Occasion, SettingChanges, dialler_of_code};
 use self::silent_phones::SilentPhones;
 use self::snapshot::{Doubt, SNAPSHOT};
 use self::stand_in::StandIns;
@@ -87,7 +89,7 @@ use self::watch::{Checks, UNANSWERED, ask};
 use self::whole_calls::{FRONT_DESK, WholeCalls};
 use super::centre::CentreFault;
 use super::party_origins::IsAmbiguous;
-use super::{Driver, EncodeError, LinkBroken, Output};
+use super::{Driver, EncodeError, LinkBroken, Output, SettingChange};
 
 /// Prefixes of the ActionIDs of the three questions about a phone in a call: its address, its events and its user agent.
 /// The last one has the answer before it in it.
@@ -128,6 +130,8 @@ pub struct AsteriskDriver {
     list: Option<RequestedList>,
     /// `None`: only monitored phones are followed.
     whole_calls: Option<WholeCalls>,
+    /// `None`: the phone system has no other server.
+    setting_changes: Option<SettingChanges>,
     /// See [`Driver::mark_parties`].
     marks_parties: bool,
 }
@@ -157,6 +161,7 @@ impl AsteriskDriver {
             examination: None,
             list: None,
             whole_calls: None,
+            setting_changes: None,
             marks_parties: false,
         }
     }
@@ -290,6 +295,10 @@ impl AsteriskDriver {
             && !self.channels.is_tentative(channel)
         {
             self.monitors.initiated(channel, outputs);
+        }
+        let begun = if event == "Newchannel" { self.channels.get(block.get("Uniqueid")) } else { None };
+        if let Some(device) = begun.or_else(|| Some(&change.ended.as_ref()?.0)).and_then(dialler_of_code) {
+            self.read_settings(device, now, outputs);
         }
         if let Some((ended, cause)) = &change.ended {
             self.monitors.ask_for_targets(ended, outputs);
@@ -527,6 +536,9 @@ impl Driver for AsteriskDriver {
         self.dial_context.reset();
         self.doubt = Doubt::default();
         self.jobs.clear();
+        if let Some(changes) = &mut self.setting_changes {
+            changes.forget_values();
+        }
         if self.whole_calls.is_some() {
             self.follow_all_calls();
         }
@@ -538,6 +550,23 @@ impl Driver for AsteriskDriver {
 
     fn expect_other_servers(&mut self) {
         self.has_other_servers = true;
+        self.setting_changes = Some(SettingChanges::default());
+    }
+
+    fn take_setting_changes(&mut self) -> Vec<SettingChange> {
+        self.setting_changes.as_mut().map(SettingChanges::take).unwrap_or_default()
+    }
+
+    fn send_copy(
+        &mut self,
+        ticket: Ticket,
+        service: &Service,
+        extension: &str,
+        now: Moment,
+    ) -> Result<Vec<Output>, EncodeError> {
+        let mut outputs = Vec::new();
+        self.begin(ticket, Job::new(service.clone()).on(Occasion::Copy(extension.to_owned())), now, &mut outputs);
+        Ok(self.finish_outputs(outputs))
     }
 
     fn set_lookout(&mut self, xref: &str, is_standby: bool) {

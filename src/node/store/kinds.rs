@@ -75,6 +75,8 @@ kinds! {
     // A restore at version 0.9.0 skips all of `site/calls/` silently, and reports other unknown records as unreadable.
     MigrationMark = 101 at "site/calls/migration/done",
     MigrationSeat = 102 at "site/calls/migration/worker/",
+    // No restore brings these back, and a node that serves alone may write them.
+    SettingChange = 105 at "site/calls/settings/",
     // Only backup files have these.
     SavedChanges = 110 at "site/calls/history/",
     RecentCallers = 117 at "site/calls/callers",

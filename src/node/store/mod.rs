@@ -13,6 +13,7 @@ mod parts;
 pub mod peers;
 pub mod removals;
 pub mod rewrite;
+pub(crate) mod setting_changes;
 pub mod settle;
 pub mod site;
 pub mod voter;

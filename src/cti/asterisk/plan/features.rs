@@ -2,9 +2,9 @@
 //! and stores them in Asterisk's database under the extension of the user.
 
 use lyncpin_proto::config::{AstDb, SideEffect};
-use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome};
+use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome, Service};
 
-use super::{Finish, Plan, Planned, Planner, Step, is_plain, setting};
+use super::{Finish, Plan, Planned, Planner, Step, device_of, is_plain, setting};
 use crate::asterisk::actions::{read, read_database};
 use crate::asterisk::block::Action;
 use crate::asterisk::modules::Module;
@@ -24,6 +24,12 @@ fn kinds(astdb: &AstDb) -> impl Iterator<Item = (&'static str, &str, &'static st
     let families = [(&astdb.always, "CF"), (&astdb.busy, "CFB"), (&astdb.no_answer, "CFU")];
     let kinds = FORWARDING_TYPES.iter().zip(families).map(|(kind, (family, lamp))| (*kind, family.as_str(), lamp));
     kinds.filter(|(_, family, _)| !family.is_empty())
+}
+
+fn family_and_lamp<'a>(astdb: &'a AstDb, kind: &str) -> Planned<(&'a str, &'static str)> {
+    let supported = kinds(astdb).find(|(candidate, ..)| *candidate == kind);
+    let (_, family, lamp) = supported.ok_or_else(Failure::invalid_forwarding_type)?;
+    Ok((family, lamp))
 }
 
 /// The features of this link: without those that Asterisk lacks, and those without a database family at this site.
@@ -182,8 +188,7 @@ impl Planner<'_> {
     /// `to`: `None` switches the forwarding off.
     pub(super) fn set_forwarding(&self, device: &str, kind: &str, to: Option<&str>) -> Plan {
         let families = self.families(device)?;
-        let supported = kinds(&families).find(|(candidate, ..)| *candidate == kind);
-        let (_, family, lamp) = supported.ok_or_else(Failure::invalid_forwarding_type)?;
+        family_and_lamp(&families, kind)?;
         let extension = self.user(device)?;
         if let Some(to) = to {
             if !self.may_forward_to(device, to)? || self.leads_to(to, &extension, &families.always)? {
@@ -193,6 +198,30 @@ impl Planner<'_> {
                 return Err(Refusal::outside_forwarding(self.link.forward_outside.is_empty()).into());
             }
         }
+        self.store_forwarding(device, extension, kind, to)
+    }
+
+    /// Repeats a change that the user with this extension has made at another server, which has checked it. Any other
+    /// service is planned as usual.
+    pub fn copy(&self, service: &Service, extension: &str) -> Plan {
+        let ((steps, finish), outcome) = match service {
+            Service::SetForwarding { device, forwarding_type, activate, to } => {
+                let to = to.as_deref().filter(|_| *activate);
+                (self.store_forwarding(device, extension.to_owned(), forwarding_type, to)?, Outcome::SetForwarding)
+            }
+            Service::SetDoNotDisturb { device, on } => {
+                (self.store_do_not_disturb(device, extension.to_owned(), *on)?, Outcome::SetDoNotDisturb)
+            }
+            _ => return self.plan(service),
+        };
+        // The phone's monitor must not report the setting of another user.
+        let is_own_phone = self.extension(device_of(service))?.as_deref() == Some(extension);
+        Ok((steps, if is_own_phone { finish } else { Finish::Is(outcome) }))
+    }
+
+    fn store_forwarding(&self, device: &str, extension: String, kind: &str, to: Option<&str>) -> Plan {
+        let families = self.families(device)?;
+        let (family, lamp) = family_and_lamp(&families, kind)?;
         let lamps = self.lamps(lamp, device, &extension, if to.is_some() { "BUSY" } else { "NOT_INUSE" })?;
         let to = to.unwrap_or_default().to_owned();
         let steps = vec![store(family, &extension, &to), lamps];
@@ -218,7 +247,12 @@ impl Planner<'_> {
     }
 
     pub(super) fn set_do_not_disturb(&self, device: &str, on: bool) -> Plan {
-        let (family, extension) = (self.family_of_do_not_disturb(device)?, self.user(device)?);
+        self.family_of_do_not_disturb(device)?;
+        self.store_do_not_disturb(device, self.user(device)?, on)
+    }
+
+    fn store_do_not_disturb(&self, device: &str, extension: String, on: bool) -> Plan {
+        let family = self.family_of_do_not_disturb(device)?;
         // The lamp is part of the phone's hint. With NOT_INUSE, an unplugged phone would count as free.
         let lamps = self.lamps("DND", device, &extension, if on { "BUSY" } else { "UNAVAILABLE" })?;
         let steps = vec![store(&family, &extension, if on { "YES" } else { "" }), lamps];

@@ -23,6 +23,7 @@ mod phones;
 mod registration;
 mod services;
 mod sessions;
+mod setting_copies;
 mod timers;
 mod trace;
 mod whole_calls;
@@ -56,6 +57,7 @@ use self::pace::Pace;
 use self::phones::Phones;
 use self::services::{OnSent, Pending};
 use self::sessions::{OnPresence, Sessions};
+use self::setting_copies::{OnSettingChange, OpenCopy};
 use crate::actor::messages::FromLink;
 use crate::actor::node::gates::QueuedCommands;
 use crate::actor::node::links::LinkEntry;
@@ -89,6 +91,8 @@ pub struct LinkActor {
     long_calls: LongCalls,
     /// The requests that have no result yet.
     asks: BTreeMap<Ticket, Pending>,
+    /// Those of them that copy a setting from another server.
+    copies: BTreeMap<Ticket, OpenCopy>,
     last_request_id: u64,
     /// MonitorStarts that have timed out, oldest first. The phone system may still grant them.
     late_monitors: VecDeque<Ticket>,
@@ -122,6 +126,7 @@ pub struct LinkActor {
     /// `None`: the site records no calls, or the driver reports whole ones.
     legs: Option<Legs>,
     on_sent: OnSent,
+    on_setting_change: OnSettingChange,
     on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
     /// Called if the calls of a session that does not run here have changed.
     wake_session: Box<dyn Fn(&SessionId) + Send>,
@@ -152,6 +157,7 @@ impl LinkActor {
             sessions: Sessions::default(),
             long_calls: LongCalls::default(),
             asks: BTreeMap::new(),
+            copies: BTreeMap::new(),
             last_request_id: 0,
             late_monitors: VecDeque::new(),
             stuck: BTreeSet::new(),
@@ -178,6 +184,7 @@ impl LinkActor {
             legs: None,
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
+            on_setting_change: Box::new(drop),
             on_status_ids: Box::new(drop),
             wake_session: Box::new(|_| {}),
             on_presence: Box::new(|_, _| {}),

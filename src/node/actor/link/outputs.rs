@@ -39,6 +39,9 @@ impl LinkActor {
         if let Some(ids) = self.driver.take_status_ids() {
             (self.on_status_ids)(ids);
         }
+        for change in self.driver.take_setting_changes() {
+            (self.on_setting_change)(change);
+        }
         for news in self.driver.take_call_news() {
             (self.on_calls)(news, &self.phones);
         }

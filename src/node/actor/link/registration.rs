@@ -11,8 +11,8 @@ use lyncpin_proto::machine::party::Party;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::LinkActor;
 use super::features::FeatureProbe;
+use super::{LinkActor, setting_copies};
 use crate::actor::failover::{lost_link, phone_moves, standby};
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
@@ -30,6 +30,7 @@ impl LinkActor {
         self.attach_calls(node, &entry);
         self.attach_centre(node, &entry);
         self.attach_node(node, &entry);
+        self.attach_setting_changes(node, &entry);
         let is_ambiguous = {
             let (node, entry) = (node.clone(), entry.clone());
             Arc::new(move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device))
@@ -42,16 +43,18 @@ impl LinkActor {
 
         let config = self.config.clone();
         let state = self.watch_state();
-        register(node, &entry, start(self), &config);
+        let addr = start(self);
+        register(node, &entry, addr.clone(), &config);
 
         let node = node.clone();
         spawn_local(async move {
             let following = async {
                 tokio::select! {
                     biased;
-                    () = publish_state(&node, &entry, state) => {}
+                    () = publish_state(&node, &entry, state.clone()) => {}
                     never = lost_link::run(&node, &entry) => match never {},
                     never = phone_moves::run(&node, &entry) => match never {},
+                    never = setting_copies::run(&node, &entry, addr.recipient(), state) => match never {},
                 }
             };
             has_panicked("state of a link", following).await;

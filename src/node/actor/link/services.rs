@@ -108,7 +108,11 @@ impl LinkActor {
             _ => return vec![Input::NotTaken { ticket }],
         };
 
-        match self.driver.send(ticket, &service, now) {
+        let sent = match self.copies.get(&ticket) {
+            Some(copy) => self.driver.send_copy(ticket, &service, &copy.extension, now),
+            None => self.driver.send(ticket, &service, now),
+        };
+        match sent {
             Ok(outputs) => {
                 if let Some(Pending { session: Some(session), .. }) = self.asks.get(&ticket) {
                     (self.on_sent)(ticket, session);
@@ -150,6 +154,10 @@ impl LinkActor {
         let Some(pending) = self.asks.remove(&ticket) else { return };
         if result == Err(LinkFailed::TimedOut) {
             self.give_up(ticket, pending.subject, now);
+        }
+        if let (Some(copy), Ok(outcome)) = (self.copies.remove(&ticket), &result) {
+            // Err: the copier's connection has ended.
+            let _ = copy.reply.send(outcome.clone());
         }
         if let Some(sent) = pending.paced {
             self.pace.settled(sent, result.as_ref().is_ok_and(|outcome| !outcome.is_failure()), now);

@@ -1,0 +1,201 @@
+"""A forwarding and do not disturb belong to the person: a real Asterisk and its spare both get each change.
+
+tests/run systems spare_settings [CASE]
+"""
+
+import sys
+import tempfile
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from office import Page
+from phone_systems import PHONES, A, B, C, D, E, F
+from rig import NODES, Asterisk, until
+from spare_site import AsteriskWithSpare, Habit, SpareOffice, has
+from suite import run_cases
+
+FAMILIES = {"forwardImmediate": "CF", "forwardBusy": "CFB", "forwardNoAns": "CFU"}
+# Heartbeats of the four links that take longer than a node waits for the other one and for a server's disk.
+HEARTBEATS = 16
+
+
+class Site(SpareOffice):
+    """Each phone is registered at both servers. Each case leaves both servers running, and no setting on."""
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__(folder, partial(AsteriskWithSpare, habits=[Habit.AT_BOTH]), with_password=PHONES)
+        self.primary, self.spare = self.system.servers
+        self.until_whole()
+
+    def entry(self, server: Asterisk, key: str) -> str:
+        lines = server.ask(f"cli database get {key}")
+        return "".join(line.removeprefix("Value: ") for line in lines if line.startswith("Value: "))
+
+    def all_have(self, key: str, value: str) -> None:
+        for server in self.system.running:
+            has(f"{self.system.name(server)} has the entry {key}", partial(self.entry, server, key), value)
+
+    def forward(self, phone: str, to: str | None, kind: str = "forwardImmediate") -> None:
+        self.lync[phone].do("forward", number=self.lync[to].line if to else None, kind=kind)
+
+    def dial_code(self, server: Asterisk, phone: str, code: str) -> None:
+        server.ask(f"{phone} dial {code}")
+        server.phone_is(phone, "up")
+        server.phone_is(phone)
+
+    def until_copied(self) -> None:
+        """Returns when each server that runs would have its copies on its disk."""
+        wanted = self.system.actions("kinds")["Ping"] + HEARTBEATS * len(self.system.running) // 2
+        until("the links send heartbeats", lambda: self.system.actions("kinds")["Ping"] >= wanted)
+
+    def lose_primary(self) -> None:
+        self.system.kill_primary()
+        self.until_whole()
+
+    def regain_primary(self) -> None:
+        self.system.start_primary()
+        self.until_whole()
+
+    def rings(self, server: Asterisk, called: str, phone: str) -> None:
+        """A customer's call makes this phone ring."""
+        hang_up = self.system.ring_through(server, called, next(self.callers))
+        server.phone_is(phone, "ringing")
+        hang_up()
+        server.phone_is(phone)
+
+
+def each_setting(site: Site) -> None:
+    """A click costs one write at each server."""
+    site.until_copied()
+    before = site.system.actions("kinds")["DBPut"]
+    for kind, family in FAMILIES.items():
+        site.forward(B, C, kind)
+        site.all_have(f"{family} {B}", C)
+    site.page.do("do_not_disturb", is_on=True)
+    site.all_have(f"DND {A}", "YES")
+    site.until_copied()
+    assert site.system.actions("kinds")["DBPut"] - before == 8, site.system.actions("kinds")
+    for kind, family in FAMILIES.items():
+        site.forward(B, None, kind)
+        site.all_have(f"{family} {B}", "")
+    site.page.do("do_not_disturb", is_on=False)
+    site.all_have(f"DND {A}", "")
+
+
+def quick_changes(site: Site) -> None:
+    for to in [C, None, D, E, None, C, None, F] * 3:
+        site.forward(B, to)
+    site.until_copied()
+    site.all_have(f"CF {B}", F)
+    site.forward(B, None)
+    site.all_have(f"CF {B}", "")
+
+
+def crash_and_return(site: Site) -> None:
+    """The forwarding holds at the spare, and neither server brings back what the person has turned off."""
+    page = Page(site.front_end, B)
+    page.view()
+    page.do("forward", number=site.lync[C].line)
+    site.all_have(f"CF {B}", C)
+    site.lose_primary()
+    site.rings(site.spare, B, C)
+    page.do("forward", number=None)
+    site.forward(D, E)
+    site.regain_primary()
+    site.all_have(f"CF {B}", "")
+    site.all_have(f"CF {D}", E)
+    site.rings(site.primary, B, B)
+    site.forward(D, None)
+    site.all_have(f"CF {D}", "")
+    site.lose_primary()
+    site.rings(site.spare, D, D)
+    site.regain_primary()
+
+
+def last_second(site: Site) -> None:
+    """The primary is killed before it has written the change to its disk."""
+    site.until_copied()
+    # Asterisk writes a first change at once, and then waits for a second.
+    site.primary.ask("cli database put test first 1")
+    site.forward(B, C)
+    site.primary.ask("kill")
+    site.system.running = [site.spare]
+    site.regain_primary()
+    site.all_have(f"CF {B}", C)
+    site.forward(B, None)
+    site.all_have(f"CF {B}", "")
+
+
+def feature_codes(site: Site) -> None:
+    """Only the setting that the code changes is copied. An administrator's entry at one server is left alone."""
+    site.primary.ask(f"cli database put CFB {C} {F}")
+    for code, key, value in [(f"*72{D}", "CF", D), ("*73", "CF", ""), (f"*52{D}", "CFU", D), ("*53", "CFU", "")]:
+        site.dial_code(site.spare, C, code)
+        site.all_have(f"{key} {C}", value)
+    site.dial_code(site.primary, C, "*78")
+    site.all_have(f"DND {C}", "YES")
+    site.dial_code(site.spare, C, "*79")
+    site.all_have(f"DND {C}", "")
+    site.until_copied()
+    assert [site.entry(server, f"CFB {C}") for server in site.system.servers] == [F, ""]
+    site.primary.ask(f"cli database del CFB {C}")
+
+
+def missed_once(site: Site) -> None:
+    """The latest missed change arrives, after both nodes have failed and the person has left. It arrives only once."""
+    site.lose_primary()
+    site.forward(E, C)
+    site.lync[E].do("do_not_disturb", is_on=True)
+    site.lync[E].request("BYE", "RequestSystemStatus", "")
+    site.dial_code(site.spare, E, f"*72{D}")
+    site.until_copied()
+    for _ in NODES:
+        site.gather()
+        site.kill_serving_node()
+        site.until_whole()
+    site.regain_primary()
+    site.all_have(f"CF {E}", D)
+    site.all_have(f"DND {E}", "YES")
+    site.until_copied()
+
+    for server in site.system.servers:
+        for family in ("CF", "DND"):
+            server.ask(f"cli database del {family} {E}")
+    site.lose_primary()
+    site.regain_primary()
+    site.until_copied()
+    site.all_have(f"CF {E}", "")
+    site.all_have(f"DND {E}", "")
+
+
+def one_node_cut_off(site: Site) -> None:
+    """Whichever node has lost the spare, the other one copies."""
+    for node, to in zip(NODES, (C, None), strict=True):
+        with site.cut(node, site.spare):
+            site.forward(B, to)
+            site.all_have(f"CF {B}", to or "")
+        site.until_whole()
+
+
+CASES: dict[str, Callable[[Site], None]] = {
+    case.__name__: case
+    for case in (
+        each_setting,
+        quick_changes,
+        feature_codes,
+        crash_and_return,
+        last_second,
+        missed_once,
+        one_node_cut_off,
+    )
+}
+
+
+def main() -> None:
+    site = Site(Path(tempfile.gettempdir()))
+    run_cases(sys.argv[1:] or list(CASES), lambda name: CASES[name](site), share_a_site=True)
+
+
+if __name__ == "__main__":
+    main()
