@@ -141,6 +141,7 @@ def systems() -> list[Job]:
     jobs += [suite("systems", name, f"{name}.py") for name in ["countries", "dialling", "origins", "spare"]]
     jobs.append(suite("systems", "spare_calls", "spare_calls.py"))
     jobs.append(suite("systems", "spare_settings", "spare_settings.py"))
+    jobs.append(suite("systems", "spare_desk", "spare_desk.py"))
     # `chaos goals asterisk` runs this measurement.
     jobs.append(suite("systems", "spare_goal", "spare_goal.py", is_usual=False))
     return [replace(job, load=SYSTEM_LOAD) for job in jobs]

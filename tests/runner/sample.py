@@ -83,6 +83,7 @@ SAMPLE: Sample = {
         "origins": WHOLE,
         "spare_calls": ["reset"],
         "spare_settings": ["each_setting", "crash_and_return"],
+        "spare_desk": ["queue", "same_space", "pickup"],
         "spare": [
             "both_run::other_server",
             "both_run::primary_hangs",

@@ -162,7 +162,7 @@ class SpareOffice(Office):
     system: AsteriskWithSpare
 
     def __init__(self, folder: Path, system: Callable[[Processes], AsteriskWithSpare], **options: Any) -> None:
-        super().__init__(folder, system, link=ASTERISK_KEYS, **options)
+        super().__init__(folder, system, link=ASTERISK_KEYS | {"pickup_code": "**"}, **options)
         self.save({"phone_page": {"callers_shown_to": [f"{FRONT_DESK}@contoso.com"]}})
 
     def until_whole(self) -> None:
@@ -227,3 +227,7 @@ def colleague(page: Page, phone: str) -> Any:
 
 def parked_callers(page: Page) -> list[str]:
     return [row["caller"]["number"] for row in page.ask("/people")["front_desk"]["parked"]]
+
+
+def queued_callers(page: Page) -> list[str]:
+    return [caller["number"] for queue in page.ask("/people")["front_desk"]["queues"] for caller in queue["callers"]]

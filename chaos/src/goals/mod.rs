@@ -106,7 +106,7 @@ enum Part {
     BlindAsterisk,
     /// The delay of ringing in a burst of events on a real Asterisk. Needs root.
     Burst,
-    /// Calls and dialling while phones move between a real Asterisk and its spare, and a node or the witness is killed. Needs root.
+    /// Calls, dialling, the front desk and forwardings while phones move between a real Asterisk and its spare, and a node or the witness is killed. Needs root.
     Asterisk,
 }
 
