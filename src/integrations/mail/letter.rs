@@ -4,15 +4,20 @@ use lyncpin_admin::Finding;
 use lyncpin_node::clock::utc;
 use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::text::plural::counted;
+use serde::{Deserialize, Serialize};
 
 use super::debounce::News;
 
 const SUBJECT_CHARS_MAX: usize = 160;
-/// The mail of an older message states its age, because the mail's date would mislead.
-const LATE_MINUTES: usize = 5;
 
+/// A mail. Each repetition has the same `Message-ID` and `Date`, so that a mailbox can drop a second copy.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Letter {
+    /// With the date, it makes the `Message-ID`.
+    pub id: String,
+    pub date_ms: u64,
     pub subject: String,
     pub body: String,
     /// `None`: a reply goes to `[mail] from`.
@@ -20,9 +25,10 @@ pub(super) struct Letter {
 }
 
 impl Letter {
-    fn new(subject: &str, body: String) -> Self {
+    /// `identity` tells it from other mails with the same date.
+    fn new(identity: &str, date_ms: u64, subject: &str, body: String) -> Self {
         let subject = subject.replace(char::is_control, " ").chars().take(SUBJECT_CHARS_MAX).collect();
-        Self { subject, body, reply_to: None }
+        Self { id: format!("{:016x}", fingerprint(identity.as_bytes())), date_ms, subject, body, reply_to: None }
     }
 }
 
@@ -35,18 +41,9 @@ fn written(party: &str) -> String {
     }
 }
 
-/// The age of a late message. It is no time of day, because the reader's time zone is not known.
-fn lateness(age_ms: u64) -> String {
-    let age = match usize::try_from(age_ms / 60_000).unwrap_or(usize::MAX) {
-        0..LATE_MINUTES => return String::new(),
-        minutes @ LATE_MINUTES..120 => counted(minutes, "minute"),
-        minutes => counted(minutes / 60, "hour"),
-    };
-    format!(" {age} before this mail was sent")
-}
-
-/// A caller's message. Its text is not in the subject, which mail servers may log. `page_url`: that of the phone page.
-pub(super) fn message(call_back: &CallBack, page_url: Option<&str>, now_ms: u64) -> Letter {
+/// A caller's message for one address, with the date at which it was taken. Its text is not in the subject, which mail
+/// servers may log. `page_url`: that of the phone page.
+pub(super) fn message(call_back: &CallBack, address: &str, page_url: Option<&str>) -> Letter {
     let (call, message) = (&call_back.call, call_back.message.clone().unwrap_or_default());
     let (name, number) = (call.name.replace(char::is_control, " "), written(&call.number));
     let caller = match (name.is_empty(), number.is_empty()) {
@@ -64,10 +61,11 @@ pub(super) fn message(call_back: &CallBack, page_url: Option<&str>, now_ms: u64)
         paragraphs.extend(page_url.map(|page| format!("Sign in and call from your desk phone: {page}#dial={link}")));
     }
     let sender = if message.sender_name.is_empty() { "A colleague".to_owned() } else { written(&message.sender_name) };
-    paragraphs.push(format!("{sender} took this message{}.", lateness(now_ms.saturating_sub(call.started_ms))));
+    paragraphs.push(format!("{sender} took this message."));
     paragraphs.retain(|paragraph| !paragraph.is_empty());
     let reply_to = Some(message.sender_mail).filter(|address| !address.is_empty());
-    Letter { reply_to, ..Letter::new(&subject, paragraphs.join("\n\n") + "\n") }
+    let identity = format!("{} {address}", call.key);
+    Letter { reply_to, ..Letter::new(&identity, call.started_ms, &subject, paragraphs.join("\n\n") + "\n") }
 }
 
 /// The node that writes.
@@ -108,24 +106,6 @@ impl Sender {
             "{text}\n\nSent by Lyncpin on {node}, {} UTC.\nThe admin page and `lyncpin ctl status` show the present state.\n",
             utc(now_ms)
         );
-        Letter::new(&format!("[{site}] {subject}"), body)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_late_message_states_its_age() {
-        let mut call_back = CallBack::default();
-        call_back.call.started_ms = 60_000;
-        for (now_minutes, age) in
-            [(0, ""), (5, ""), (6, " 5 minutes before this mail was sent"), (200, " 3 hours before this mail was sent")]
-        {
-            let expected =
-                format!("Please call back a caller without a number.\n\nA colleague took this message{age}.\n");
-            assert_eq!(message(&call_back, None, now_minutes * 60_000).body, expected);
-        }
+        Letter::new(&format!("{site} {node} {subject}"), now_ms, &format!("[{site}] {subject}"), body)
     }
 }
