@@ -7,7 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use hyper::Method;
 use jsonwebtoken::jwk::Jwk;
-use lyncpin_node::entra::{self, encoded};
+use lyncpin_node::entra::encoded;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::transport::HttpClient;
 use lyncpin_node::transport::Trust;
@@ -24,20 +24,25 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// An unknown key causes another read of the keys, at most this often.
 const KEYS_READ_EVERY: Duration = Duration::from_secs(2);
 const DISCOVERY: &str = "discovery document";
+pub(super) const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
 
-struct Discovery {
+pub(super) struct Discovery {
     authorization: HttpUrl,
-    token: HttpUrl,
+    pub token: HttpUrl,
     user_info: Option<HttpUrl>,
     /// The secret is sent in the form, because the provider offers no Basic authentication.
     wants_secret_in_form: bool,
     keys: Vec<Jwk>,
+    /// The provider has a key and an algorithm for ID tokens that [`id_token::verify`] accepts.
+    pub has_known_algorithm: bool,
+    /// By how much the provider's clock is known to be ahead of this machine's.
+    pub clock_ahead_s: Option<u64>,
     read_at: Instant,
 }
 
 pub(super) struct Client {
     pub settings: SignOn,
-    issuer: HttpUrl,
+    pub issuer: HttpUrl,
     /// The last good one.
     discovery: Mutex<Option<Arc<Discovery>>>,
 }
@@ -48,35 +53,30 @@ impl Client {
         Some(Self { issuer: settings.issuer.clone()?, settings: settings.clone(), discovery: Mutex::default() })
     }
 
-    fn client_id(&self) -> &str {
+    pub fn client_id(&self) -> &str {
         self.settings.client_id.as_deref().unwrap_or_default()
     }
 
-    async fn secret(&self) -> Result<Secret, SecretError> {
+    pub async fn secret(&self) -> Result<Secret, SecretError> {
         let source = self.settings.password().ok_or(SecretError::Empty)?;
         run_blocking(move || source.load()).await
     }
 
-    fn http(&self) -> HttpClient {
+    pub fn http(&self) -> HttpClient {
         let trust = Trust::file_and_machine(self.settings.authorities.as_deref());
         HttpClient::new(trust, self.settings.proxy_keys().proxy(), TIMEOUT)
     }
 
-    /// Uses a new connection. A request on a reused one might be repeated, and a code that is sent twice is revoked.
-    async fn send(
+    /// Returns the document, and by how much the provider's clock is ahead.
+    async fn read(
         &self,
-        method: Method,
+        what: &'static str,
         url: &HttpUrl,
         headers: &[(&str, &str)],
-        body: String,
-    ) -> Result<(u16, Value), SignOnError> {
-        let response = self.http().send(method, url, headers, body.into_bytes()).await?;
-        Ok((response.status, serde_json::from_slice(&response.body).unwrap_or_default()))
-    }
-
-    async fn read(&self, what: &'static str, url: &HttpUrl, headers: &[(&str, &str)]) -> Result<Value, SignOnError> {
-        match self.send(Method::GET, url, headers, String::new()).await? {
-            (200, document) if document.is_object() => Ok(document),
+    ) -> Result<(Value, Option<i64>), SignOnError> {
+        let response = self.http().send(Method::GET, url, headers, Vec::new()).await?;
+        match (response.status, serde_json::from_slice(&response.body)) {
+            (200, Ok(document @ Value::Object(_))) => Ok((document, response.clock_ahead_s)),
             (200, _) => Err(SignOnError::Malformed { what }),
             (status, _) => Err(SignOnError::Status { what, status }),
         }
@@ -87,10 +87,10 @@ impl Client {
         self.discover().await.map(drop)
     }
 
-    async fn discover(&self) -> Result<Arc<Discovery>, SignOnError> {
+    pub async fn discover(&self) -> Result<Arc<Discovery>, SignOnError> {
         let url = format!("{}/.well-known/openid-configuration", self.issuer.as_str().trim_end_matches('/'));
         let malformed = |what| SignOnError::Malformed { what };
-        let document = self.read(DISCOVERY, &url.parse().map_err(|_| malformed(DISCOVERY))?, &[]).await?;
+        let (document, ahead_s) = self.read(DISCOVERY, &url.parse().map_err(|_| malformed(DISCOVERY))?, &[]).await?;
         if document["issuer"] != self.issuer.as_str() {
             return Err(SignOnError::OtherIssuer { found: shown(&document["issuer"]) });
         }
@@ -98,7 +98,7 @@ impl Client {
             let url = document[name].as_str().and_then(|url| url.parse::<HttpUrl>().ok());
             url.filter(|url| url.is_secure() || self.issuer.is_loopback()).ok_or(malformed(DISCOVERY))
         };
-        let listed = self.read("list of keys", &address("jwks_uri")?, &[]).await?;
+        let (listed, _) = self.read("list of keys", &address("jwks_uri")?, &[]).await?;
         // A key of an unknown kind must not hide the others.
         let keys =
             listed["keys"].as_array().into_iter().flatten().filter_map(|key| serde_json::from_value(key.clone()).ok());
@@ -107,12 +107,19 @@ impl Client {
             return Err(malformed("list of keys"));
         }
         let methods = document["token_endpoint_auth_methods_supported"].as_array();
+        let is_known_key = |key: &Value| key["kty"] == "RSA" || key["crv"] == "P-256";
+        let is_known = |name: &Value| ["RS256", "PS256", "ES256"].iter().any(|known| name == known);
+        let algorithms = document["id_token_signing_alg_values_supported"].as_array();
         let discovery = Arc::new(Discovery {
             authorization: address("authorization_endpoint")?,
             token: address("token_endpoint")?,
             user_info: address("userinfo_endpoint").ok(),
             wants_secret_in_form: methods.is_some_and(|methods| methods.iter().all(|one| one != "client_secret_basic")),
             keys,
+            has_known_algorithm: listed["keys"].as_array().into_iter().flatten().any(is_known_key)
+                && algorithms.is_none_or(|names| names.iter().any(is_known)),
+            // A cached document has an old date, so only a date in the future is certain.
+            clock_ahead_s: ahead_s.and_then(|seconds| seconds.try_into().ok()),
             read_at: Instant::now(),
         });
         *self.discovery.lock() = Some(discovery.clone());
@@ -129,8 +136,14 @@ impl Client {
 
     /// Where the browser signs in.
     pub async fn authorization_url(&self, pending: &Pending, page: &str) -> Result<String, SignOnError> {
-        let endpoint = self.discovery().await?.authorization.as_str().to_owned();
-        let mut query = vec![
+        let url = self.sign_in_url(&*self.discovery().await?, pending, page);
+        // Otherwise AD FS leaves the claims of its rules, such as the roles, out of the ID token.
+        Ok(if self.settings.provider == Provider::Adfs { url + "&response_mode=form_post" } else { url })
+    }
+
+    /// [`Self::authorization_url`], for an answer in the query of a redirect.
+    pub fn sign_in_url(&self, discovery: &Discovery, pending: &Pending, page: &str) -> String {
+        let query = encoded(&[
             ("response_type", "code".to_owned()),
             ("client_id", self.client_id().to_owned()),
             ("redirect_uri", page.to_owned()),
@@ -139,54 +152,47 @@ impl Client {
             ("nonce", pending.nonce()),
             ("code_challenge", pending.challenge()),
             ("code_challenge_method", "S256".to_owned()),
-        ];
-        // Otherwise AD FS leaves the claims of its rules, such as the roles, out of the ID token.
-        if self.settings.provider == Provider::Adfs {
-            query.push(("response_mode", "form_post".to_owned()));
-        }
-        let query = encoded(&query);
-        Ok(format!("{endpoint}{}{query}", if endpoint.contains('?') { '&' } else { '?' }))
+        ]);
+        let endpoint = discovery.authorization.as_str();
+        format!("{endpoint}{}{query}", if endpoint.contains('?') { '&' } else { '?' })
     }
 
-    async fn tokens(
+    /// Names the client once, either in the header or in the form (RFC 6749 §2.3.1). It uses a new connection: a request on
+    /// a reused one might be repeated, and a code that is sent twice is revoked.
+    pub async fn request_token(
         &self,
         discovery: &Discovery,
-        code: &str,
-        pending: &Pending,
-        page: &str,
+        secret: &Secret,
+        mut form: Vec<(&'static str, String)>,
     ) -> Result<Value, SignOnError> {
-        let secret = self.secret().await?;
-        let mut form = vec![
-            ("grant_type", "authorization_code".to_owned()),
-            ("code", code.to_owned()),
-            ("redirect_uri", page.to_owned()),
-            ("code_verifier", pending.verifier()),
-            ("client_id", self.client_id().to_owned()),
-        ];
-        // Both are form-encoded first (RFC 6749 §2.3.1).
+        // Both are form-encoded first.
         let credentials =
             [self.client_id(), secret.reveal()].map(|text| encoded(&[("", text.to_owned())]).split_off(1));
         let basic = format!("Basic {}", STANDARD.encode(credentials.join(":")));
-        let mut headers = vec![("content-type", "application/x-www-form-urlencoded")];
+        let mut headers = vec![FORM];
         if discovery.wants_secret_in_form {
-            form.push(("client_secret", secret.reveal().to_owned()));
+            form.extend([("client_id", self.client_id().to_owned()), ("client_secret", secret.reveal().to_owned())]);
         } else {
             headers.push(("authorization", &basic));
         }
-        let (status, body) = self.send(Method::POST, &discovery.token, &headers, encoded(&form)).await?;
-        match (status, body["error"].as_str()) {
-            (200, _) => Ok(body),
-            (401, _) | (_, Some("invalid_client")) => Err(SignOnError::ClientRefused),
-            (_, Some("unauthorized_client")) => Err(SignOnError::NotRegistered),
-            (400 | 403, _) => Err(SignOnError::CodeRefused { error: shown(&body["error"]) }),
-            _ => Err(SignOnError::Status { what: "token", status }),
+        let response = self.http().send(Method::POST, &discovery.token, &headers, encoded(&form).into_bytes()).await?;
+        let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+        let reply = described(response.status, &body);
+        match (response.status, body["error"].as_str()) {
+            (200, None) => Ok(body),
+            // The second one is Glewlwyd's.
+            (_, Some("invalid_grant" | "invalid_code")) => Err(SignOnError::CodeRefused { reply }),
+            (401, _) | (_, Some("invalid_client")) => Err(SignOnError::ClientRefused { reply }),
+            (_, Some("unauthorized_client")) => Err(SignOnError::NotRegistered { reply }),
+            (200 | 400 | 403, _) => Err(SignOnError::RequestRefused { reply }),
+            (status, _) => Err(SignOnError::Status { what: "token", status }),
         }
     }
 
     /// Exchanges a code for the claims of its account. `needed`: a claim that is also looked for at the UserInfo endpoint.
     pub async fn redeem(&self, code: &str, pending: &Pending, page: &str, needed: &str) -> Result<Claims, SignOnError> {
         let discovery = self.discovery().await?;
-        let tokens = self.tokens(&discovery, code, pending, page).await?;
+        let tokens = self.request_token(&discovery, &self.secret().await?, code_form(code, pending, page)).await?;
         let token = tokens["id_token"].as_str().ok_or(SignOnError::Malformed { what: "answer with the ID token" })?;
         let nonce = pending.nonce();
         let expected = Expected { issuer: self.issuer.as_str(), client_id: self.client_id(), nonce: &nonce };
@@ -201,36 +207,27 @@ impl Client {
         {
             // Err: AD FS may refuse it. The claim then stays missing.
             let user_info = self.read("user info", url, &[("authorization", &format!("Bearer {access}"))]).await;
-            claims.complete(user_info.unwrap_or_default());
+            claims.complete(user_info.unwrap_or_default().0);
         }
         Ok(claims)
     }
+}
 
-    /// Checks the client id and its secret by sending a code that the provider must refuse for another reason.
-    pub async fn test(&self, pending: &Pending, page: &str) -> Result<(), SignOnError> {
-        let discovery = self.discover().await?;
-        if self.settings.provider == Provider::Entra {
-            return self.test_at_entra(&discovery).await;
-        }
-        match self.tokens(&discovery, "test", pending, page).await {
-            Ok(_) | Err(SignOnError::CodeRefused { .. }) => Ok(()),
-            Err(error) => Err(error),
-        }
-    }
+/// RFC 6749 §4.1.3, without the client's credentials.
+pub(super) fn code_form(code: &str, pending: &Pending, page: &str) -> Vec<(&'static str, String)> {
+    vec![
+        ("grant_type", "authorization_code".to_owned()),
+        ("code", code.to_owned()),
+        ("redirect_uri", page.to_owned()),
+        ("code_verifier", pending.verifier()),
+    ]
+}
 
-    /// Entra ID refuses a made-up code before it checks the client. So this requests the application's own token
-    /// (RFC 6749 §4.4), which needs no permission.
-    async fn test_at_entra(&self, discovery: &Discovery) -> Result<(), SignOnError> {
-        let form = encoded(&[
-            ("grant_type", "client_credentials".to_owned()),
-            ("client_id", self.client_id().to_owned()),
-            ("client_secret", self.secret().await?.reveal().to_owned()),
-            ("scope", "https://graph.microsoft.com/.default".to_owned()),
-        ]);
-        let headers = [("content-type", "application/x-www-form-urlencoded")];
-        entra::send(&self.http(), Method::POST, discovery.token.as_str(), &headers, form).await?;
-        Ok(())
-    }
+/// The provider's error with its description (RFC 6749 §5.2), for a message.
+pub(super) fn described(status: u16, reply: &Value) -> String {
+    let texts = [&reply["error"], &reply["error_description"]].into_iter().filter(|text| text.is_string());
+    let texts: Vec<String> = texts.map(shown).collect();
+    if texts.is_empty() { format!("status {status}") } else { texts.join(": ") }
 }
 
 /// A text of the provider, for a message.

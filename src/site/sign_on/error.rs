@@ -17,14 +17,20 @@ pub(crate) enum SignOnError {
     OtherIssuer { found: String },
     #[error("the client secret cannot be read: {0}")]
     Secret(#[from] SecretError),
-    #[error("the provider refuses the client id or its secret, which may have expired")]
-    ClientRefused,
+    #[error("the provider refuses the client id or its secret, which may have expired ({reply})")]
+    ClientRefused { reply: String },
     #[error("Entra ID issues no token for the client id and its secret: {0}")]
     Entra(#[from] EntraError),
-    #[error("the provider refuses the client id, its secret, or this page as a redirect address")]
-    NotRegistered,
-    #[error("the provider refuses the code ({error}); it may have expired or been used")]
-    CodeRefused { error: String },
+    #[error("the provider refuses the client id, its secret, or this page as a redirect address ({reply})")]
+    NotRegistered { reply: String },
+    #[error("the provider refuses to begin a sign-in with the redirect address {page} ({reply})")]
+    PageRefused { page: String, reply: String },
+    #[error("the provider refuses the request for a token ({reply})")]
+    RequestRefused { reply: String },
+    #[error("the provider's clock is {seconds} s ahead of this node's")]
+    Clock { seconds: u64 },
+    #[error("the provider refuses the code ({reply}); it may have expired or been used")]
+    CodeRefused { reply: String },
     #[error("it did not begin in this tab, or began more than ten minutes ago")]
     NotPending,
     #[error("the ID token is not signed with RS256, PS256 or ES256")]
@@ -48,7 +54,7 @@ pub(crate) enum SignOnError {
 impl SignOnError {
     /// Whether all sign-ins fail until an administrator corrects Lyncpin's registration.
     pub fn is_about_client(&self) -> bool {
-        matches!(self, Self::Secret(_) | Self::ClientRefused)
+        matches!(self, Self::Secret(_) | Self::ClientRefused { .. })
     }
 
     fn is_outage(&self) -> bool {
@@ -66,11 +72,17 @@ impl SignOnError {
 
     pub fn remedy(&self) -> &'static str {
         match self {
-            Self::Secret(_) | Self::ClientRefused => {
+            Self::Secret(_) | Self::ClientRefused { .. } => {
                 "compare the client id with the provider's, and enter a new client secret"
             }
             Self::Entra(error) => error.sign_in_remedy().unwrap_or("check the registration in Entra ID, and the proxy"),
-            Self::NotRegistered => "compare all three with the registration at the provider",
+            Self::NotRegistered { .. } => "compare all three with the registration at the provider",
+            Self::PageRefused { .. } => {
+                "register that address at the provider, and permit the client the code flow and its scopes"
+            }
+            Self::RequestRefused { .. } => "register the client as a web application with a secret and the code flow",
+            Self::Algorithm => "let the provider sign ID tokens with one of these",
+            Self::Clock { .. } => "let both machines get their time by NTP",
             Self::OtherIssuer { .. } => "enter the issuer exactly as the provider has it",
             _ => "check the issuer, the provider and the proxy. People who are signed in stay so",
         }

@@ -14,7 +14,7 @@ use super::error::SignOnError;
 use super::signatures;
 
 /// The clocks of provider and node may differ by this much.
-const CLOCK_SKEW_S: u64 = 180;
+pub(super) const CLOCK_SKEW_S: u64 = 180;
 
 pub(super) struct Expected<'a> {
     pub issuer: &'a str,

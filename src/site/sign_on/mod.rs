@@ -17,6 +17,7 @@ mod pending;
 pub mod routes;
 mod signatures;
 mod subjects;
+mod trial;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

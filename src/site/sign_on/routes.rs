@@ -22,7 +22,7 @@ use utoipa_axum::routes;
 
 use super::client::Client;
 use super::pending::Pending;
-use super::{SignOn, SignOnRequest, SignOnReturn, SignOnView, WaysView};
+use super::{SignOn, SignOnRequest, SignOnReturn, SignOnView, WaysView, trial};
 use crate::accounts::Accounts;
 use crate::accounts::provider::terms;
 use crate::accounts::routes::sign_in::{SignedInView, run_detached};
@@ -133,14 +133,17 @@ async fn bound_domain_account(sign_on: &SignOn, book: &AccountBook, subject: &st
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct TestOptions {
-    /// A redirect address that is registered at the provider. Some providers check it before the client secret.
+    /// The address of the admin page, which must be registered at the provider as a redirect address.
     #[serde(default)]
     page: String,
+    /// The same for the phone page.
+    #[serde(default)]
+    phone_page: String,
 }
 
 #[derive(Serialize, ToSchema)]
 struct SignOnTestView {
-    /// `None`: the provider answers, and has not refused the client id and its secret.
+    /// `None`: the provider answers, and has not refused the client id, its secret or a redirect address.
     #[schema(required)]
     trouble: Option<Trouble>,
 }
@@ -154,14 +157,14 @@ struct SignOnTestView {
 )]
 async fn test(
     State(state): Shared,
-    Query(TestOptions { page }): Query<TestOptions>,
+    Query(TestOptions { page, phone_page }): Query<TestOptions>,
     JsonBody(change): JsonBody<SettingsChange>,
 ) -> Result<Json<SignOnTestView>, SettingsError> {
     // The stored files of these settings are open until it is dropped.
     let merged = Settings::running(&*state.backend())?.trial(&change).await?;
+    let pages: Vec<&str> = [page.as_str(), phone_page.as_str()].into_iter().filter(|page| !page.is_empty()).collect();
     let trouble = match Client::new(&merged.config().sign_on) {
-        Some(client) => client
-            .test(&Pending::new()?, &page)
+        Some(client) => trial::run(&client, &Pending::new()?, &pages)
             .await
             .err()
             .map(|error| Trouble::new(error.to_string(), error.remedy())),

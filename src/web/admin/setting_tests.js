@@ -48,23 +48,19 @@ async function test_directory(form) {
     users ? "ok" : "warn",
     `Connected. Found ${count(users, "user")}.`,
     left_out ? `${count(left_out, "account")} left out. After you save, Users shows why.` : null,
-    users
-      ? null
-      : "Check the container and the filter. Without Lync, clear its box above and enter the attribute with the phone.",
+    users ? null : "To get users from the domain, enter the attribute with the phone.",
   );
 }
 
 /** @param {TestedForm} form */
 async function test_sign_on(form) {
+  const pages = { page: location.origin + location.pathname, phone_page: (await phone_page_address()) ?? "" };
   /** @type {Api.SignOnTestView} */
-  const { trouble } = await post(
-    `/test-sign-on?page=${encodeURIComponent(location.origin + location.pathname)}`,
-    form.change(),
-  );
+  const { trouble } = await post(`/test-sign-on?${new URLSearchParams(pages)}`, form.change());
   if (trouble) return note("bad", sentence(trouble.cause), sentence(trouble.remedy));
   return note(
     "ok",
-    "The provider answers, and has not refused the client secret.",
+    "The provider answers, and has not refused the client secret or the redirect addresses.",
     "Save, and sign in once in a private window before you turn passwords off.",
   );
 }
