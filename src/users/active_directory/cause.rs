@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use lyncpin_node::transport::OLD_CIPHER_SUITES;
+
 /// Result codes of LDAP (RFC 4511 §4.1.9).
 mod code {
     pub const OPERATIONS_ERROR: u32 = 1;
@@ -54,6 +56,10 @@ pub enum Cause {
     CertificateExpired,
     #[error("TLS failed: {why}")]
     Tls { why: String },
+    #[error("the domain controller offers {OLD_CIPHER_SUITES}")]
+    OldTls,
+    #[error("the domain controller has ended the TLS handshake: it has no certificate, or offers {OLD_CIPHER_SUITES}")]
+    HandshakeEnded,
     #[error("StartTLS was refused with code {code}")]
     NoStartTls { code: u32 },
     #[error("a password is only accepted over TLS")]
@@ -128,6 +134,14 @@ impl Cause {
             Self::CertificateExpired => "renew the domain controller's certificate",
             Self::Tls { .. } | Self::NoStartTls { .. } => {
                 "check that the domain controller has a certificate: docs/reference/active-directory.md#tls"
+            }
+            Self::OldTls => {
+                "name a domain controller with Windows Server 2016 or later in `servers`: \
+                 docs/reference/active-directory.md#tls"
+            }
+            Self::HandshakeEnded => {
+                "check that the domain controller has a certificate, and Windows Server 2016 or later: \
+                 docs/reference/active-directory.md#tls"
             }
             Self::TlsRequired => "set `password_without_tls = false`, or write ldaps:// in `servers`",
             Self::LogOn(reason) => reason.remedy(),

@@ -15,17 +15,20 @@ use ldap3::{
 use lyncpin_cluster::dns;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::runtime::spawn_task;
+use lyncpin_node::transport::{has_hung_up, has_no_common_suite, shares};
 use lyncpin_proto::config::{ActiveDirectory, LdapAddress, Secret};
 use rustls::{CertificateError, ClientConfig};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::cause::{Cause, LogOn};
 use super::entry::{Entry, Guid};
 use super::forest::{DOMAINS, Domain, SchemaAttribute};
 use super::reader::{Controller, State};
 
-/// Time-out for the name look-up, TCP and TLS together.
+/// For TCP, to all addresses of the name together. A sign-in gives a domain controller only five seconds.
+const TCP_TIMEOUT: Duration = Duration::from_secs(4);
+/// For StartTLS and the handshake.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// Time-out for a page. Before the first one, the domain controller may search for long.
@@ -284,6 +287,7 @@ async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Res
     let connecting = LdapConnAsync::with_settings(settings, &server.to_string()).await;
     let (connection, ldap) = connecting.map_err(|reason| match reason {
         LdapError::LdapResult { result } => Cause::NoStartTls { code: result.rc },
+        LdapError::Io { source } if has_hung_up(&source) && (server.secure || has_start_tls) => Cause::HandshakeEnded,
         reason => ldap_cause(reason),
     })?;
     // Err: the connection is lost, which the next operation reports.
@@ -294,7 +298,15 @@ async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Res
 /// The library would look the name up by itself, and wait for a silent name server.
 async fn open(server: &LdapAddress) -> io::Result<std::net::TcpStream> {
     let addresses = dns::lookup(&server.host, server.port).await?;
-    timeout(CONNECT_TIMEOUT, TcpStream::connect(addresses.as_slice())).await??.into_std()
+    let mut failure = io::ErrorKind::NotFound.into();
+    for (address, share) in shares(&addresses, Instant::now() + TCP_TIMEOUT) {
+        failure = match timeout(share, TcpStream::connect(address)).await {
+            Ok(Ok(socket)) => return socket.into_std(),
+            Ok(Err(error)) => error,
+            Err(elapsed) => elapsed.into(),
+        };
+    }
+    Err(failure)
 }
 
 /// Checks the password of an account by a log-on of its own, which is encrypted in any case. `Ok`: it is right.
@@ -393,6 +405,7 @@ fn tls_cause(error: &rustls::Error) -> Cause {
             | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => Cause::WeakSignature,
             other => Cause::Tls { why: other.to_string() },
         },
+        other if has_no_common_suite(other) => Cause::OldTls,
         other => Cause::Tls { why: other.to_string() },
     }
 }

@@ -9,6 +9,7 @@ mod person;
 mod probe;
 mod provided;
 mod server;
+mod trial;
 
 use std::collections::BTreeSet;
 
