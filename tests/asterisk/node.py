@@ -94,7 +94,8 @@ class Node:
             except ConnectionError:
                 await asyncio.sleep(0.02)
         raise ChildProcessError(
-            f"Asterisk at {self.host} did not start: " + (self.folder / "log/console").read_text()[-500:]
+            f"Asterisk at {self.host} did not start, status {self.process and self.process.returncode}: "
+            + (self.folder / "log/console").read_text()[-500:]
         )
 
     async def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
@@ -137,6 +138,9 @@ class Node:
         with (self.folder / "etc/phones.conf").open("a") as file:
             file.writelines(f"[{name}](+type=aor)\nqualify_frequency = 60\n" for name in names)
         await self.cli("module reload res_pjsip.so")
+        # As after a start, they are unavailable until their first check.
+        for name in names:
+            await self.manager.ask("PJSIPQualify", ("Endpoint", name))
 
     async def close(self) -> None:
         for softphone in self.softphones.values():

@@ -138,7 +138,9 @@ def trunk() -> Iterator[Job]:
 
 def systems() -> list[Job]:
     jobs = [suite("systems", system) for system in SYSTEMS]
-    jobs += [suite("systems", name, f"{name}.py") for name in ["countries", "dialling", "origins", "spare"]]
+    jobs += [
+        suite("systems", name, f"{name}.py") for name in ["countries", "dialling", "origins", "spare", "one_asterisk"]
+    ]
     jobs.append(suite("systems", "spare_calls", "spare_calls.py"))
     jobs.append(suite("systems", "spare_settings", "spare_settings.py"))
     jobs.append(suite("systems", "spare_desk", "spare_desk.py"))

@@ -89,6 +89,8 @@ SAMPLE: Sample = {
             "both_run::primary_hangs",
             "primary_killed::one_by_one",
             "phones_return::one_by_one",
+            "primary_stops::gracefully",
+            "silent_phone::leaves_silently",
         ],
     },
     "trunk": {

@@ -13,7 +13,6 @@ import tempfile
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from lync import Client, Refused
 from office import Page
@@ -26,6 +25,7 @@ from spare_site import (
     colleague,
     has,
     parked_callers,
+    problems,
 )
 from suite import run_cases
 
@@ -33,13 +33,14 @@ UNPLUGGED = F
 # They follow each other, and the first one follows the last. In that last one, E is still at the spare.
 STATES = "both_run", "primary_killed", "primary_back", "phones_return"
 RETURN_FIRST = A, B, C, D
+QUALIFIED = A, B
 # An unplugged phone is watched for this many heartbeats of the four links.
 HEARTBEATS = 8
 
 
 def with_messages_at_the_spare(processes: Processes) -> AsteriskWithSpare:
     """So a message lamp shows which server it follows."""
-    system = AsteriskWithSpare(processes)
+    system = AsteriskWithSpare(processes, qualified=QUALIFIED)
     for phone in PHONES:
         inbox = system.spare.folder / f"spool/voicemail/default/{phone}/INBOX"
         inbox.mkdir(parents=True, exist_ok=True)
@@ -409,9 +410,6 @@ def unplugged(site: Site) -> None:
     def has_lamp_of_spare() -> bool:
         return any(event.tag.endswith("MessageWaitingEvent") for event in client.documents[before_last_move:])
 
-    def problems() -> list[Any]:
-        return [problem["says"] for problem in site.admin("GET", "health")["problems"]]
-
     site.reach("both_run")
     for server in system.servers:
         before_last_move = len(client.documents)
@@ -425,7 +423,7 @@ def unplugged(site: Site) -> None:
     before = traces()
     wait_for_heartbeats()
     assert traces() == before, f"the unplugged phone has caused traffic: first {before}, and then {traces()}"
-    assert not [problem for problem in problems() if UNPLUGGED in problem], problems()
+    assert not [problem for problem in problems(site) if UNPLUGGED in problem], problems(site)
 
 
 def baresip(site: Site) -> None:
@@ -495,6 +493,131 @@ def primary_hangs(site: Site) -> None:
     site.until_idle()
 
 
+def names_stopping_primary(site: Site, is_named: bool) -> None:
+    def is_so() -> bool:
+        return any("pbx" in problem and "shutting down" in problem for problem in problems(site))
+
+    has("the status names the primary while it stops", is_so, is_named)
+
+
+def dials_through(site: Site, phone: str, server: Asterisk) -> None:
+    """At the first attempt. The phone rings once in all, and Lync gets no event of another call or of an outage."""
+    client = site.lync[phone]
+
+    def rings() -> list[int]:
+        return [one.ask(f"{phone} state").get("rings", 0) for one in site.system.servers]
+
+    expected = [count + (one is server) for count, one in zip(rings(), site.system.servers, strict=True)]
+    client.was_out_of_service = client.was_refused_for_link = False
+    earlier = len(client.events)
+    site.dial(phone, client)
+    assert rings() == expected, f"{phone} has rung {rings()} times instead of {expected}"
+    assert not client.was_refused_for_link and not client.was_out_of_service, f"Lync of {phone} has met an outage"
+    assert len({event.split()[1].partition("/")[0] for event in client.events[earlier:]}) == 1, client.events[earlier:]
+
+
+def begin_to_stop(site: Site, how: str) -> HangUp:
+    """All phones are registered at both servers, and C talks through the primary. D dials before any heartbeat."""
+    system = site.system
+    site.reach("both_run")
+    for phone in system.used:
+        system.register(phone, system.spare)
+        system.until_registered_as_meant(phone)
+    _, hang_up = site.talk(C, system.primary)
+    system.wind_down_primary(how)
+    dials_through(site, D, system.spare)
+    names_stopping_primary(site, True)
+    return hang_up
+
+
+def return_to_primary(site: Site) -> None:
+    system = site.system
+    for phone in system.used:
+        system.used[phone] = system.spare
+        system.move(phone, system.primary)
+        system.until_registered_as_meant(phone)
+    site.until_whole()
+    names_stopping_primary(site, False)
+    for phone in system.used:
+        is_asked_at_its_server(site, phone)
+    dials_through(site, D, system.primary)
+
+
+def gracefully(site: Site) -> None:
+    system = site.system
+    hang_up = begin_to_stop(site, "stop")
+    site.dial(A, site.pages[A])
+    site.miss(B, system.spare)
+    site.sign_in_again(E)
+    site.dial(E, site.lync[E])
+    site.shows(C, "the call that keeps the primary running", "talking")
+    hang_up()
+    site.shows(C, "the end of that call")
+    site.dial(C, site.lync[C])
+    system.until_primary_has_stopped()
+    names_stopping_primary(site, False)
+    system.start_primary()
+    return_to_primary(site)
+
+
+def aborted(site: Site) -> None:
+    hang_up = begin_to_stop(site, "stop")
+    site.system.abort_wind_down()
+    names_stopping_primary(site, False)
+    site.command(site.lync[C], C, "hold", call=next(iter(site.lync[C].view())))
+    site.shows(C, "the held call", "held")
+    hang_up()
+    return_to_primary(site)
+
+
+def restarts(site: Site) -> None:
+    begin_to_stop(site, "restart")()
+    site.system.until_primary_has_restarted()
+    return_to_primary(site)
+
+
+def leaves_silently(site: Site) -> None:
+    """D is not qualified. It loses its route to the primary, which keeps its registration. Each sign of life brings it back."""
+    system = site.system
+    site.reach("both_run")
+
+    def call_out() -> None:
+        system.primary.ask(f"{D} dial 0301234560")
+        site.shows(D, "its own call", "talking")
+        system.primary.ask(f"{D} hangup")
+
+    # Another expiry time, because the last registration may date from the same second.
+    for sign_of_life in (partial(system.primary.ask, f"{D} register 3000"), call_out):
+        system.primary.ask(f"{D} mode deaf")
+        dials_through(site, D, system.spare)
+        originated = system.primary.ask("actions")["kinds"]["Originate"]
+        site.dial(D, site.pages[D])
+        assert system.primary.ask("actions")["kinds"]["Originate"] == originated, "the primary was tried again"
+        # Asterisk repeats its INVITE for 32 s.
+        system.primary.ask(f"{D} mode busy")
+        sign_of_life()
+        is_asked_at_its_server(site, D)
+        site.until_idle()
+    system.primary.ask(f"{D} mode")
+
+
+def silent_at_both(site: Site) -> None:
+    system = site.system
+    site.reach("both_run")
+    for server in system.servers:
+        server.ask(f"{D} mode deaf")
+    try:
+        site.lync[D].do("call", number=f"tel:{next(site.callers)}")
+    except Refused:
+        site.page_has(D, "that it is gone", "status", "out_of_service")
+    else:
+        raise AssertionError("Lync got a positive answer, and no phone rings")
+    for server in system.servers:
+        server.ask(f"{D} mode")
+        server.ask(f"{D} register 2000")
+    site.until_idle()
+
+
 def same_id(site: Site) -> None:
     """Without a `systemname`, both servers can give a call the same id in the same second."""
     pbx_id, system = "1800000000.42", site.system
@@ -541,6 +664,9 @@ def all_cases() -> dict[str, Callable[[Site], None]]:
     cases["phones_return::at_once"] = at_once
     cases["both_run::same_id"] = same_id
     cases["both_run::primary_hangs"] = primary_hangs
+    # After an aborted stop, Asterisk exits at its next restart.
+    cases |= {f"primary_stops::{case.__name__}": case for case in (gracefully, restarts, aborted)}
+    cases |= {f"silent_phone::{case.__name__}": case for case in (leaves_silently, silent_at_both)}
     cases["one_node::cut_from_primary"] = cut_from_primary
     return cases | {f"single_phone::{case.__name__}": case for case in (settings_follow, unplugged, baresip)}
 

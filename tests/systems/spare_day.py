@@ -6,6 +6,7 @@
 | the primary is killed | have moved to the spare |
 | the primary is back, and a node is killed | of the first team have returned |
 | both servers run again | have all returned |
+| the primary stops gracefully | are also registered at the spare, and use it |
 
 A call ends with its server, so the primary is killed between two shifts. SEED draws the calls.
 """
@@ -74,6 +75,20 @@ class DayWithSpare(Day):
     def record(self) -> dict[str, LoggedCall]:
         return {customer: call for phones in self.at.values() for customer, call in phones.record().items()}
 
+    def shift_during_graceful_stop(self) -> None:
+        """The call of a phone without a user keeps the primary running."""
+        system = self.system
+        system.primary.ask("phone 4121")
+        system.primary.ask("4121 dial 0301234560")
+        system.primary.phone_is("4121", "up")
+        system.wind_down_primary()
+        self.move(PHONES, system.spare)
+        self.shift()
+        system.primary.ask("4121 hangup")
+        system.until_primary_has_stopped()
+        system.start_primary()
+        self.until_ready()
+
     def work(self, failovers: int) -> None:
         system = self.system
         self.shift()
@@ -88,6 +103,7 @@ class DayWithSpare(Day):
         self.shift(partial(self.kill, self.random.choice(NODES)))
         self.move([phone for team in self.teams[1:] for phone in team.members], system.primary)
         self.shift()
+        self.shift_during_graceful_stop()
         judge = self.judge()
         judge.until_right(partial(judge.front_desk_faults, FRONT_DESK))
 

@@ -48,6 +48,8 @@ class AsteriskWithSpare(RealAsterisk):
         self.servers = self.primary, self.spare = self.lab.servers()
         self.further_links = [{"name": "spare", "address": f"ami://lyncpin@{self.spare.host}:5040"}]
         self.running = list(self.servers)
+        # The primary does not count as running then, but its links are up.
+        self.is_winding_down = False
         self.habits = dict(zip(phones, cycle(habits)))
         # The server through which each plugged-in phone gets its calls.
         self.used = dict.fromkeys(phones, self.primary)
@@ -118,15 +120,21 @@ class AsteriskWithSpare(RealAsterisk):
     def wind_down_primary(self, how: str = "stop") -> None:
         """`core stop gracefully`. The primary needs a call, or it stops at once. Only its phones and `console` work from now on."""
         self.primary.ask(f"wind_down {how}")
-        self.running = [self.spare]
+        self.running, self.is_winding_down = [self.spare], True
 
     def abort_wind_down(self) -> None:
         self.primary.ask("console core abort shutdown")
-        self.running = list(self.servers)
+        self.running, self.is_winding_down = list(self.servers), False
 
     def until_primary_has_stopped(self) -> None:
         """After the end of its last call. `start_primary` may follow."""
         self.primary.ask("ended")
+        self.is_winding_down = False
+
+    def until_primary_has_restarted(self) -> None:
+        """After the end of its last call. It keeps all registrations."""
+        self.primary.ask("booted")
+        self.running, self.is_winding_down = list(self.servers), False
 
     def start_primary(self) -> None:
         """It has the registrations that have outlasted the outage."""
@@ -174,7 +182,8 @@ class SpareOffice(Office):
 
         def has_links(node: int) -> bool:
             links = self.admin("GET", "links", node=node)
-            if sum(link["state"] == "up" and not link["recovering"] for link in links) != len(self.system.running):
+            up = sum(link["state"] == "up" and not link["recovering"] for link in links)
+            if up != len(self.system.running) + self.system.is_winding_down:
                 raise NotYet(f"It has {links}")
             return True
 
@@ -207,6 +216,10 @@ class SpareOffice(Office):
         node = self.front_end.node
         self.front_end.node = sum(NODES) - node
         self.services.stop(node)
+
+
+def problems(office: Office) -> list[str]:
+    return [problem["says"] for problem in office.admin("GET", "health")["problems"]]
 
 
 def has(what: str, read: Callable[[], object], wanted: object) -> None:
