@@ -10,7 +10,15 @@ from lync import Refused
 from office import Page, shows
 from phone_systems import PHONES, A, B, C, D, HangUp
 from rig import NODES, Asterisk, until
-from spare_site import AsteriskWithSpare, Habit, SpareOffice, colleague, has, parked_callers, queued_callers
+from spare_site import (
+    AsteriskWithSpare,
+    Habit,
+    SpareOffice,
+    colleague,
+    has,
+    parked_callers,
+    queued_callers,
+)
 from suite import chosen, run_cases
 
 # The phone that is registered only at the primary.
