@@ -211,6 +211,10 @@ def agent(site: Site) -> None:
     is_in_state(True, False)
     page.do("call", number=row()["pause_number"])
     is_in_state(True, True)
+    _, hang_up = site.talk(C, site.system.primary)
+    is_refused("in_call_elsewhere", partial(page.do, "call", number=row()["log_in_number"]))
+    hang_up()
+    is_in_state(True, True)
     page.do("call", number=row()["log_in_number"])
     is_in_state(False, False)
     for server in site.system.servers:

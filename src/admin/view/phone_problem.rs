@@ -46,7 +46,7 @@ problems! {
     PhoneNotConnected = "the phone is not connected",
     CallEnded = "this call has ended",
     CallerOutOfReach = "this caller is at a server of the phone system at which your phone is not registered",
-    InCallElsewhere = "this caller is at another server of the phone system; first end or park your present call",
+    InCallElsewhere = "this needs another server of the phone system; first end or park your present call",
     NotSupported = "your phone system cannot do this",
     Refused = "the phone system refuses this now",
     SideEffectForbidden = "the setting \"Allowed side effects\" forbids this; please ask your administrator",

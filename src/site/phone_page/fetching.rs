@@ -43,7 +43,7 @@ impl PhonePage {
         let are_separate = desks::are_separate(&self.node, phone.system.as_deref());
         let desks = desks::of_phone(&self.node, &phone);
 
-        let with_caller = if let Some(colleague) = picked_up(link, numbers, &digits) {
+        let candidates = if let Some(colleague) = picked_up(link, numbers, &digits) {
             if !are_separate {
                 return Ok(None);
             }
@@ -55,16 +55,15 @@ impl PhonePage {
             };
             let with_caller = Vec::from_iter(desks.iter().filter(has_caller));
             if with_caller.is_empty() && call.is_none() {
-                // A phone that has a call dials every code at the server of that call.
-                let is_idle = desks.iter().all(|desk| desk.phone != Presence::InCall);
                 let agent = Agent { desks: &desks, link, numbers, device: &phone.device };
-                let with_queue = if are_separate && is_idle { toggled_at(&agent, &digits) } else { None };
-                return Ok(with_queue.map(|desk| desk.link.name.clone()));
+                let Some(with_member) = toggled_at(&agent, &digits) else { return Ok(None) };
+                vec![with_member]
+            } else {
+                with_caller
             }
-            with_caller
         };
 
-        let chosen = with_caller.into_iter().max_by_key(|desk| (desk.phone, desk.is_own));
+        let chosen = candidates.into_iter().max_by_key(|desk| (desk.phone, desk.is_own));
         let chosen = chosen.ok_or(PhoneProblem::CallEnded)?;
         if !are_separate {
             return Ok(None);

@@ -289,7 +289,7 @@ export const de = {
   problem_caller_out_of_reach:
     "Dieser Anruf liegt auf einem Server der Telefonanlage, an dem Ihr Telefon nicht registriert ist.",
   problem_in_call_elsewhere:
-    "Dieser Anruf liegt auf einem anderen Server der Telefonanlage. Beenden oder parken Sie zuerst Ihr Gespräch.",
+    "Dafür ist ein anderer Server der Telefonanlage nötig. Beenden oder parken Sie zuerst Ihr Gespräch.",
   problem_not_supported: "Das kann Ihr Telefon von hier aus nicht.",
   problem_refused: "Die Telefonanlage hat das abgelehnt.",
   problem_side_effect_forbidden:

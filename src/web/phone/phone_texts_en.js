@@ -286,8 +286,7 @@ export const en = {
   problem_unknown_user: "Only a colleague can be asked. Choose their extension.",
   problem_call_ended: "This call has ended.",
   problem_caller_out_of_reach: "This caller is at a server of the phone system at which your phone is not registered.",
-  problem_in_call_elsewhere:
-    "This caller is at another server of the phone system. First end or park your present call.",
+  problem_in_call_elsewhere: "This needs another server of the phone system. First end or park your present call.",
   problem_not_supported: "Your phone cannot do this from here.",
   problem_refused: "The phone system has refused this.",
   problem_side_effect_forbidden: "The setting “Allowed side effects” forbids this. Please ask your administrator.",

@@ -286,7 +286,7 @@ export const ja = {
   problem_unknown_user: "同僚の内線を選んでください。",
   problem_call_ended: "この通話は終了しています。",
   problem_caller_out_of_reach: "この通話は、お使いの電話機が登録されていないサーバーにあります。",
-  problem_in_call_elsewhere: "この通話は別のサーバーにあります。先に現在の通話を終了するか、パークしてください。",
+  problem_in_call_elsewhere: "この操作には別のサーバーが必要です。先に現在の通話を終了するか、パークしてください。",
   problem_not_supported: "この電話機では、ここからこの操作はできません。",
   problem_refused: "電話システムが操作を拒否しました。",
   problem_side_effect_forbidden: "設定「Allowed side effects」で禁止されています。管理者にお問い合わせください。",
