@@ -601,6 +601,27 @@ def leaves_silently(site: Site) -> None:
     system.primary.ask(f"{D} mode")
 
 
+def responds_to_qualify(site: Site) -> None:
+    """A is qualified, and misses one call between two checks."""
+    system = site.system
+    site.reach("both_run")
+    system.register(A, system.spare)
+    system.until_registered_as_meant(A)
+    system.primary.ask(f"{A} mode deaf")
+    dials_through(site, A, system.spare)
+
+    def is_back() -> bool:
+        """Two round trips may last equally long, so the check is repeated."""
+        system.primary.ask(f"cli pjsip qualify {A}")
+        return not site.pages[A].ask()["has_voicemail"]
+
+    site.page_has(A, "the message lamp of the spare", "has_voicemail", True)
+    system.primary.ask(f"{A} mode")
+    until("the primary has the phone again", is_back)
+    system.unregister(A, system.spare)
+    system.until_registered_as_meant(A)
+
+
 def silent_at_both(site: Site) -> None:
     system = site.system
     site.reach("both_run")
@@ -666,7 +687,7 @@ def all_cases() -> dict[str, Callable[[Site], None]]:
     cases["both_run::primary_hangs"] = primary_hangs
     # After an aborted stop, Asterisk exits at its next restart.
     cases |= {f"primary_stops::{case.__name__}": case for case in (gracefully, restarts, aborted)}
-    cases |= {f"silent_phone::{case.__name__}": case for case in (leaves_silently, silent_at_both)}
+    cases |= {f"silent_phone::{case.__name__}": case for case in (leaves_silently, responds_to_qualify, silent_at_both)}
     cases["one_node::cut_from_primary"] = cut_from_primary
     return cases | {f"single_phone::{case.__name__}": case for case in (settings_follow, unplugged, baresip)}
 

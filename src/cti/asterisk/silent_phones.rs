@@ -3,7 +3,7 @@
 //! Unless a phone is qualified, its device state only shows that a contact is stored. So only a call finds that it is gone.
 //!
 //! ```text
-//!   present ──a call ends with "no user responding"──▶ silent ──it registers, calls or rings──▶ present
+//!   present ──a call ends with "no user responding"──▶ silent ──it registers, calls or responds──▶ present
 //! ```
 //!
 //! Asterisk gives that cause after 32 s. The driver ends a call from the client much earlier, so that the session can
@@ -54,8 +54,8 @@ pub struct SilentPhones {
 struct Registrations {
     answers: Answers,
     question: Option<Action>,
-    /// When they expire, as first read.
-    expiries: Option<Vec<String>>,
+    /// Their expiry times and round-trip times, as first read.
+    signs: Option<Vec<String>>,
 }
 
 impl SilentPhones {
@@ -188,7 +188,7 @@ impl AsteriskDriver {
             ticket: Ticket(0),
             now,
         };
-        let questions = match planner.expiry_questions(device) {
+        let questions = match planner.signs_of_life(device) {
             Ok(questions) | Err(Stop::Ask(questions)) => questions,
             Err(Stop::Await(_) | Stop::Refuse(_)) => return,
         };
@@ -198,9 +198,9 @@ impl AsteriskDriver {
         }
 
         // The next round keeps the names of the contacts, and asks only for these.
-        let expiries = Vec::from_iter(questions.iter().filter_map(|question| registrations.answers.remove(question)));
-        let first = registrations.expiries.get_or_insert_with(|| expiries.clone());
-        if expiries.iter().any(|expiry| !expiry.is_empty() && !first.contains(expiry)) {
+        let signs = Vec::from_iter(questions.iter().filter_map(|question| registrations.answers.remove(question)));
+        let first = registrations.signs.get_or_insert_with(|| signs.clone());
+        if signs.iter().any(|sign| sign.parse::<u64>().is_ok() && !first.contains(sign)) {
             self.end_silence(device, outputs);
         }
     }

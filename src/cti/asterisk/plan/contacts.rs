@@ -63,9 +63,10 @@ impl<'a> Planner<'a> {
         Ok(ids.into_iter().flat_map(list).take(CONTACTS_MAX).collect())
     }
 
-    /// The questions for the times at which the device's registrations expire.
-    pub fn expiry_questions(&self, device: &str) -> Planned<Vec<Action>> {
-        Ok(self.contact_ids(device)?.iter().map(|id| read(&format!("PJSIP_CONTACT({id},expiration_time)"))).collect())
+    /// The questions whose answers change if a phone of the device registers again, or responds to a qualify.
+    pub fn signs_of_life(&self, device: &str) -> Planned<Vec<Action>> {
+        let of_contact = |id| ["expiration_time", "rtt"].map(|field| read(&format!("PJSIP_CONTACT({id},{field})")));
+        Ok(self.contact_ids(device)?.into_iter().flat_map(of_contact).collect())
     }
 
     /// The reachable contacts, the preferred one first.
