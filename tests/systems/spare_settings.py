@@ -8,16 +8,15 @@ import tempfile
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from urllib.request import Request
 
 from office import Page
 from phone_systems import PHONES, A, B, C, D, E, F
-from rig import NODES, Asterisk, until
+from rig import DIRECT, NODES, Asterisk, until
 from spare_site import AsteriskWithSpare, Habit, SpareOffice, has
 from suite import run_cases
 
 FAMILIES = {"forwardImmediate": "CF", "forwardBusy": "CFB", "forwardNoAns": "CFU"}
-# Heartbeats of the four links that take longer than a node waits for the other one and for a server's disk.
-HEARTBEATS = 16
 
 
 class Site(SpareOffice):
@@ -44,10 +43,14 @@ class Site(SpareOffice):
         server.phone_is(phone, "up")
         server.phone_is(phone)
 
+    def open_changes(self) -> int:
+        """The records of changes that a server may lack."""
+        url = f"http://127.0.0.1:848{self.front_end.node}/api/v1/backup"
+        with DIRECT.open(Request(url, headers={"lyncpin-operator": "test"}), timeout=30) as backup:
+            return int(backup.read().count(b"site/calls/settings/"))
+
     def until_copied(self) -> None:
-        """Returns when each server that runs would have its copies on its disk."""
-        wanted = self.system.actions("kinds")["Ping"] + HEARTBEATS * len(self.system.running) // 2
-        until("the links send heartbeats", lambda: self.system.actions("kinds")["Ping"] >= wanted)
+        until("each server has all changes on its disk", lambda: self.open_changes() == 0)
 
     def lose_primary(self) -> None:
         self.system.kill_primary()
@@ -144,12 +147,13 @@ def feature_codes(site: Site) -> None:
 
 def missed_once(site: Site) -> None:
     """The latest missed change arrives, after both nodes have failed and the person has left. It arrives only once."""
+    site.until_copied()
     site.lose_primary()
     site.forward(E, C)
     site.lync[E].do("do_not_disturb", is_on=True)
     site.lync[E].request("BYE", "RequestSystemStatus", "")
     site.dial_code(site.spare, E, f"*72{D}")
-    site.until_copied()
+    has("one record for each setting waits for the primary", site.open_changes, 2)
     for _ in NODES:
         site.gather()
         site.kill_serving_node()
