@@ -12,7 +12,7 @@ from urllib.request import Request
 
 from office import Page
 from phone_systems import PHONES, A, B, C, D, E, F
-from rig import DIRECT, NODES, Asterisk, until
+from rig import DIRECT, NODES, TOKEN, Asterisk, until
 from spare_site import AsteriskWithSpare, Habit, SpareOffice, has
 from suite import run_cases
 
@@ -46,7 +46,7 @@ class Site(SpareOffice):
     def open_changes(self) -> int:
         """The records of changes that a server may lack."""
         url = f"http://127.0.0.1:848{self.front_end.node}/api/v1/backup"
-        with DIRECT.open(Request(url, headers={"lyncpin-operator": "test"}), timeout=30) as backup:
+        with DIRECT.open(Request(url, headers={"authorization": f"Bearer {TOKEN}"}), timeout=30) as backup:
             return int(backup.read().count(b"site/calls/settings/"))
 
     def until_copied(self) -> None:
