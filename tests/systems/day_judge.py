@@ -33,6 +33,8 @@ class Judge:
     ) -> None:
         """Each of the unanswered `consultations` is an internal call that the colleague has missed."""
         self.consultations = consultations
+        # The numbers of calls without a story, which the day checks itself.
+        self.other_callers: set[str] = set()
         self.crm, self.pages, self.calls, self.stories = crm, pages, calls, stories
         self.settled: set[str] = set()
 
@@ -60,7 +62,7 @@ class Judge:
         further = []
         for event in self.crm.events("completed", joined=None):
             # At Asterisk, a code or a cancelled consultation on the page is a call of its own.
-            is_known = event["number"] in self.calls or event["key"] in split
+            is_known = event["number"] in self.calls.keys() | self.other_callers or event["key"] in split
             if not is_known and not event["pbx_id"].startswith("lyncpin-"):
                 further.append(event)
         missed = [event for event in self.crm.events("ended", result="missed") if event["number"] not in self.calls]

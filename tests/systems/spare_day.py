@@ -20,6 +20,7 @@ from functools import partial
 from pathlib import Path
 
 from day import Day
+from day_judge import Judge, e164
 from day_phones import AsteriskPhones, LoggedCall
 from office import Page
 from phone_systems import PHONES
@@ -34,6 +35,9 @@ from spare_site import (
     parked_callers,
 )
 from suite import run_cases
+
+# A phone without a user.
+LAST_TALKER = "4121"
 
 
 class WatchedPhones(AsteriskPhones):
@@ -75,16 +79,23 @@ class DayWithSpare(Day):
     def record(self) -> dict[str, LoggedCall]:
         return {customer: call for phones in self.at.values() for customer, call in phones.record().items()}
 
+    def judge(self) -> Judge:
+        judge = super().judge()
+        judge.other_callers.add(e164(LAST_TALKER))
+        return judge
+
     def shift_during_graceful_stop(self) -> None:
-        """The call of a phone without a user keeps the primary running."""
+        """One call keeps the primary running."""
         system = self.system
-        system.primary.ask("phone 4121")
-        system.primary.ask("4121 dial 0301234560")
-        system.primary.phone_is("4121", "up")
+        system.primary.ask(f"phone {LAST_TALKER}")
+        system.primary.ask(f"{LAST_TALKER} dial 0301234560")
+        system.primary.phone_is(LAST_TALKER, "up")
         system.wind_down_primary()
         self.move(PHONES, system.spare)
         self.shift()
-        system.primary.ask("4121 hangup")
+        system.primary.ask(f"{LAST_TALKER} hangup")
+        records = partial(self.office.crm.events, "completed", number=e164(LAST_TALKER))
+        has("the CRM has the primary's last call", lambda: [call["result"] for call in records()], ["answered"])
         system.until_primary_has_stopped()
         system.start_primary()
         self.until_ready()
