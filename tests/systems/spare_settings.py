@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from urllib.request import Request
 
-from office import Page
+from office import Page, shows
 from phone_systems import PHONES, A, B, C, D, E, F
 from rig import DIRECT, NODES, TOKEN, Asterisk, until
 from spare_site import AsteriskWithSpare, Habit, SpareOffice, has
@@ -98,7 +98,7 @@ def quick_changes(site: Site) -> None:
 def crash_and_return(site: Site) -> None:
     """The forwarding holds at the spare, and neither server brings back what the person has turned off."""
     page = Page(site.front_end, B)
-    page.view()
+    shows(page)
     page.do("forward", number=site.lync[C].line)
     site.all_have(f"CF {B}", C)
     site.lose_primary()
@@ -182,6 +182,24 @@ def one_node_cut_off(site: Site) -> None:
         site.until_whole()
 
 
+def own_dial_plan(site: Site) -> None:
+    """Its codes store at once, and set no lamp."""
+
+    def use(keys: dict[str, str]) -> None:
+        site.save({"cti": [site.link | link | keys for link in ({}, *site.system.further_links)]})
+        site.until_whole()
+
+    use({"astdb": "always=CFIM"})
+    site.forward(B, C)
+    site.all_have(f"CFIM {B}", C)
+    for code, step, value in [("*21", f"Set(DB(CFIM/{B})={D})", D), ("*22", f"NoOp(${{DB_DELETE(CFIM/{B})}})", "")]:
+        site.primary.ask(f"cli dialplan add extension {code},1,{step} into from-internal")
+        site.primary.ask(f"{B} dial {code}")
+        site.all_have(f"CFIM {B}", value)
+        site.primary.phone_is(B)
+    use({})
+
+
 CASES: dict[str, Callable[[Site], None]] = {
     case.__name__: case
     for case in (
@@ -192,6 +210,7 @@ CASES: dict[str, Callable[[Site], None]] = {
         last_second,
         missed_once,
         one_node_cut_off,
+        own_dial_plan,
     )
 }
 

@@ -94,7 +94,7 @@ impl AsteriskDriver {
         let plan = match (&job.failure, &job.occasion) {
             (Some(failure), _) => planner.undo(failure),
             (None, Occasion::Copy(extension)) => planner.copy(&job.service, extension),
-            (None, Occasion::Service | Occasion::Code) => planner.plan(&job.service),
+            (None, _) => planner.plan(&job.service),
         };
         let plan = plan.and_then(|plan| {
             if let (Some(examination), None) = (&self.examination, &job.failure) {
@@ -254,7 +254,7 @@ impl AsteriskDriver {
         if let Some(changes) = &mut self.setting_changes {
             changes.finished(&service, &occasion, &finish);
         }
-        if matches!(occasion, Occasion::Code) {
+        if matches!(occasion, Occasion::Baseline | Occasion::Code) {
             return;
         }
         let device = device_of(&service);

@@ -298,7 +298,7 @@ impl AsteriskDriver {
         }
         let begun = if event == "Newchannel" { self.channels.get(block.get("Uniqueid")) } else { None };
         if let Some(device) = begun.or_else(|| Some(&change.ended.as_ref()?.0)).and_then(dialler_of_code) {
-            self.read_settings(device, now, outputs);
+            self.read_settings(device, event != "Newchannel", now, outputs);
         }
         if let Some((ended, cause)) = &change.ended {
             self.monitors.ask_for_targets(ended, outputs);

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::config::AstDb;
 use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::Ticket;
@@ -28,7 +29,9 @@ pub enum Occasion {
     Service,
     /// The user with this extension has made the change at another server.
     Copy(String),
-    /// The phone has dialled a feature code.
+    /// A feature code has begun, but has not changed anything yet.
+    Baseline,
+    /// A feature code may have changed it.
     Code,
 }
 
@@ -70,7 +73,7 @@ impl SettingChanges {
                 // It must not hide the effect of a code whose call has not ended yet.
                 Occasion::Service if is_reading => continue,
                 Occasion::Service => true,
-                Occasion::Copy(_) => false,
+                Occasion::Copy(_) | Occasion::Baseline => false,
                 Occasion::Code => known.as_str() != value,
             };
             value.clone_into(known);
@@ -111,13 +114,16 @@ pub fn dialler_of_code(channel: &Channel) -> Option<String> {
 }
 
 impl AsteriskDriver {
-    /// Reads the settings of a phone whose feature code begins or has ended.
-    pub(super) fn read_settings(&mut self, device: String, now: Moment, outputs: &mut Vec<Output>) {
+    /// Reads the settings of a phone whose feature code begins or has ended. FreePBX's codes wait a second before they
+    /// store. Another dial plan may be faster than the first reading, so there that is compared too.
+    pub(super) fn read_settings(&mut self, device: String, has_ended: bool, now: Moment, outputs: &mut Vec<Output>) {
+        let is_baseline = !has_ended && (self.link.astdb.is_auto() || self.link.astdb == AstDb::freepbx());
         for service in [Service::GetForwarding { device: device.clone() }, Service::GetDoNotDisturb { device }] {
             let Some(changes) = &mut self.setting_changes else { return };
             changes.readings += 1;
             let ticket = Ticket(FIRST_TICKET + changes.readings);
-            self.begin(ticket, Job::new(service).on(Occasion::Code), now, outputs);
+            let occasion = if is_baseline { Occasion::Baseline } else { Occasion::Code };
+            self.begin(ticket, Job::new(service).on(occasion), now, outputs);
         }
     }
 }
