@@ -10,6 +10,7 @@ from typing import Any
 from office import PAGE, A, B, C, D, E, F, Office
 from postfix import PORT, Postfix
 from rig import NODES, VOTERS, exchange, insist, until
+from scripted_mail import ScriptedMail
 
 MAIL = f"""
 [mail]
@@ -242,6 +243,77 @@ def waiting_mail_goes_to_the_present_address(office: Office) -> None:
         set_mail_address(office, A, f"{A}@contoso.com")
 
 
+def leaves(office: Office, text: str, colleague: str = C) -> None:
+    takes(office, "ended", colleague, caller="0308110", text=text)
+
+
+def refused_sender_shows_until_a_test_mail_is_accepted(office: Office) -> None:
+    with mail_server(office) as postfix:
+        postfix.configure(sender_rule="reject")
+        postfix.start()
+        set_mail_address(office, A, f"{C}@müller.example")
+        until("the address is in use", lambda: f"{C}@müller" in str(office.pair.admin("GET", f"users?like={A}")))
+        leaves(office, "from a refused sender", A)
+        message(office, F, "from a refused sender", is_mail_refused=True)
+        until("the status has the reply", lambda: "Sender address rejected" in str(status(office)))
+        assert "Sender address rejected" in office.pair.command("ctl", "test-mail").stderr
+
+        postfix.stop()
+        postfix.users += ("telephony",)
+        postfix.configure()
+        postfix.start()
+        assert office.pair.command("ctl", "test-mail").returncode == 0
+        assert "xn--mller-kva.example" in str(postfix.gets(C, "from a refused sender")["delivered-to"])
+        message(office, F, "from a refused sender", is_mail_waiting=False)
+        set_mail_address(office, A, f"{A}@contoso.com")
+
+
+@contextmanager
+def scripted_server(office: Office) -> Iterator[ScriptedMail]:
+    password = office.pair.folder / "mail-password"
+    password.write_text("secret")
+    office.further_tables = f'{MAIL}user = "lyncpin"\npassword_file = "{password}"\n'
+    with closing(ScriptedMail()) as server:
+        restart(office)
+        yield server
+
+
+def unconfirmed_mail_delays_no_other_and_keeps_its_id_in_a_failover(office: Office) -> None:
+    with scripted_server(office) as server:
+        leaves(office, "slow")
+        server.gets("slow")
+        leaves(office, "overtakes")
+        message(office, F, "overtakes", is_mail_waiting=False)
+        assert [len(server.mails(text)) for text in ("slow", "overtakes")] == [1, 1]
+
+        for node in NODES:
+            until("the pair may lose a node", office.pair.may_lose_node)
+            office.pair.stop(node)
+            office.start(node)
+            office.pair.until_ready()
+        server.gets("slow", 2)
+        server.confirms.set()
+        message(office, F, "slow", is_mail_waiting=False)
+        assert len({(str(mail["message-id"]), str(mail["date"])) for mail in server.mails("slow")}) == 1
+        assert server.mails("slow")[0]["message-id"] != server.mails("overtakes")[0]["message-id"]
+
+
+def test_mail_at_either_node_ends_the_pause_after_a_refused_log_in(office: Office) -> None:
+    with scripted_server(office) as server:
+        for node in NODES:
+            server.refuses_log_in = True
+            texts = [f"{which} before the test at node {node}" for which in ("first", "second")]
+            for text in texts:
+                leaves(office, text)
+                message(office, F, text, is_mail_refused=True)
+            until("the status has the reply", lambda: "refuses the log-in" in str(status(office)))
+            server.refuses_log_in = False
+            assert office.pair.command("ctl", "test-mail", node=node).returncode == 0
+            for text in texts:
+                message(office, F, text, is_mail_waiting=False)
+                assert len(server.mails(text)) == 1
+
+
 def status(office: Office) -> list[Any]:
     return [office.pair.admin("GET", "node", node=node) for node in NODES]
 
@@ -280,4 +352,7 @@ CASES: list[Callable[[Office], None]] = [
     reply_goes_to_the_sender_and_a_mailed_text_needs_no_done,
     mail_survives_a_stopped_server_and_a_killed_node,
     waiting_mail_goes_to_the_present_address,
+    refused_sender_shows_until_a_test_mail_is_accepted,
+    unconfirmed_mail_delays_no_other_and_keeps_its_id_in_a_failover,
+    test_mail_at_either_node_ends_the_pause_after_a_refused_log_in,
 ]

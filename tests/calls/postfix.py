@@ -25,7 +25,9 @@ inet_protocols = ipv4
 alias_maps =
 smtpd_peername_lookup = no
 default_transport = error
-virtual_mailbox_domains = contoso.com
+virtual_mailbox_domains = contoso.com, xn--mller-kva.example
+smtputf8_enable = no
+smtpd_sender_restrictions = {sender_rule}
 virtual_mailbox_base = {folder}/mail
 virtual_mailbox_maps = inline:{{ {mailboxes} }}
 virtual_uid_maps = static:65534
@@ -49,15 +51,22 @@ postlog unix-dgram n - n - 1 postlogd
 
 class Postfix:
     def __init__(self, *users: str) -> None:
+        self.users = users
         # Postfix drops its rights, and could not enter the job's own temporary folder.
         self.folder = Path(mkdtemp(prefix="lyncpin-postfix-", dir="/var/tmp"))
         self.folder.chmod(0o755)
         for name in ("etc", "queue", "mail"):
             (self.folder / name).mkdir()
         shutil.chown(self.folder / "mail", 65534)
-        mailboxes = ", ".join(f"{user}@contoso.com={user}/" for user in users)
-        (self.folder / "etc/main.cf").write_text(MAIN.format(folder=self.folder, mailboxes=mailboxes))
+        self.configure()
         (self.folder / "etc/master.cf").write_text(MASTER)
+
+    def configure(self, sender_rule: str = "permit") -> None:
+        """It applies from the next start."""
+        domains = ("contoso.com", "xn--mller-kva.example")
+        mailboxes = ", ".join(f"{user}@{domain}={user}/" for user in self.users for domain in domains)
+        main = MAIN.format(folder=self.folder, mailboxes=mailboxes, sender_rule=sender_rule)
+        (self.folder / "etc/main.cf").write_text(main)
 
     def command(self, verb: str) -> int:
         return subprocess.run(["/usr/sbin/postfix", "-c", self.folder / "etc", verb], check=False).returncode

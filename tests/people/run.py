@@ -11,6 +11,7 @@ import access
 import answers
 import bad_rows
 import caller_forms
+import connection_tests
 import contacts
 import cost
 import domain
@@ -47,6 +48,7 @@ CASES += [*endings.CASES, *ended_pages.CASES]
 CASES += [*missed_calls.CASES, *shared_phones.CASES, *absent.CASES]
 CASES += doubtful_numbers.CASES
 CASES += history.CASES
+CASES += connection_tests.CASES
 CASES += [*mail_addresses.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]
 IF_NAMED = [cost.sign_in_cost, contacts.contacts_and_week_cost, *upgrades.CASES]
 BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}
