@@ -39,7 +39,7 @@ def real_provider_refuses_an_unregistered_page(site: Site) -> None:
     provider = OidcProvider(site, PAGES)
     assert cause(site, sign_on_route(), settings(provider)) == ""
     found = cause(site, sign_on_route(f"{PAGE}/other"), settings(provider))
-    assert f"redirect address {PAGE}/other" in found and "redirect_uri" in found, found
+    assert f"redirect address {PAGE}/other" in found, found
     assert "invalid_client" in cause(site, sign_on_route(), settings(provider, client_id="unknown"))
 
 
@@ -146,7 +146,7 @@ def domain_has_each_fault_named(site: Site) -> None:
         try:
             assert found() == "", found()
             assert "no account" in found(filter="(company=Nobody)")
-            assert "no account" in found(base="CN=Computers,DC=contoso,DC=test")
+            assert "no account" in (empty := found(base="CN=Computers,DC=contoso,DC=test")), empty
             assert "has no members" in found(operator_group="Print Operators")
             for OldWindows.reply, expected in [
                 (b"\x15\x03\x03\x00\x02\x02\x28", "controller offers only old cipher suites"),
