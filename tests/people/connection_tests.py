@@ -146,7 +146,7 @@ def domain_has_each_fault_named(site: Site) -> None:
         try:
             assert found() == "", found()
             assert "no account" in found(filter="(company=Nobody)")
-            assert "no account" in (empty := found(base="CN=Computers,DC=contoso,DC=test")), empty
+            assert "no user is visible" in found(base="CN=Computers,DC=contoso,DC=test")
             assert "has no members" in found(operator_group="Print Operators")
             for OldWindows.reply, expected in [
                 (b"\x15\x03\x03\x00\x02\x02\x28", "controller offers only old cipher suites"),

@@ -8,8 +8,8 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_proto::config::{Mail, MailSecurity};
 use lyncpin_proto::machine::call_back::CallBack;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::time::{advance, pause, resume};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::time::{advance, pause, resume, timeout};
 
 use super::alerts::{note_outcome, start_due};
 use super::error::MailError;
@@ -253,6 +253,22 @@ async fn a_silent_address_leaves_time_for_the_next_one() {
         Peer::greeted(&listener).await
     };
     assert!(tokio::join!(server.connect_to_any(&addresses, REPLY_TIMEOUT), script).0.is_ok());
+}
+
+#[tokio::test]
+async fn an_address_that_drops_packets_gets_only_its_share_of_twenty_seconds() {
+    // The kernel drops further connections to a socket whose queue is full.
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let full = socket.listen(0).unwrap();
+    let _queued = TcpStream::connect(full.local_addr().unwrap()).await.unwrap();
+    let (listener, server) = server().await;
+    let addresses: [SocketAddr; 2] = [&full, &listener].map(|one| one.local_addr().unwrap());
+    let script = async {
+        skip(11).await;
+        timeout(Duration::from_secs(60), Peer::greeted(&listener)).await.unwrap()
+    };
+    assert!(tokio::join!(biased; server.connect_to_any(&addresses, REPLY_TIMEOUT), script).0.is_ok());
 }
 
 #[tokio::test]

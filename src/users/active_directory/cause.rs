@@ -68,7 +68,7 @@ pub enum Cause {
     LogOn(LogOn),
     #[error("the account may not read here")]
     NoRights,
-    #[error("no Lync user is visible to this account")]
+    #[error("no user is visible to this account")]
     NoAccountVisible,
     #[error("the container in `base` does not exist")]
     NoBase,
