@@ -237,8 +237,9 @@ fn refusal(error: smtp::Error, refused: fn(smtp::Error) -> MailError) -> MailErr
     if error.status().is_some() { refused(error) } else { error.into() }
 }
 
+/// lettre may wrap it several times.
 fn io_cause(error: &smtp::Error) -> Option<&io::Error> {
-    error.source()?.downcast_ref()
+    std::iter::successors(error.source(), |&cause| cause.source()).find_map(|cause| cause.downcast_ref())
 }
 
 fn handshake_failure(error: smtp::Error) -> MailError {
