@@ -67,12 +67,15 @@ class Site(SpareOffice):
         finally:
             self.system.pause(False)
 
-    def has_one_record(self, caller: str, result: str, is_estimated: bool = False) -> None:
+    def has_one_record(self, caller: str, result: str, is_estimated: bool = False, whole: str = "") -> None:
+        """`whole`: the estimated result of the whole call, if it differs."""
+
         def ends(kind: str) -> list[tuple[object, object]]:
             return [(event["result"], event["is_estimated"]) for event in self.crm.events(kind, number=caller)]
 
-        for kind in ("ended", "completed"):
-            has(f"the CRM has one call.{kind} of {caller}", partial(ends, kind), [(result, is_estimated)])
+        ended = result, is_estimated
+        for kind, end in {"ended": ended, "completed": (whole, True) if whole else ended}.items():
+            has(f"the CRM has one call.{kind} of {caller}", partial(ends, kind), [end])
         assert len(self.crm.events("ringing", number=caller)) == 1, self.crm.events("ringing", number=caller)
 
 
@@ -111,8 +114,10 @@ def hang(site: Site) -> None:
     later, hang_up = site.ring(C, primary)
     hang_up()
     site.has_one_record(later, "missed")
-    for (caller, _), result in [(answered, "answered"), (missed, "missed"), (elsewhere, "answered")]:
-        site.has_one_record(caller, result)
+    for caller, _ in (answered, elsewhere):
+        site.has_one_record(caller, "answered")
+    # No link has seen whether another phone has answered during the pause.
+    site.has_one_record(missed[0], "missed", whole="unknown")
 
 
 def crash(site: Site) -> None:
@@ -139,8 +144,9 @@ def reset(site: Site) -> None:
     """The primary's machine closes no connection, and starts again before its calls are given up."""
     system = site.system
     before = time.time()
-    lost, _ = site.talk(A, system.primary)
-    site.teams_shows(A)
+    # The scripted phone A may still have the call of a killed server.
+    lost, _ = site.talk(C, system.primary)
+    site.teams_shows(C)
     system.pause(True)
     stopped = time.time()
     site.teams_shows()
