@@ -171,8 +171,24 @@ class Measurement(SpareOffice):
         for phone in self.phones:
             self.system.move(phone, server)
 
+    def enter_queue(self, caller: str, place: int) -> float:
+        """Returns the last time at which the queue did not have the caller. `Answer` waits half a second for audio."""
+        spare, absent_at = self.system.spare, time.time()
+        self.system.ring_through(spare, "600", caller)
+
+        def has_entered() -> bool:
+            nonlocal absent_at
+            asked_at = time.time()
+            if int(spare.ask("variable QUEUE_WAITING_COUNT(600)")["value"]) == place:
+                return True
+            absent_at = asked_at
+            return False
+
+        until("the customer is in the queue", has_entered, every_s=EVERY_S / 5)
+        return absent_at
+
     def front_desk(self) -> dict[str, object]:
-        """Customers come through the spare. Their delay counts from the dialling or the transfer, at the later node."""
+        """Customers come through the spare. Their delay counts from the queue's entry or the transfer, at the later node."""
         spare = self.system.spare
         pages = [Page(self.front_end, RECEPTIONIST, node) for node in NODES]
         desks = [OpenDesk(page) for page in pages]
@@ -182,9 +198,11 @@ class Measurement(SpareOffice):
         for at in range(QUEUED + PARKED):
             # The customers arrive at any moment between two readings of the queue.
             time.sleep(self.random.random())
-            caller, since = next(self.callers), time.time()
-            self.system.ring_through(spare, "600" if at < QUEUED else RECEPTIONIST, caller)
-            if at >= QUEUED:
+            caller = next(self.callers)
+            if at < QUEUED:
+                since = self.enter_queue(caller, at + 1)
+            else:
+                self.system.ring_through(spare, RECEPTIONIST, caller)
                 spare.picks_up(RECEPTIONIST)
                 spare.phone_is(f"outside:{caller.replace('+49', '0')}", "up")
                 since = time.time()
