@@ -276,7 +276,7 @@ impl AsteriskDriver {
         self.follow_up(event, block, &change, now, outputs);
         self.follow_responses(block, &change, now, outputs);
         if let Some(whole_calls) = &mut self.whole_calls {
-            outputs.extend(whole_calls.follow_caller(block, &self.link, &self.channels));
+            outputs.extend(whole_calls.follow_caller(block, &self.link, &self.channels, now));
         }
         match event {
             "Newchannel" => self.on_new_channel(block, outputs),

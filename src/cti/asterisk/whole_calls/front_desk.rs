@@ -60,6 +60,12 @@ impl DeskReader {
             }
         }
         if has_changed {
+            self.show_soon(now);
+        }
+    }
+
+    pub fn show_soon(&mut self, now: Moment) {
+        if self.due.is_some() {
             self.show_at.get_or_insert(now.after_ms(COLLECT_MS));
         }
     }

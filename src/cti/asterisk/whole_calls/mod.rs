@@ -143,7 +143,7 @@ impl WholeCalls {
     }
 
     /// Notes where an event sends a caller. If no phone rings there, nothing else shows whom the caller has missed.
-    pub fn follow_caller(&mut self, block: &Block, link: &Cti, channels: &Channels) -> Option<Output> {
+    pub fn follow_caller(&mut self, block: &Block, link: &Cti, channels: &Channels, now: Moment) -> Option<Output> {
         match block.get("Event") {
             "BlindTransfer" if block.get("Result") == "Success" => {
                 let transferee = channels.get(block.get("TransfereeUniqueid"))?;
@@ -156,6 +156,7 @@ impl WholeCalls {
                 }
             }
             "ParkedCall" | "ParkedCallSwap" => {
+                self.desk.show_soon(now);
                 let parked = caller_at(channels.get(block.get("ParkeeUniqueid"))?, channels)?;
                 self.tracker_of_caller(&parked.id)?.park_caller();
             }
