@@ -382,6 +382,8 @@ class Wire(asyncio.DatagramProtocol):
         # By branch and method: requests without an answer, and answers given.
         self.waiting: dict[tuple[str, str], Repeated] = {}
         self.answers: dict[tuple[str, str], bytes] = {}
+        # Requests to deaf phones. Asterisk repeats one for 32 s, which must not reach into the next test.
+        self.lost: set[tuple[str, str]] = set()
         self.transport: asyncio.DatagramTransport
 
     async def open(self) -> None:
@@ -493,9 +495,10 @@ class Wire(asyncio.DatagramProtocol):
             if call
             else self.phones.get(number_of(uri)) or self.people_outside.get(number_of(uri), self.outside)
         )
-        if "deaf" in phone.mode:
-            return
         key = (branch_of(message), method)
+        if "deaf" in phone.mode or key in self.lost:
+            self.lost.add(key)
+            return
         if key in self.answers:
             self.transport.sendto(self.answers[key], self.pbx)
             return

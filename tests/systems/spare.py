@@ -593,12 +593,10 @@ def leaves_silently(site: Site) -> None:
         originated = system.primary.ask("actions")["kinds"]["Originate"]
         site.dial(D, site.pages[D])
         assert system.primary.ask("actions")["kinds"]["Originate"] == originated, "the primary was tried again"
-        # Asterisk repeats its INVITE for 32 s.
-        system.primary.ask(f"{D} mode busy")
+        system.primary.ask(f"{D} mode")
         sign_of_life()
         is_asked_at_its_server(site, D)
         site.until_idle()
-    system.primary.ask(f"{D} mode")
 
 
 def responds_to_qualify(site: Site) -> None:
