@@ -186,7 +186,7 @@ def own_dial_plan(site: Site) -> None:
     """Its codes store at once, and set no lamp."""
 
     def use(keys: dict[str, str]) -> None:
-        site.save({"cti": [site.link | link | keys for link in ({}, *site.system.further_links)]})
+        site.save({"cti": [{**site.link, **link, **keys} for link in ({}, *site.system.further_links)]})
         site.until_whole()
 
     use({"astdb": "always=CFIM"})
