@@ -3,7 +3,7 @@
 use lyncpin_admin::metrics::Kind::{Counter, Gauge};
 use lyncpin_admin::metrics::list::counted;
 use lyncpin_admin::metrics::{Metric, Sample, Scrape};
-use lyncpin_admin::view::presence::{PresencePoolView, PresenceView};
+use lyncpin_admin::{PresencePoolView, PresenceView};
 
 pub const LIST: &[Metric] = &[
     Metric {

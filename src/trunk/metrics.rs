@@ -3,7 +3,7 @@
 use lyncpin_admin::metrics::Kind::{Counter, Gauge};
 use lyncpin_admin::metrics::list::counted;
 use lyncpin_admin::metrics::{Metric, Sample, Scrape};
-use lyncpin_admin::view::trunk::{TrunkPeerView, TrunkView};
+use lyncpin_admin::{TrunkPeerView, TrunkView};
 
 pub const LIST: &[Metric] = &[
     Metric {

@@ -45,7 +45,7 @@ mod list;
 pub mod machine;
 pub mod metrics;
 mod phone_book;
-mod phone_book_view;
+pub mod phone_book_view;
 mod phone_names;
 pub mod phone_states;
 mod records;

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use futures_util::FutureExt;
-use lyncpin_admin::PhoneState;
 use lyncpin_node::actor::record::PREFIX;
 use lyncpin_node::store::changes::{Changed, Changes};
 use lyncpin_node::store::{Records, part_of};
@@ -14,6 +13,8 @@ use lyncpin_proto::machine::session::Session;
 use parking_lot::{Mutex, RwLock};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+
+use crate::phone_book_view::PhoneState;
 
 /// The states of phones that have a session.
 #[derive(Default)]

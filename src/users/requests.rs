@@ -1,6 +1,6 @@
 //! The administrators' requests that read and change the user list.
 
-use lyncpin_admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
+use lyncpin_admin::{Done, NotDone, TroubleView, is_masked_id};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
@@ -10,6 +10,7 @@ use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 
 use super::alerts::users_file_alert;
 use super::feature::Users;
+use crate::view::{ListedUserView, UserColumn, UserSourceView};
 use crate::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
 
 /// Entries of one response that are checked for a shared phone. An export needs no such note.

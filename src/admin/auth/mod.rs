@@ -2,7 +2,6 @@
 
 pub mod guesses;
 pub mod identity;
-pub mod last_administrator;
 mod lock_out;
 pub mod password;
 pub mod read_tokens;

@@ -1,13 +1,8 @@
 //! The interface between the admin API and a node.
 
-pub mod account_book;
 pub(super) mod account_store;
-pub mod domain_check;
 pub mod not_ready;
-pub mod page_refusal;
 pub mod phone;
-pub mod phone_error;
-pub mod phone_order;
 pub mod refusal;
 
 use std::any::{Any, TypeId};

@@ -5,20 +5,14 @@
 //! the OpenAPI document all follow from that declaration.
 
 pub mod audit;
-mod commands;
 mod events;
 mod guard;
 mod health;
-mod history;
-pub(super) mod log_level;
-mod nodes;
 mod openapi;
 mod pass;
 pub mod responses;
 pub mod state;
-mod status;
 pub mod table;
-pub mod trace;
 
 use std::sync::Arc;
 use std::sync::OnceLock;

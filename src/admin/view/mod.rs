@@ -1,19 +1,11 @@
 //! The data that administrators see, with the same names in the API, in `lyncpin ctl --json` and on the page.
 
-pub mod backup;
+pub mod features;
 pub mod figures;
 pub mod health;
-pub mod history;
-pub mod link_test;
-pub mod phone;
-pub mod phone_book;
-pub mod phone_problem;
-pub mod presence;
 mod revert;
 pub mod schema;
 mod trouble;
-pub mod trunk;
-pub mod users;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -504,5 +496,24 @@ pub struct Done {
 impl Done {
     pub fn new(done: impl Into<String>) -> Self {
         Self { done: done.into(), ..Self::default() }
+    }
+}
+
+/// Why something does not work, and how to fix it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Trouble {
+    pub cause: String,
+    pub remedy: String,
+}
+
+impl Trouble {
+    pub fn new(cause: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { cause: cause.into(), remedy: remedy.into() }
+    }
+}
+
+impl fmt::Display for Trouble {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} -> {}", self.cause, self.remedy)
     }
 }

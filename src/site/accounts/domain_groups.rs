@@ -5,9 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::{
-    AccountBook, AccountStore, DomainCheck, DomainRefusal, DomainRole, DomainSignIn, FoundAccount, NotDone, Role,
-};
+use lyncpin_admin::{NotDone, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::config::{Config, Secret};
 use lyncpin_users::UserList;
@@ -15,6 +13,8 @@ use lyncpin_users::active_directory::{DomainAccount, NotSignedIn, Person};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
+use super::account_book::AccountBook;
+use super::domain_check::{DomainRefusal, DomainRole, DomainSignIn, FoundAccount};
 use super::domain_sign_ins::{Check, DomainSignIns, Review};
 use super::records::SiteAccounts;
 

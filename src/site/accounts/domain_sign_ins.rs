@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{AccountBook, AccountStore, DomainRefusal, FoundAccount, TroubleView};
+use lyncpin_admin::TroubleView;
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::{Config, Secret};
@@ -16,6 +16,8 @@ use lyncpin_users::active_directory::{Cause, DomainAccounts, NotSignedIn, Person
 use parking_lot::{Mutex, MutexGuard};
 use tracing::warn;
 
+use super::account_book::AccountBook;
+use super::domain_check::{DomainRefusal, FoundAccount};
 use super::records::SiteAccounts;
 
 /// Accounts with unreadable attributes that the status remembers.

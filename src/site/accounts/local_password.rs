@@ -1,12 +1,12 @@
 //! Checks a typed name and its password against the accounts of the gateway, for both pages.
 
+use lyncpin_admin::NotDone;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::password::Verdict;
-use lyncpin_admin::backend::account_book::account_name;
 use lyncpin_admin::backend_slot::BackendSlot;
-use lyncpin_admin::{Account, NotDone};
 
 use super::Accounts;
+use super::account_book::{Account, account_name};
 
 /// Returns the verdict, with the account that has this name or whose person has this mail address. `None`: Active
 /// Directory decides.

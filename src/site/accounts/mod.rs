@@ -1,13 +1,17 @@
 //! The accounts of the admin page and the phone page: those of the gateway, and those of Active Directory.
 //! [`routes`] signs people in to the admin page and manages accounts.
 
+pub mod account_book;
+pub mod domain_check;
 mod domain_groups;
 mod domain_probe;
 pub(crate) mod domain_sign_ins;
 pub(crate) mod local_password;
 pub(crate) mod names;
+pub mod page_refusal;
 pub(crate) mod phone_access;
 pub(crate) mod phone_holders;
+pub mod phone_problem;
 pub(crate) mod provider;
 pub mod records;
 pub mod routes;

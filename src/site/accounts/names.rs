@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use lyncpin_admin::auth::guesses::Page;
-use lyncpin_admin::{Account, AccountBook, Backend, PageRefusal, Role};
+use lyncpin_admin::{Backend, Role};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::ListedUser;
@@ -14,6 +14,8 @@ use lyncpin_users::{InUse, UserList};
 use tokio::sync::Mutex;
 
 use super::Accounts;
+use super::account_book::{Account, AccountBook};
+use super::page_refusal::PageRefusal;
 
 /// The part of a person's entry that an account's name has fitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,12 +2,13 @@
 //!
 //! The answers of a domain controller and of the provider reach it through the person's record.
 
-use lyncpin_admin::{AccountBook, PhoneBackend, PhoneProblem};
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
 use lyncpin_proto::machine::api_token::ApiToken;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
 
+use super::account_book::AccountBook;
 use super::phone_holders::{is_current, is_with_its_person};
+use super::phone_problem::PhoneProblem;
 
 /// The sources of the facts about one person's credentials.
 pub(crate) struct PhoneAccess<'a> {

@@ -2,13 +2,13 @@
 //! person.
 
 use lyncpin_admin::auth::identity::hashed_token;
-use lyncpin_admin::backend::account_book::{Account, AccountBook};
-use lyncpin_admin::backend::phone::PhoneBackend;
 use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_proto::machine::api_token::ApiToken;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
 use tracing::warn;
+
+use super::account_book::{Account, AccountBook};
 
 /// Changes with the account's password.
 pub(crate) fn local_account(account: &Account) -> PhoneAccount {

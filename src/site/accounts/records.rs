@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::backend::account_book::AccountRefusal;
-use lyncpin_admin::{Account, AccountBook, AccountStore, AccountsChange, NotDone};
+use lyncpin_admin::NotDone;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::contents::Contents;
@@ -14,6 +13,8 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, Unreadable, part_of};
 use lyncpin_proto::machine::transaction::fingerprint;
 use parking_lot::Mutex;
+
+use super::account_book::{Account, AccountBook, AccountRefusal};
 
 /// The key of the first record, and the prefix of the further ones.
 pub(crate) const KEY: &str = RecordType::Accounts.prefix();
@@ -177,10 +178,11 @@ pub(crate) fn right_of(account: &Account) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_admin::{Account, Role, SignIn};
+    use lyncpin_admin::Role;
     use lyncpin_node::store::MemoryStore;
 
     use super::*;
+    use crate::accounts::account_book::{Account, SignIn};
 
     fn account(name: String) -> Account {
         Account { name, role: Role::Administrator, password: "x".repeat(97), user: None }

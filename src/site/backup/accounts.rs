@@ -5,15 +5,15 @@
 
 use std::sync::Arc;
 
+use lyncpin_admin::NotDone;
 use lyncpin_admin::Role;
-use lyncpin_admin::backend::account_book::{Account, AdminBinding};
-use lyncpin_admin::{AccountBook, AccountStore, NotDone};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use parking_lot::Mutex;
 
 use super::interrupted;
 use super::people::SavedPeople;
+use crate::accounts::account_book::{Account, AccountBook, AdminBinding};
 use crate::accounts::records::{SiteAccounts, further_key, right_of};
 use crate::people::binding;
 

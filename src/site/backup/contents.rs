@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::io;
 
 use futures_util::TryStreamExt;
-use lyncpin_admin::BackupParts;
 use lyncpin_node::actor::{personal_phone, record};
 use lyncpin_node::calls::{CALL_BACKS, OUTBOX};
 use lyncpin_node::store::backup::{Reader, bytes_of};
@@ -15,6 +14,7 @@ use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_users::UserList;
 use lyncpin_users::waiting::QUESTIONS;
 
+use super::view::BackupParts;
 use super::{history, store_mark};
 use crate::accounts;
 use crate::migration::held_import;

@@ -34,6 +34,7 @@ mod sessions;
 mod settings;
 mod store_mark;
 mod tokens;
+pub mod view;
 mod webhooks;
 
 use std::error::Error;

@@ -1,6 +1,6 @@
 //! Describes the outcome of a restore.
 
-use lyncpin_admin::{Done, RestoredView, SkippedView};
+use lyncpin_admin::Done;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::restore::Tally;
 use lyncpin_proto::machine::transaction::fingerprint;
@@ -8,6 +8,7 @@ use lyncpin_proto::text::plural::counted;
 use lyncpin_users::files::is_generated;
 
 use super::settings;
+use super::view::{RestoredView, SkippedView};
 
 const SECTION: &str = "section";
 const CHANGE: &str = "history change";

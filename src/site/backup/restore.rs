@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::mem::{DropGuard, take};
 use std::sync::Arc;
 
-use lyncpin_admin::{AccountBook, BackupParts, NotDone, RestoreTerms, RestoredView};
+use lyncpin_admin::NotDone;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::memory_limit::{ListSize, MemoryLimit};
@@ -19,10 +19,12 @@ use lyncpin_users::files::is_generated;
 use super::contents::Contents;
 use super::people::SavedPeople;
 use super::report::Report;
+use super::view::{BackupParts, RestoreTerms, RestoredView};
 use super::{
     Backups, RestoreRefusal, accounts, call_backs, choices, history, interrupted, questions, sessions, settings,
     tokens, unreadable, webhooks,
 };
+use crate::accounts::account_book::AccountBook;
 use crate::accounts::records::{Parts, SiteAccounts};
 use crate::people::register::Register;
 

@@ -13,9 +13,10 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::view::backup::{RestoreTerms, RestoredView};
 use lyncpin_admin::view::role::Role;
 use utoipa_axum::routes;
+
+use super::view::{RestoreTerms, RestoredView};
 
 /// Limit for a file that is read in parts.
 const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;

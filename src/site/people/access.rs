@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{AccountBook, AccountStore, Done, NotDone, Role, SignIn};
+use lyncpin_admin::{Done, NotDone, Role};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
@@ -18,6 +18,7 @@ use super::People;
 use super::binding::right_of;
 use super::machine::{AddressRecord, Holder};
 use super::review::phone_records;
+use crate::accounts::account_book::{AccountBook, SignIn};
 use crate::accounts::phone_access::PhoneAccess;
 use crate::phone_page::PhonePage;
 

@@ -5,7 +5,7 @@
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use lyncpin_admin::{Account, AccountBook, AccountStore, NotDone, Role, SignIn};
+use lyncpin_admin::{NotDone, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
@@ -17,6 +17,7 @@ use super::People;
 use super::access::{Comeback, end_admin_sign_ins};
 use super::machine::{Holder, State};
 use super::register::Register;
+use crate::accounts::account_book::{Account, AccountBook, SignIn};
 
 impl Holder {
     fn status(&self, in_list: PersonStatus) -> PersonStatus {

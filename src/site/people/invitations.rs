@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_admin::auth::identity::{hashed_token, token_naming, user_of_token};
-use lyncpin_admin::backend::account_book::{Account, account_name};
-use lyncpin_admin::{AccountBook, AccountStore, Failure, NotDone, PhoneError, PhoneProblem, Refusal, Role};
+use lyncpin_admin::{Failure, NotDone, Refusal, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::EditError;
@@ -18,7 +17,9 @@ use utoipa::ToSchema;
 use super::People;
 use super::machine::{AddressRecord, Invitation};
 use super::review::account_addresses;
+use crate::accounts::account_book::{Account, AccountBook, account_name};
 use crate::accounts::phone_access::problem_of_page;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 const TOKEN_PREFIX: &str = "lyncpin-invitation-";
 const VALID_MS: u64 = 7 * 24 * 3_600_000;

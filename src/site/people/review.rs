@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_admin::{AccountBook, AccountStore, NotDone};
+use lyncpin_admin::NotDone;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::{Edit, EditError};
@@ -31,6 +31,7 @@ use super::moves::{Decision, Draft};
 use super::questions::candidate_addresses;
 use super::register::{Register, key};
 use super::yielding::Yielding;
+use crate::accounts::account_book::AccountBook;
 
 /// Records, or accounts, in one commit.
 const BATCH: usize = 64;

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_admin::{NotDone, PageRefusal, TroubleView};
+use lyncpin_admin::{NotDone, TroubleView};
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert_name::AlertName;
@@ -21,6 +21,7 @@ use utoipa::ToSchema;
 use super::People;
 use super::machine::AddressRecord;
 use super::register::{PREFIX, Register};
+use crate::accounts::page_refusal::PageRefusal;
 
 /// The most names in the alert.
 const REPORTED_MAX: usize = 5;

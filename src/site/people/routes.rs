@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use lyncpin_admin::backend::account_book::AccountRefusal;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::response::{AuditDetail, answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
@@ -26,6 +25,7 @@ use super::People;
 use super::access::{AccessView, AllAccessView, end_admin_sign_ins};
 use super::invitations::InvitationView;
 use super::rights::FrontDeskMemberView;
+use crate::accounts::account_book::AccountRefusal;
 use crate::accounts::names::to_sip;
 use crate::phone_page::{PhoneChoices, PhonePage};
 

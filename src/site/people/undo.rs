@@ -6,8 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::backend::account_book::Account;
-use lyncpin_admin::{AccountStore, Done, NotDone};
+use lyncpin_admin::{Done, NotDone};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
@@ -22,6 +21,7 @@ use tracing::info;
 use super::People;
 use super::machine::{AWAY_MS_MAX, AddressRecord, State};
 use super::moves::Decision;
+use crate::accounts::account_book::Account;
 
 /// It is followed by the time of the request in hexadecimal, which is its id, and the number of the answer.
 const PREFIX: &str = RecordType::Answered.prefix();

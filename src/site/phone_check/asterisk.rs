@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{FunctionView, Works};
 use lyncpin_cti::asterisk::{self, AsteriskDriver, Finding};
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_proto::config::{Cti, PhoneSystem, SideEffect};
@@ -11,6 +10,7 @@ use tokio::sync::mpsc;
 
 use super::conversation::{Conversation, Trouble};
 use super::function::{ANSWER, DO_NOT_DISTURB, FORWARD, SEE, not_offered};
+use super::view::{FunctionView, Works};
 
 /// Findings that can wait to be read: those about the link, or about one phone.
 const FINDINGS_MAX: usize = 64;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{FunctionView, Works};
 use lyncpin_proto::csta::{Event, EventBody, Features, Service};
 
 use super::conversation::{Conversation, NotDone, Trouble};
+use super::view::{FunctionView, Works};
 
 pub const SEE: &str = "see calls";
 pub const MAKE: &str = "make calls";

@@ -18,7 +18,7 @@ use std::time::Instant;
 
 use lyncpin_admin::Refusal;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{self as admin, LinkTestView, PhoneTestView, TroubleView};
+use lyncpin_admin::{self as admin, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::node::recent_callers::RecentCallers;
@@ -33,6 +33,7 @@ use tokio::sync::{Semaphore, oneshot};
 use self::asterisk::Findings;
 pub use self::function::ANSWER;
 use self::function::functions;
+use self::view::{LinkTestView, PhoneTestView};
 
 /// An administrator's requests to the phone systems.
 pub struct PhoneCheck {

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{FunctionView, Works};
 use lyncpin_proto::csta::{ConnectionId, Event, EventBody, LocalState, Outcome, Service};
 
 use super::conversation::{Conversation, NotDone, Trouble};
 use super::function::{ANSWER, END, HOLD, MAKE, RESUME};
+use super::view::{FunctionView, Works};
 
 /// Time-out until the phone rings. The user may have to lift the caller's phone first.
 const RING_TIMEOUT: Duration = Duration::from_secs(10);

@@ -53,3 +53,60 @@ pub struct ServiceResultsView {
     #[schema(required)]
     pub last_refusal: Option<Trouble>,
 }
+
+/// The test of one link.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LinkTestView {
+    pub link: String,
+    /// The phone system. `None`: the default one.
+    #[schema(required)]
+    pub system: Option<String>,
+    pub address: String,
+    /// Duration of the login; `None`: it failed.
+    #[schema(required)]
+    pub logged_in_ms: Option<u64>,
+    #[schema(required)]
+    pub trouble: Option<Trouble>,
+    /// Settings that should be changed, although the link serves: one on each line.
+    #[schema(required)]
+    pub advice: Option<String>,
+    pub phones: Vec<PhoneTestView>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PhoneTestView {
+    pub phone: String,
+    pub functions: Vec<FunctionView>,
+}
+
+/// Whether a function works, and how certain that is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Works {
+    /// It was tried successfully.
+    Yes,
+    /// The phone system lists it as supported.
+    Offered,
+    /// The phone system does not list its services.
+    Unknown,
+    No,
+}
+
+/// Something that users do with their phone: "make calls".
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FunctionView {
+    /// make calls, answer calls, ...
+    pub name: String,
+    #[schema(schema_with = schema::works)]
+    pub works: Works,
+    /// Without it, Lync cannot be used with this phone.
+    pub is_needed: bool,
+    #[schema(required)]
+    pub trouble: Option<Trouble>,
+}
+
+impl FunctionView {
+    pub fn is_possible(&self) -> bool {
+        self.works != Works::No || !self.is_needed
+    }
+}

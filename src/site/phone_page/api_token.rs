@@ -1,12 +1,11 @@
 //! Issues and revokes the tokens of programs. A person's token names its user, whose record has its hash.
 
+use lyncpin_admin::NotDone;
 use lyncpin_admin::auth::identity::{hashed_token, random_text, token_naming};
 use lyncpin_admin::auth::read_tokens::READ_PREFIX;
 use lyncpin_admin::backend::Backend;
 use lyncpin_admin::http::json_body::RequestBody;
 use lyncpin_admin::view::Done;
-use lyncpin_admin::view::phone_problem::PhoneProblem;
-use lyncpin_admin::{NotDone, PhoneError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::kinds::READ_TOKENS_KEY;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenHolder, TokenRefusal, TokenScope, Tokens};
@@ -15,6 +14,7 @@ use lyncpin_proto::machine::personal_phone::PhoneSignIn;
 use super::token_view::{CreatedTokenView, NewToken};
 use super::tokens::{KEY, SiteTokens};
 use crate::accounts::phone_holders::has_ended;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 pub(crate) const PERSONAL_PREFIX: &str = "lyncpin-personal-";
 pub(crate) const SITE_PREFIX: &str = "lyncpin-site-";

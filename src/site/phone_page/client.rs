@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::OptionFuture;
-use lyncpin_admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
+use lyncpin_admin::Done;
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::client::{CallView, Phase, RccUser, Reply, SignInError};
@@ -19,8 +19,11 @@ use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::debug;
 
+use super::phone_order::OrderError;
+use super::phone_view::{PhoneStatus, PhoneView};
 use super::view::commands;
 use super::{PhonePage, shared_phone};
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 /// The session is refreshed this often at least, which also shows that it still exists.
 const REFRESH_MAX: Duration = Duration::from_secs(270);

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::AccountStore;
 use lyncpin_node::actor::personal_phone::{PREFIX, key};
 use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_node::store::changes::Changed;

@@ -10,7 +10,7 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{DialKey, NotDone, OrderError, PhoneCommand, PhoneError, PhoneProblem};
+use lyncpin_admin::NotDone;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
@@ -22,7 +22,10 @@ use serde::{Deserialize, Serialize};
 
 use super::client::PhoneClient;
 use super::orders::checked;
+use super::phone_order::{DialKey, OrderError};
+use super::phone_view::PhoneCommand;
 use super::{PhonePage, edit};
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 pub(crate) const PREFIX: &str = RecordType::DialKeys.prefix();
 const KEPT_MS: u64 = 24 * 3_600_000;

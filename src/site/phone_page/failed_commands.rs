@@ -1,11 +1,13 @@
 //! Writes a person's failed commands to the history, each with the error that the page or the program got.
 
-use lyncpin_admin::{PhoneAction, PhoneCommand, PhoneError};
 use lyncpin_node::history::{Action, FailedCommand};
 use lyncpin_proto::machine::number::Source;
 use serde_json::json;
 
 use super::PhonePage;
+use super::phone_order::PhoneAction;
+use super::phone_view::PhoneCommand;
+use crate::accounts::phone_problem::PhoneError;
 
 impl PhonePage {
     /// `id`: that of the order. If both nodes record its failure, the history shows it once.

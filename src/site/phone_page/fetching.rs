@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{PhoneCommand, PhoneError, PhoneProblem};
 use lyncpin_node::actor::node::desks::{self, Desk};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::machine::number::Numbers;
@@ -12,6 +11,8 @@ use tokio::time::sleep;
 
 use super::PhonePage;
 use super::front_desk::{Agent, queue_names};
+use super::phone_view::PhoneCommand;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 /// A link reports a call this long after its phone has begun to ring, at most.
 const REPORTED_WITHIN: Duration = Duration::from_millis(200);

@@ -6,8 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_admin::view::phone_problem::PhoneProblem;
-use lyncpin_admin::{FrontDeskView, ParkedCallView, PhoneCommand, PhoneError, QueueView, WaitingCallerView};
 use lyncpin_node::actor::node::desks::{self, Desk};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::accepts_call_backs;
@@ -22,6 +20,8 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::whole_call::{Queue, QueueMember, WaitingCaller};
 
 use super::PhonePage;
+use super::phone_view::{FrontDeskView, ParkedCallView, PhoneCommand, QueueView, WaitingCallerView};
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::phone_check::can_decline;
 
 /// The rights to see the callers of other people that need no name in the settings.

@@ -6,7 +6,6 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_admin::{AccountStore, PhoneBackend, PhoneError};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_proto::machine::access::AccountStatus;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenHolder, Tokens};
@@ -16,6 +15,7 @@ use tracing::{info, warn};
 
 use super::{PhonePage, now_ms};
 use crate::accounts::domain_sign_ins::{Check, Review};
+use crate::accounts::phone_problem::PhoneError;
 
 /// The domain accounts that have something to lose at this address. The holder gets its call-backs even while signed out.
 fn holders_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {

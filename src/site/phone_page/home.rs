@@ -10,7 +10,6 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::NodeTime;
 use lyncpin_node::store::{Incarnation, job};
 use lyncpin_proto::id::Moment;
 use parking_lot::{Mutex, MutexGuard};
@@ -18,6 +17,7 @@ use tokio::sync::watch;
 use tracing::info;
 
 use super::PhonePage;
+use super::phone_order::NodeTime;
 
 /// Interval between two checks of the members.
 const CHECK_EVERY: Duration = Duration::from_millis(100);

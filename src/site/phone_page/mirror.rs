@@ -6,7 +6,6 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-use lyncpin_admin::{NodeTime, PhoneView};
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
@@ -14,6 +13,8 @@ use tokio::time::{sleep, timeout};
 
 use super::PhonePage;
 use super::peer::{PeerError, Request};
+use super::phone_order::NodeTime;
+use super::phone_view::PhoneView;
 
 /// Changes that the home node remembers. A node that has missed more reads all its views again.
 const CHANGES_MAX: usize = 4_096;

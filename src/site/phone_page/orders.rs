@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{Done, NodeTime, OrderError, PhoneAction, PhoneCommand, PhoneError, PhoneOrder, PhoneProblem};
+use lyncpin_admin::Done;
 use lyncpin_cti::asterisk::Forbidden;
 use lyncpin_node::client::{Phase, RccUser, Reply, Unanswered};
 use lyncpin_node::clock::now_ms;
@@ -19,6 +19,9 @@ use super::after_answer::send_pin;
 use super::client::PhoneClient;
 use super::home::Location;
 use super::peer::{PeerError, Request};
+use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+use super::phone_view::PhoneCommand;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 /// A command is sent to the phone system within this time, or never. The page reports it one second later.
 const SEND_TIMEOUT_MS: u64 = 9_000;

@@ -1,14 +1,15 @@
 //! The names that a person has given to numbers. Only that person sees them.
 
-use lyncpin_admin::{DirectoryEntryView, PhoneError, PhoneProblem, PhoneState};
 use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
+use lyncpin_users::phone_book_view::{DirectoryEntryView, PhoneState};
 
 use super::PhonePage;
 use super::orders::checked;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 const NAME_CHARS_MAX: usize = 64;
 

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::PhoneOrder;
 use lyncpin_node::store::peers::is_unknown_request;
 use lyncpin_proto::machine::directory::Appearance;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::mirror::Cursor;
+use super::phone_order::PhoneOrder;
 use super::{PhonePage, shared_phone};
 
 /// Begins every request. The messages of sessions begin differently.

@@ -5,9 +5,6 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_admin::{
-    ColleagueView, PeopleChanges, PeopleView, PhoneError, PhoneProblem, PhoneState, WaitingCallerView,
-};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_proto::machine::directory::user_hash;
@@ -16,8 +13,11 @@ use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::written_number::WrittenNumber;
+use lyncpin_users::phone_book_view::PhoneState;
 
 use super::PhonePage;
+use super::phone_view::{ColleagueView, PeopleView, WaitingCallerView};
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 /// Colleagues who are always listed. Each change sends the whole list to the page.
 const COLLEAGUES_MAX: usize = 100;

@@ -8,7 +8,7 @@
 
 use std::slice;
 
-use lyncpin_admin::{NotDone, PageRefusal, PhoneError, PhoneProblem};
+use lyncpin_admin::NotDone;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::site::EditError;
 use lyncpin_proto::machine::person_id::Address;
@@ -19,6 +19,8 @@ use tracing::info;
 
 use super::PhonePage;
 use crate::accounts::names::Fit;
+use crate::accounts::page_refusal::PageRefusal;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::people::binding::{Binding, Claimant};
 use crate::people::machine::AddressRecord;
 use crate::sign_on::account::{ProviderAccount, name_kind, usable};

@@ -10,7 +10,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use lyncpin_admin::{AccountBook, AccountStore, PhoneBackend, PhoneError};
 use lyncpin_node::actor::personal_phone::{PREFIX, key};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::{polls, run_blocking};
@@ -24,7 +23,9 @@ use lyncpin_users::active_directory::Standing;
 use tokio::time::Instant;
 
 use super::PhonePage;
+use crate::accounts::account_book::AccountBook;
 use crate::accounts::domain_sign_ins::Review;
+use crate::accounts::phone_problem::PhoneError;
 
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 const DAY_MS: u64 = 24 * 3_600_000;

@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 
-use lyncpin_admin::{CallRouteView, MessageView, MissedCallView, RecentCallView, RecentResult};
 use lyncpin_node::calls::PhoneCall;
 use lyncpin_proto::machine::call_back::{CORRECTION_MS, CallBack, Owner};
 use lyncpin_proto::machine::call_journal::RECENT_MAX;
@@ -16,6 +15,7 @@ use lyncpin_proto::machine::personal_phone::{MISSED_MAX, PersonalPhone};
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
+use super::phone_view::{CallRouteView, MessageView, MissedCallView, RecentCallView, RecentResult};
 
 /// A call in the list, and the state of its call-back.
 #[derive(Default)]

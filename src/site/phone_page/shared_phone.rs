@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{NotDone, PhoneError, PhoneProblem};
+use lyncpin_admin::NotDone;
 use lyncpin_node::actor::node::recent_attempts::PAGE_AGENT;
 use lyncpin_node::actor::personal_phone::users_of_phone;
 use lyncpin_node::clock::now_ms;
@@ -19,6 +19,7 @@ use tracing::info;
 use super::PhonePage;
 use super::home::Location;
 use super::peer::Request;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 /// The longest wait until the former person's session has ended.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,7 +3,6 @@
 //! A command with an ambiguous number is refused, and the page then offers the readings. So the page sends a number
 //! without waiting for its preview, and the called party does not depend on the speed of typing.
 
-use lyncpin_admin::{PhoneCommand, PhoneError, PhoneProblem};
 use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::number::{NumberError, Numbers, Readings, Source, Target};
@@ -14,6 +13,8 @@ use utoipa::ToSchema;
 
 use super::PhonePage;
 use super::orders::checked;
+use super::phone_view::PhoneCommand;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 /// What a text is.
 #[derive(Serialize, ToSchema)]

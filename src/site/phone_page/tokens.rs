@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use lyncpin_admin::NotDone;
 use lyncpin_admin::feature::Feature;
-use lyncpin_admin::{NotDone, PhoneError, TokensChange};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::kinds::{READ_TOKENS_KEY, RecordType};
@@ -12,6 +12,7 @@ use lyncpin_proto::machine::api_token::{ApiToken, Tokens};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 
 use super::{PhonePage, edit, not_stored};
+use crate::accounts::phone_problem::PhoneError;
 
 pub(crate) const KEY: &str = RecordType::SiteTokens.prefix();
 

@@ -1,9 +1,9 @@
 //! The content of a person's pages.
 
-use lyncpin_admin::{CallFailure, FailedCallView, PhoneCallState, PhoneCallView, PhoneView};
 use lyncpin_node::client::{Call, Phase};
 use lyncpin_proto::config::SideEffect;
 use lyncpin_proto::machine::call_journal::PhoneCall;
+use lyncpin_proto::machine::call_journal::result::CallFailure;
 use lyncpin_proto::machine::device::is_address;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::Source;
@@ -11,6 +11,7 @@ use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
+use super::phone_view::{FailedCallView, PhoneCallState, PhoneCallView, PhoneView};
 
 /// The commands of the page, each with the service that it needs.
 const COMMANDS: [(&str, &str); 15] = [

@@ -27,7 +27,7 @@ use std::sync::Arc;
 
 use lyncpin_admin::Backend;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{LinkTestView, NotDone, TroubleView};
+use lyncpin_admin::{NotDone, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::site::Merged;
@@ -43,7 +43,7 @@ use self::view::{
 };
 use crate::pair_address::PairAddress;
 use crate::phone_check::PhoneCheck;
-use crate::phone_check::view::QueueNamesView;
+use crate::phone_check::view::{LinkTestView, QueueNamesView};
 
 /// The feature behind the settings routes, with the parts of the node that check a change.
 pub struct Settings {

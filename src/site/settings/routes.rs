@@ -11,7 +11,6 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused, Responses, json_response};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::view::link_test::LinkTestView;
 use lyncpin_admin::view::role::Role;
 use lyncpin_proto::config::site::{self, Field};
 use serde::Deserialize;
@@ -27,7 +26,7 @@ use super::view::{
     SettingsVersionView, SettingsView,
 };
 use crate::phone_check::routes::link_test::{NO_PHONE, may_name_phone};
-use crate::phone_check::view::QueueNamesView;
+use crate::phone_check::view::{LinkTestView, QueueNamesView};
 
 /// More than a version may have, so that its own limit is reported.
 const BODY_BYTES_MAX: usize = 1024 * 1024;

@@ -1,6 +1,6 @@
 //! The site's settings, and changes to them.
 
-use lyncpin_admin::view::link_test::Trouble;
+use lyncpin_admin::Trouble;
 use lyncpin_proto::config::Problem;
 use lyncpin_proto::config::site::{KeyChange, Sections};
 use serde::{Deserialize, Serialize};

@@ -1,10 +1,10 @@
 //! An account of the provider, and how it is found in Active Directory.
 
-use lyncpin_admin::PageRefusal;
 use lyncpin_proto::config::sign_on::SignOn;
 use lyncpin_users::active_directory::{DomainAccounts, NameKind, Person, Standing};
 
 use super::error::SignOnError;
+use crate::accounts::page_refusal::PageRefusal;
 
 /// Its names are in lower case.
 pub(crate) struct ProviderAccount {

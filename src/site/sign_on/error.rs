@@ -1,9 +1,11 @@
 //! Why a sign-in through the provider fails.
 
-use lyncpin_admin::{PageRefusal, PhoneError, PhoneProblem};
 use lyncpin_node::entra::EntraError;
 use lyncpin_node::transport::HttpError;
 use lyncpin_proto::config::SecretError;
+
+use crate::accounts::page_refusal::PageRefusal;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SignOnError {

@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::http::json_body::RequestBody;
-use lyncpin_admin::{Backend, PageRefusal, PhoneError, PhoneProblem, TroubleView};
+use lyncpin_admin::{Backend, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
@@ -46,6 +46,8 @@ use self::id_token::Claims;
 use self::pending::Pending;
 use self::subjects::Subjects;
 use crate::accounts::accepts_passwords;
+use crate::accounts::page_refusal::PageRefusal;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::accounts::provider::registration;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);

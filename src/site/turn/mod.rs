@@ -22,7 +22,7 @@ use std::time::Duration;
 use lyncpin_admin::feature::peers::{PeerRequest, TurnRequest, request_one};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::stop::TURN_PREFIX;
-use lyncpin_admin::{AdminCommand, Backend, Done, NotDone, TroubleView};
+use lyncpin_admin::{Backend, Done, NodeCommand, NotDone, TroubleView};
 use lyncpin_node::clock::{now_ms, utc};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::polls;

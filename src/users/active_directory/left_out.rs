@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-pub use lyncpin_admin::view::users::LeftOutAccounts;
+pub use crate::view::LeftOutAccounts;
 
 use super::LeftOut;
 

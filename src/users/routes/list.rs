@@ -7,7 +7,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
+use lyncpin_admin::backend::{Backend, NodeCommand, NotDone};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::masking::{Search, is_hidden_id};
 use lyncpin_admin::http::response::{AuditTarget, Problem, problem};
@@ -16,7 +16,6 @@ use lyncpin_admin::routes::responses::Failed;
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::view::users::{ListedUserView, UserColumn, UserSourceView, entry_of};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::sort_order::Order;
 use lyncpin_proto::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
@@ -28,7 +27,7 @@ use super::own_person;
 use crate::feature::Users;
 use crate::files::visible;
 use crate::files::{Appearance, complete_line, faults_of, is_generated};
-use crate::view::{EnteredUser, FieldProblemView, users_csv};
+use crate::view::{EnteredUser, FieldProblemView, ListedUserView, UserColumn, UserSourceView, entry_of, users_csv};
 
 /// Users in one answer. An export has all of them.
 const USERS_MAX: usize = 200_000;

@@ -1,7 +1,6 @@
 //! Refuses a change of the user list by which the last administrator would remove or block her own person.
 
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::auth::last_administrator::keep_an_administrator;
 use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::ListedUser;

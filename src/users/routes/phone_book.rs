@@ -9,12 +9,13 @@ use lyncpin_admin::http::masking::Search;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::phone_book::{DirectoryColumn, DirectoryEntryView};
 use lyncpin_admin::view::role::Role;
 use lyncpin_proto::machine::sort_order::Order;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
+
+use crate::phone_book_view::{DirectoryColumn, DirectoryEntryView};
 
 /// Entries in one answer.
 const LIMIT_MAX: usize = 1_000;

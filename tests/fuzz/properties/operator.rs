@@ -1,6 +1,8 @@
 //! Requests of operators to the admin API, and the masking of users' messages in traces.
 
-use lyncpin_admin::{ClusterView, LogLevelRequest, TraceRequest};
+use lyncpin::gateway::routes::log_level::LogLevelRequest;
+use lyncpin::gateway::routes::trace::TraceRequest;
+use lyncpin_admin::ClusterView;
 use lyncpin_node::trace::{masked, masked_head, masked_xml};
 
 /// Requests are read or refused. A masked text is as long as its source.

@@ -4,11 +4,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin::gateway::{self, Gateway, Options};
-use lyncpin_admin::{Backend, UserSourceView};
+use lyncpin_admin::Backend;
 use lyncpin_proto::config::{LastGood, Lines, check};
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::active_directory::LeftOutAccounts;
 use lyncpin_users::files::{Appearance, DirectoryWatch};
+use lyncpin_users::view::UserSourceView;
 
 use super::administrator::Administrator;
 use super::lab::{Lab, WAIT_FOR_DOMAIN};

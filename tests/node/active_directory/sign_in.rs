@@ -6,10 +6,11 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use lyncpin::gateway::api::API;
 use lyncpin::gateway::{self, Gateway};
-use lyncpin_admin::{Account, AdminServer, Backend, Role, hash_of};
+use lyncpin_admin::{AdminServer, Backend, Role, hash_of};
 use lyncpin_node::transport::library_tls;
 use lyncpin_proto::config::{Admin, Secret};
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_site::accounts::account_book::Account;
 use lyncpin_users::active_directory::{DomainAccounts, LogOn, NotSignedIn};
 use serde_json::{Value, json};
 

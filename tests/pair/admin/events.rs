@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
+use lyncpin::gateway::routes::status::SessionColumn;
 use lyncpin_admin::{
-    AdminCommand, AdminServer, Backend, CallView, ClusterView, Done, LinkView, NodeView, NotDone, NotReady,
-    RefusalView, ServiceView, SessionColumn, SessionView, TakeoverView,
+    AdminServer, Backend, CallView, ClusterView, Done, LinkView, NodeCommand, NodeView, NotDone, NotReady, RefusalView,
+    ServiceView, SessionView, TakeoverView,
 };
 use lyncpin_node::store::{Change, Claims, Command, FencedStore, Incarnation, MemoryStore, Reply, Watch};
 use lyncpin_proto::machine::sort_order::Order;

@@ -7,13 +7,13 @@ use std::sync::{Arc, Mutex};
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, Version};
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
+use lyncpin::gateway::routes::history_view::{HistoryFiguresView, HistoryView, NodePointsView};
+use lyncpin::gateway::routes::status::SessionColumn;
 use lyncpin_admin::Refusal;
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
-    Account, AccountStore, AdminCommand, AdminServer, Author, Availability, Backend, ClusterView, DirectoryColumn,
-    DirectoryEntryView, Done, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
-    NodePointsView, NodeView, NotDone, NotReady, PhoneBackend, PhoneState, RefusalView, Role, SessionColumn,
-    SessionView, ShownPresenceView, UserColumn, UserSourceView,
+    AdminServer, Author, Backend, ClusterView, Done, LinkView, NodeCommand, NodeView, NotDone, NotReady, RefusalView,
+    Role, SessionView,
 };
 use lyncpin_node::history::{Point, Query, Span};
 use lyncpin_node::store::{FencedStore, MemoryStore, Records};
@@ -21,7 +21,13 @@ use lyncpin_proto::config::{Admin, Users};
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
 use lyncpin_proto::machine::sort_order::Order;
 use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
+use lyncpin_site::accounts::account_book::Account;
 use lyncpin_site::accounts::records::SiteAccounts;
+use lyncpin_site::phone_check::view::LinkTestView;
+use lyncpin_users::phone_book_view::{
+    Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView,
+};
+use lyncpin_users::view::{ListedUserView, UserColumn, UserSourceView};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tempfile::TempDir;

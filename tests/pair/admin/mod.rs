@@ -29,9 +29,10 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
+use lyncpin::gateway::routes::status::SessionColumn;
 use lyncpin_admin::{
-    AdminCommand, AdminServer, Backend, ClusterView, Done, LinkView, NodeView, NotDone, NotReady, RefusalView,
-    SessionColumn, SessionView, hash_of,
+    AdminServer, Backend, ClusterView, Done, LinkView, NodeCommand, NodeView, NotDone, NotReady, RefusalView,
+    SessionView, hash_of,
 };
 use lyncpin_proto::config::Admin;
 use lyncpin_proto::machine::sort_order::Order;

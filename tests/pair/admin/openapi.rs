@@ -6,9 +6,11 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use lyncpin_admin::{
-    Account, AccountStore, BackupView, CallView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent,
-    Readiness, RefusalView, RestoredView, Role, SessionView, SkippedView, TakeoverView, TroubleView, hash_of,
+    BackupView, CallView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent, Readiness, RefusalView, Role,
+    SessionView, TakeoverView, TroubleView, hash_of,
 };
+use lyncpin_site::accounts::account_book::Account;
+use lyncpin_site::backup::view::{RestoredView, SkippedView};
 use serde_json::{Value, json};
 
 use super::fake_node::{AdminRig, PASSWORD, well};

@@ -5,16 +5,21 @@ use std::sync::{Arc, Mutex};
 
 use futures_util::future::BoxFuture;
 use futures_util::stream::{self, BoxStream};
-use lyncpin_admin::{
-    AppearanceView, DomainRefusal, Done, FoundAccount, MissedCallView, NodeTime, NotDone, OrderError, PageRefusal,
-    PeopleChanges, PhoneBackend, PhoneCallState, PhoneCallView, PhoneChange, PhoneError, PhoneOrder, PhoneProblem,
-    PhoneStatus, PhoneView, TokensChange,
-};
+use lyncpin_admin::{Done, NotDone};
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::api_token::Tokens;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
+use lyncpin_site::accounts::domain_check::{DomainRefusal, FoundAccount};
+use lyncpin_site::accounts::page_refusal::PageRefusal;
+use lyncpin_site::accounts::phone_problem::{PhoneError, PhoneProblem};
+use lyncpin_site::phone_page::people::PeopleChanges;
+use lyncpin_site::phone_page::phone_order::{NodeTime, OrderError, PhoneOrder};
+use lyncpin_site::phone_page::phone_view::{
+    AppearanceView, MissedCallView, PhoneCallState, PhoneCallView, PhoneStatus, PhoneView,
+};
+use lyncpin_site::phone_page::tokens::TokensChange;
 use tokio::sync::watch;
 
 pub struct OnePhone {

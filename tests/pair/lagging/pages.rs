@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use lyncpin_admin::Role;
 use lyncpin_admin::auth::identity::hashed_token;
-use lyncpin_admin::{AccountStore, Role};
 use lyncpin_node::store::Records;
 use lyncpin_node::store::kinds::READ_TOKENS_KEY;
 use lyncpin_node::store::site::Edit;

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use lyncpin_admin::LinkTestView;
 use lyncpin_proto::config::Config;
 use lyncpin_site::phone_check::check_link;
+use lyncpin_site::phone_check::view::LinkTestView;
 use lyncpin_users::files::DirectoryWatch;
 
 use self::report::Report;

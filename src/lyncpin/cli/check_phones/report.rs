@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use lyncpin_admin::{FunctionView, LinkTestView, Works};
 use lyncpin_site::phone_check::ANSWER;
+use lyncpin_site::phone_check::view::{FunctionView, LinkTestView, Works};
 use serde::Serialize;
 
 #[derive(Debug, Serialize)]

@@ -4,12 +4,12 @@ use std::io::Write;
 use std::time::Duration;
 
 use clap::Args;
-use lyncpin_admin::{HistoryEntryView, HistoryView};
 use lyncpin_node::clock::utc;
 use lyncpin_node::history::{Kind, now_ms};
 
 use super::{Call, Failed, escaped, print_json, read, table};
 use crate::cli::duration;
+use crate::gateway::routes::history_view::{HistoryEntryView, HistoryView};
 
 /// List what happened on all nodes: refused sign-ins, sessions, calls, failovers, changes by administrators.
 #[derive(Debug, Args)]

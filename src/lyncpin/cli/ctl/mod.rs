@@ -21,9 +21,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use lyncpin_admin::{
-    ClusterView, Done, LinkView, LogLevelRequest, LogLevelView, NodeView, RefusalView, SessionView, Verdict,
-};
+use lyncpin_admin::{ClusterView, Done, LinkView, NodeView, RefusalView, SessionView, Verdict};
 use lyncpin_proto::config::write_private;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -44,6 +42,7 @@ pub(super) use self::setup::create_join_token;
 pub(super) use self::table::{printable, table};
 use self::trace::Trace;
 use super::duration;
+use crate::gateway::routes::log_level::{LogLevelRequest, LogLevelView};
 
 /// The arguments of `lyncpin ctl`.
 #[derive(Debug, Args)]

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use lyncpin_admin::{TRACE_S_MAX, TraceRequest};
 use lyncpin_node::trace::{Capture, Line, Way, What};
 use lyncpin_proto::config::create_private;
 use lyncpin_proto::text::plural::counted;
@@ -13,6 +12,7 @@ use lyncpin_proto::text::plural::counted;
 use super::Failed;
 use super::call::Call;
 use crate::cli::duration;
+use crate::gateway::routes::trace::{TRACE_S_MAX, TraceRequest};
 
 /// Longest line: a message with the longest body, escaped.
 const LINE_BYTES_MAX: u64 = 16 * 1024 * 1024;

@@ -7,11 +7,10 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use clap::{ArgGroup, Args, Subcommand};
-use lyncpin_admin::ListedUserView;
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::files::workbook;
 use lyncpin_users::identity::Answers;
-use lyncpin_users::view::{EnteredUser, users_csv};
+use lyncpin_users::view::{EnteredUser, ListedUserView, users_csv};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use lyncpin_admin::stop::{self, Stop};
 use lyncpin_admin::{
-    AdminCommand, Backend, ClusterView, Done, DrainEndedView, DrainedView, NotDone, Refusal, SeenNode, ServiceView,
+    Backend, ClusterView, Done, DrainEndedView, DrainedView, NodeCommand, NotDone, Refusal, SeenNode, ServiceView,
 };
 use lyncpin_node::actor::failover::handover;
 use lyncpin_node::actor::failover::switchover::{HandedOver, Obstacle, Switchover};

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
-use lyncpin_admin::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, Kind, Query, Span};
@@ -14,6 +14,9 @@ use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::alert_name::AlertName;
 
 use super::refusals::hint_of;
+use crate::gateway::routes::history_view::{
+    HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView,
+};
 
 /// Both nodes notice the loss of a third one within this time.
 const DUPLICATE_WINDOW_MS: u64 = 30_000;

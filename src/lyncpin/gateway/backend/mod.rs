@@ -30,11 +30,8 @@ use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    Account, AccountBook, AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn,
-    DirectoryEntryView, DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView,
-    ListedUserView, NodeCommand, NodeView, NotDone, NotReady, PhoneBackend, Refusal, RefusalView, RestoreTerms,
-    RestoredView, ServiceView, SessionColumn, SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn,
-    UserSourceView,
+    Author, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady, Refusal,
+    RefusalView, ServiceView, SessionView, TroubleSource, TroubleView,
 };
 use lyncpin_integrations::mail::Mail;
 use lyncpin_node::actor::node::Node;
@@ -50,6 +47,11 @@ use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::sort_order::Order;
 use lyncpin_proto::machine::user_list::Source;
+use lyncpin_site::accounts::account_book::{Account, AccountBook};
+use lyncpin_site::backup::view::{BackupParts, RestoreTerms, RestoredView};
+use lyncpin_site::phone_check::view::LinkTestView;
+use lyncpin_users::phone_book_view::{DirectoryColumn, DirectoryEntryView};
+use lyncpin_users::view::{ListedUserView, UserColumn, UserSourceView};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -62,6 +64,9 @@ use self::refusals::NearestEntries;
 use self::trace_target::follow;
 use super::alerts::MachineAlerts;
 use super::features::Features;
+use super::routes::history_view::{HistoryFiguresView, HistoryView};
+use super::routes::status::SessionColumn;
+use super::routes::trace::TraceRequest;
 
 /// A session thread that does not answer within this time counts as hung.
 const PROBE: Duration = Duration::from_millis(500);

@@ -5,7 +5,7 @@ use std::sync::Weak;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::Failure;
 use lyncpin_admin::feature::peers::{BEGIN, Envelope, PeerRequest, request_one};
-use lyncpin_admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone, Refusal};
+use lyncpin_admin::{Author, Backend, Done, NodeCommand, NotDone, Refusal};
 use lyncpin_node::actor::peers::PeerReceiver;
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::logging::AUDIT;

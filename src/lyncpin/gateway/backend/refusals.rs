@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{NearestView, PageRefusal, PhoneBackend, RefusalView};
+use lyncpin_admin::{NearestView, RefusalView};
 use lyncpin_node::actor::node::refusals::RefusedSignIn;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
@@ -16,6 +16,7 @@ use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::phone_book::PhoneBook;
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::machine::user_list::Source;
+use lyncpin_site::accounts::page_refusal::PageRefusal;
 use lyncpin_site::people::Register;
 use lyncpin_users::active_directory::LeftOutAccounts;
 use lyncpin_users::{InUse, UserList};

@@ -1,6 +1,6 @@
 //! Sessions as administrators see them: searched, sorted, and with names out of the phone book.
 
-use lyncpin_admin::{CallView, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, SessionColumn, SessionView};
+use lyncpin_admin::{CallView, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, SessionView};
 use lyncpin_node::actor::node::refused_phones::RefusedPhone;
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
@@ -15,6 +15,7 @@ use lyncpin_users::files::is_generated;
 
 use super::NodeBackend;
 use super::session_summary::{SessionSummary, session_summaries};
+use crate::gateway::routes::status::SessionColumn;
 
 /// Refused phones that the status names. The others are counted.
 const NAMED_MAX: usize = 3;

@@ -7,13 +7,13 @@ use std::time::{Duration, Instant};
 use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
-    AccountStore, AdminCommand, Backend, BackupParts, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend,
-    RefusalView, RestoreTerms, RestoredView, ServiceView, SessionColumn, SessionView,
+    Backend, ClusterView, Done, LinkView, NodeCommand, NodeView, NotDone, RefusalView, ServiceView, SessionView,
 };
 use lyncpin_admin::{Failure, MissingVoters, NotReady};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::config::{Cluster, Config};
 use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_site::backup::view::{BackupParts, RestoreTerms, RestoredView};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -22,6 +22,7 @@ use super::cluster_status::{NodeStatusSource, node_view};
 use super::revert_troubles::revert_troubles;
 use super::version_troubles::version_troubles;
 use crate::gateway::file_checks::unanswered_alert;
+use crate::gateway::routes::status::SessionColumn;
 
 /// Interval between two polls of the other voters. A normal start is complete before the first one.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{NotDone, Refusal, TraceRequest};
+use lyncpin_admin::{NotDone, Refusal};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
@@ -11,6 +11,7 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::directory::{Directory, address_of_record};
 
 use super::session_summary::{SessionSummary, session_summaries};
+use crate::gateway::routes::trace::TraceRequest;
 
 pub(super) fn follow(node: &Node, name: &str, request: &TraceRequest) -> Result<Tracing, NotDone> {
     let who = request.who.trim();

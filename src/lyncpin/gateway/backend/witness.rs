@@ -10,8 +10,8 @@ use lyncpin_admin::backend::refusal::Refusal;
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    AdminCommand, Author, Backend, ClusterView, Done, Figures, HistoryFiguresView, HistoryView, LinkView, NodeCommand,
-    NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource, TroubleView,
+    Author, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView, SessionView,
+    TroubleSource, TroubleView,
 };
 use lyncpin_admin::{Failure, NotReady};
 use lyncpin_node::history::{History, Query, Span};
@@ -34,6 +34,8 @@ use super::version_troubles::version_troubles;
 use crate::gateway::alerts::MachineAlerts;
 use crate::gateway::file_checks::{FileChecks, require_answers};
 use crate::gateway::restarts;
+use crate::gateway::routes::history_view::{HistoryFiguresView, HistoryView};
+use crate::gateway::routes::status::SessionColumn;
 
 /// After its start, a witness without a quorum still counts as ready for this long.
 const STARTING: Duration = Duration::from_secs(2);

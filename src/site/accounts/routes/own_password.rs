@@ -4,27 +4,26 @@ use axum::Extension;
 use axum::extract::{ConnectInfo, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use lyncpin_admin::PhoneError;
-use lyncpin_admin::auth::guesses::{Guesser, Page, locked_out};
+use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::{Identity, Proof};
 use lyncpin_admin::auth::password::Verdict;
-use lyncpin_admin::backend::account_book::{Account, AccountBook};
 use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, phone_problem, problem};
+use lyncpin_admin::http::response::{answer, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::Done;
-use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::view::role::Role;
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::accounts::hashed;
+use crate::accounts::account_book::{Account, AccountBook};
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem, locked_out, phone_problem};
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(change), Role::Viewer, Audit::Change("changed their own password"));

@@ -10,9 +10,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::account_book::AccountRefusal;
-use lyncpin_admin::backend::account_book::{Account, AccountBook, account_name};
-use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
+use lyncpin_admin::backend::{Backend, NodeCommand, NotDone};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::response::{AuditDetail, AuditTarget, answer, problem};
 use lyncpin_admin::routes::audit::Audit;
@@ -33,6 +31,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::accounts::{hashed, phone_user};
+use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, account_name};
 use crate::accounts::phone_holders::{Release, release_local};
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {

@@ -9,12 +9,9 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::Failure;
-use lyncpin_admin::auth::guesses::{Guesser, Page, locked_out};
+use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::{Identity, new_token, unauthorized};
 use lyncpin_admin::auth::password::Verdict;
-use lyncpin_admin::backend::account_book::AccountRefusal;
-use lyncpin_admin::backend::account_book::{Account, AccountBook, SignIn};
-use lyncpin_admin::backend::domain_check::{DomainCheck, DomainRefusal, DomainSignIn};
 use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
@@ -25,7 +22,6 @@ use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::view::role::Role;
 use lyncpin_admin::view::{Done, schema};
-use lyncpin_admin::{PhoneError, PhoneProblem};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::runtime::spawn_task;
@@ -37,7 +33,10 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::accounts::accepts_passwords;
+use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, SignIn};
+use crate::accounts::domain_check::{DomainRefusal, DomainSignIn};
 use crate::accounts::local_password::check_local;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem, locked_out};
 
 /// With domain accounts, a refusal is answered after this time: an unknown name would be answered sooner than a wrong
 /// password.

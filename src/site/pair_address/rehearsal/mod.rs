@@ -13,7 +13,7 @@ use std::time::Duration;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::view::WayView;
 use lyncpin_admin::{
-    AdminCommand, ClusterView, Done, NodeView, NotDone, ServiceView, TroubleView, Verdict, promises_survival,
+    ClusterView, Done, NodeCommand, NodeView, NotDone, ServiceView, TroubleView, Verdict, promises_survival,
 };
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::store::kinds::RecordType;

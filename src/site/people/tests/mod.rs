@@ -12,7 +12,6 @@ mod successors;
 mod unreadable;
 
 use lyncpin_admin::Role;
-use lyncpin_admin::backend::account_book::Account;
 use lyncpin_node::store::{FencedStore, MemoryStore, Records};
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::call_journal::PhoneCall;
@@ -23,6 +22,7 @@ use lyncpin_users::identity::{Answers, PeopleRegister};
 use lyncpin_users::routes::import::{Plan, Terms};
 
 use super::*;
+use crate::accounts::account_book::Account;
 
 fn answers(word: &str, ids: &str) -> Answers {
     serde_json::from_value(serde_json::json!({ word: ids })).unwrap()

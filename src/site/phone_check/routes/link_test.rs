@@ -10,11 +10,12 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::link_test::LinkTestView;
 use lyncpin_admin::view::role::Role;
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
+
+use crate::phone_check::view::LinkTestView;
 
 const PHONE_CHARS_MAX: usize = 128;
 pub(crate) const NO_PHONE: &str = "expected the name of a phone, as the phone system writes it";

@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::PhoneError;
 use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 
 use crate::accounts::domain_sign_ins::Review;
+use crate::accounts::phone_problem::PhoneError;
 use crate::phone_page::PhonePage;
 
 /// The call-backs of one owner, by the objectGUID of the domain account that they were for.

@@ -5,7 +5,6 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_admin::{AccountStore, MessageView, PhoneCallView, PhoneError, PhoneProblem};
 use lyncpin_node::calls::{PhoneCall, accepts_call_backs, call_back_key, new_call_back};
 use lyncpin_node::runtime::polls;
 use lyncpin_proto::config::is_mail_address;
@@ -18,6 +17,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::unattended::{LocalAccounts, PageAccess};
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::phone_page::phone_view::{MessageView, PhoneCallView};
 use crate::phone_page::view::is_entry_of;
 use crate::phone_page::{PhonePage, edit};
 

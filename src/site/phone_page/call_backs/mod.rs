@@ -10,7 +10,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::PhoneError;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::{CALL_BACKS, call_back_key, keep_call_back};
 use lyncpin_node::history::{Entry, Kind};
@@ -26,6 +25,7 @@ pub(super) use self::index::CallBackIndex;
 pub(super) use self::message::{CallBackRequest, RecipientView};
 pub(super) use self::settle::Conversations;
 use super::PhonePage;
+use crate::accounts::phone_problem::PhoneError;
 use crate::people::disputed_calls::DisputedCalls;
 use crate::people::register::{self, Register};
 

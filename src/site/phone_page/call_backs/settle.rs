@@ -8,7 +8,6 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{PhoneError, PhoneProblem};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::calls::{PhoneCall, call_back_key};
 use lyncpin_node::runtime::spawn_task;
@@ -21,6 +20,7 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use super::BATCH;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::phone_page::{PhonePage, not_stored};
 
 const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 4_000 };

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{AccountBook, AccountStore, PhoneBackend};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::call_back_key;
 use lyncpin_node::runtime::{polls, run_blocking};
@@ -17,6 +16,7 @@ use lyncpin_proto::machine::person_id::PersonId;
 use tokio::time::Instant;
 
 use super::Teams;
+use crate::accounts::account_book::AccountBook;
 use crate::phone_page::PhonePage;
 
 const PAUSE_MIN: Duration = Duration::from_secs(1);

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::http::{HeaderMap, header};
 use lyncpin_admin::auth::identity::{hashed_token, user_of_token};
 use lyncpin_admin::backend::NotDone;
-use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
 use lyncpin_proto::machine::person_id::Address;
@@ -13,6 +12,7 @@ use lyncpin_proto::machine::person_id::Address;
 use super::identity::{self, Owner};
 use super::state::PhoneState;
 use crate::accounts::phone_access::{PhoneAccess, problem_of_token};
+use crate::accounts::phone_problem::PhoneProblem;
 use crate::people::People;
 use crate::phone_page::api_token::{PERSONAL_PREFIX, SITE_PREFIX};
 

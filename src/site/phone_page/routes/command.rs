@@ -2,11 +2,12 @@
 
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
-use lyncpin_admin::PhoneProblem;
-use lyncpin_admin::backend::phone_order::{OrderError, PhoneAction, PhoneOrder};
-use lyncpin_admin::http::response::{answer, phone_problem};
+use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::responses::{Responses, problem_response};
 use utoipa::{IntoParams, IntoResponses};
+
+use crate::accounts::phone_problem::{PhoneProblem, phone_problem};
+use crate::phone_page::phone_order::{OrderError, PhoneAction, PhoneOrder};
 
 pub(crate) const ID_HEADER: &str = "lyncpin-command-id";
 pub(crate) const DEADLINE_HEADER: &str = "lyncpin-deadline";
@@ -83,11 +84,11 @@ pub(crate) fn error_response(error: OrderError, has_deadline: bool) -> Response 
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_admin::backend::phone_order::NodeTime;
-    use lyncpin_admin::view::phone::PhoneCommand;
     use lyncpin_proto::id::Moment;
 
     use super::*;
+    use crate::phone_page::phone_order::NodeTime;
+    use crate::phone_page::phone_view::PhoneCommand;
 
     fn read(name: &'static str, value: &str) -> Result<PhoneOrder, HeaderError> {
         let mut headers = HeaderMap::new();

@@ -7,12 +7,10 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
 use axum::response::Response;
 use lyncpin_admin::Done;
-use lyncpin_admin::backend::phone_order::{DialKey, PhoneAction};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, phone_problem, problem};
+use lyncpin_admin::http::response::{answer, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
 use lyncpin_proto::machine::api_token::TokenScope;
@@ -29,7 +27,9 @@ use super::control::order_with;
 use super::state::{PhoneState, Shared};
 use crate::accounts::names::to_sip;
 use crate::accounts::phone_access::problem_of_page;
+use crate::accounts::phone_problem::{PhoneProblem, phone_problem};
 use crate::accounts::routes::accounts::phone_user;
+use crate::phone_page::phone_order::{DialKey, PhoneAction};
 
 const KEY_BYTES_MAX: usize = 255;
 

@@ -11,14 +11,11 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::response::Response;
 use futures_util::stream::unfold;
-use lyncpin_admin::backend::phone::PeopleChanges;
-use lyncpin_admin::backend::phone_order::{NodeTime, PhoneAction, PhoneOrder};
 use lyncpin_admin::http::response::answer;
 use lyncpin_admin::http::stream::{event_stream, too_many};
 use lyncpin_admin::http::stream_limit::{Reader, StreamLimit};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::view::phone::{PhoneCommand, PhoneView};
 use lyncpin_admin::view::role::Role;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::machine::access::Action;
@@ -30,6 +27,9 @@ use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
+use crate::phone_page::people::PeopleChanges;
+use crate::phone_page::phone_order::{NodeTime, PhoneAction, PhoneOrder};
+use crate::phone_page::phone_view::{PhoneCommand, PhoneView};
 
 /// Sent after this time without a change, so that a page notices a frozen node.
 const SILENCE: Duration = Duration::from_secs(1);

@@ -7,12 +7,10 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use lyncpin_admin::auth::identity::catch_up;
-use lyncpin_admin::backend::phone_order::OrderError;
 use lyncpin_admin::http::rate_limit::too_fast;
-use lyncpin_admin::http::response::{answer, phone_problem, problem};
+use lyncpin_admin::http::response::{answer, problem};
 use lyncpin_admin::http::{Caller, OPERATOR_HEADER};
 use lyncpin_admin::routes::table::{Access, Policies};
-use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::view::role::Role;
 use lyncpin_proto::machine::access::Action;
 use lyncpin_proto::machine::transaction::fingerprint;
@@ -20,7 +18,9 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use super::bearer::Bearer;
 use super::command::{DEADLINE_HEADER, error_response};
 use super::state::PhoneState;
+use crate::accounts::phone_problem::{PhoneProblem, phone_problem};
 use crate::people::People;
+use crate::phone_page::phone_order::OrderError;
 
 /// The checks before each request. A page of another site can neither send the token nor the header that signing in
 /// requires.

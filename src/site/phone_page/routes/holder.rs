@@ -10,7 +10,7 @@ use lyncpin_admin::http::response::{answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{Done, PhoneError, Role};
+use lyncpin_admin::{Done, Role};
 use lyncpin_proto::machine::personal_phone::Choice;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -18,6 +18,7 @@ use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
+use crate::accounts::phone_problem::PhoneError;
 use crate::accounts::routes::sign_in::run_detached;
 use crate::phone_page::shared_phone;
 

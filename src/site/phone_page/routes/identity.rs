@@ -1,9 +1,7 @@
 //! The identity of the phone page's user. The token of a sign-in names the person, whose record has the sign-in.
 
-use lyncpin_admin::PhoneError;
 use lyncpin_admin::auth::identity::{hashed_token, token_naming, user_of_token};
 use lyncpin_admin::backend::NotDone;
-use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::machine::access::Action;
@@ -11,6 +9,7 @@ use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn};
 
 use super::state::PhoneState;
 use crate::accounts::phone_access::{PhoneAccess, problem_of_page};
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 const TOKEN_PREFIX: &str = "lyncpin-phone-";
 

@@ -3,7 +3,6 @@
 use axum::Json;
 use axum::extract::{ConnectInfo, State};
 use axum::response::{IntoResponse, Response};
-use lyncpin_admin::PhoneProblem;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::response::answer;
@@ -18,6 +17,7 @@ use utoipa_axum::routes;
 
 use super::state::{PhoneState, Shared};
 use crate::accounts::accepts_passwords;
+use crate::accounts::phone_problem::PhoneProblem;
 use crate::accounts::routes::accounts::hashed;
 use crate::accounts::routes::sign_in::run_detached;
 use crate::people::People;

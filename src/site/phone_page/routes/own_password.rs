@@ -7,16 +7,14 @@ use axum::extract::{ConnectInfo, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
-use lyncpin_admin::backend::account_book::{Account, AccountBook};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::{answer, phone_problem};
+use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Executed;
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::Done;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{PhoneError, PhoneProblem};
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount};
 use tracing::info;
@@ -24,7 +22,9 @@ use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
+use crate::accounts::account_book::{Account, AccountBook};
 use crate::accounts::phone_holders::local_account;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem, phone_problem};
 use crate::accounts::routes::own_password::{CHANGED, OwnPassword};
 use crate::accounts::routes::sign_in::run_detached;
 

@@ -10,7 +10,7 @@ use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{Done, RecentCallView, Role};
+use lyncpin_admin::{Done, Role};
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
@@ -18,6 +18,7 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use crate::phone_page::call_backs::{CallBackRequest, RecipientView};
+use crate::phone_page::phone_view::RecentCallView;
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(week), Role::User, Audit::None);

@@ -9,13 +9,13 @@ use lyncpin_admin::http::response::{answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::view::phone::PhoneSignedInView;
 use lyncpin_proto::machine::personal_phone::PhoneAccount;
 use utoipa_axum::routes;
 
 use super::sign_in::{Verified, admit};
 use super::state::{PhoneState, Shared};
 use crate::accounts::routes::sign_in::run_detached;
+use crate::phone_page::phone_view::PhoneSignedInView;
 use crate::phone_page::provided::ProvidedPerson;
 use crate::sign_on::{SignOn, SignOnRequest, SignOnReturn, SignOnView, WaysView};
 

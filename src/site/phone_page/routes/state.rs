@@ -4,13 +4,15 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use lyncpin_admin::backend::Backend;
-use lyncpin_admin::backend::phone_order::NodeTime;
 use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::rate_limit::RateLimit;
 use lyncpin_admin::http::scan_queue::ScanQueue;
-use lyncpin_admin::{NotDone, PhoneChange, PhoneError, PhoneProblem, PhoneView, Refusal};
+use lyncpin_admin::{NotDone, Refusal};
 use tokio::sync::watch;
 
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::phone_page::phone_order::NodeTime;
+use crate::phone_page::phone_view::PhoneView;
 use crate::phone_page::{PhoneChoices, PhonePage};
 
 pub struct PhoneState {

@@ -14,7 +14,7 @@ use axum::extract::{Query, Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
+use lyncpin_admin::backend::{Backend, NodeCommand, NotDone};
 use lyncpin_admin::http::response::{AuditDetail, Problem, answer, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, refresh};
 use lyncpin_admin::{
-    AdminCommand, Backend, ClusterView, Done, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert, SeenNode,
+    Backend, ClusterView, Done, NodeCommand, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert, SeenNode,
     ServiceView, TakeoverView, missing_links, stop,
 };
 use lyncpin_node::actor::node::last_takeover::Takeover;

@@ -7,10 +7,7 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, join_all};
 use futures_util::stream::BoxStream;
-use lyncpin_admin::{
-    AppearanceView, DomainRefusal, Done, FoundAccount, NodeTime, NotDone, OrderError, PageRefusal, PeopleChanges,
-    PhoneBackend, PhoneChange, PhoneError, PhoneOrder, PhoneProblem, PhoneView, TokensChange,
-};
+use lyncpin_admin::{Done, NotDone};
 use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
 use lyncpin_node::actor::node::recent_attempts::Attempt;
 use lyncpin_node::actor::record;
@@ -32,7 +29,14 @@ use serde::Deserialize;
 use tokio::sync::watch;
 
 use self::listing::{ListedPhone, Listing};
+use super::people::PeopleChanges;
+use super::phone_order::{NodeTime, OrderError, PhoneOrder};
+use super::phone_view::{AppearanceView, PhoneView};
+use super::tokens::TokensChange;
 use super::{PhonePage, USER_AGENT, shared_phone};
+use crate::accounts::domain_check::{DomainRefusal, FoundAccount};
+use crate::accounts::page_refusal::PageRefusal;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::phone_check::question::{ask_about, ask_link};
 
 /// Phones of one person that are asked whether they are registered.

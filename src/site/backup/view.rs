@@ -6,16 +6,6 @@ use utoipa::{IntoParams, ToSchema};
 use super::Done;
 use super::schema;
 
-/// The backups that a node writes every night.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct BackupView {
-    pub folder: String,
-    pub files: usize,
-    /// When the newest was written, in milliseconds since 1970. `None`: there is none yet.
-    #[schema(required)]
-    pub newest_at_ms: Option<u64>,
-}
-
 /// How a backup is restored.
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
