@@ -208,11 +208,7 @@ impl UserList {
 
     /// Enters many users. The entries of a user replace all that the user had. `replaces`: entered users who are not
     /// among them are removed. It may be repeated after an error.
-    pub(crate) async fn import(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Imported, UserRefused> {
-        self.import_with_ids(users, Arc::default(), replaces).await
-    }
-
-    pub(crate) async fn import_with_ids(
+    pub(crate) async fn import(
         &self,
         users: Vec<ListedUser>,
         ids: Arc<EmployeeIds>,

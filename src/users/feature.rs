@@ -91,6 +91,10 @@ impl Users {
         }
     }
 
+    pub(crate) fn register(&self) -> &dyn PeopleRegister {
+        &**self.register.get().expect("it is set before the node serves a request")
+    }
+
     pub(crate) fn dial_plan(&self) -> Arc<DialPlan> {
         self.node.rules.load().dial_plan.clone()
     }

@@ -5,6 +5,8 @@ use lyncpin_proto::lync_presence::document::class_of;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::phone_book::{Contact, sort_key};
 use lyncpin_proto::machine::sort_order::Order;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::entered::user_of;
 use super::feature::Users;

@@ -1,6 +1,8 @@
 //! The administrators' requests that read and change the user list.
 
-use lyncpin_admin::{Done, NotDone, TroubleView, is_masked_id};
+use std::sync::Arc;
+
+use lyncpin_admin::{Backend, Done, NotDone, Refusal, TroubleView, is_masked_id};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
@@ -126,6 +128,13 @@ fn source_view(
 }
 
 impl Users {
+    /// The running feature, for a request that changes the list.
+    pub fn for_change(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+        backend.feature_or(Refusal::WitnessHasNoUserList)
+    }
+
+    /// The entries whose address, name, device or line contains `like`: at most `max`, and the total number. Reads every
+    /// record, so call it on a thread that serves no other request.
     pub fn listed_users(
         &self,
         like: &str,
@@ -201,12 +210,6 @@ impl Users {
     pub async fn remove_user(&self, id: String, expected: u64) -> Result<Done, NotDone> {
         self.list.remove(&id, expected).await.map_err(not_done)?;
         Ok(self.changed(format!("{id} is removed from the entered users")).await)
-    }
-
-    pub async fn import_users(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Done, NotDone> {
-        let done = self.list.import(users, replaces).await.map_err(not_done)?;
-        let done = format!("{} entries added, {} changed, {} removed", done.added, done.changed, done.removed);
-        Ok(self.changed(done).await)
     }
 
     /// The administrator's next request, and the user's, find the change on this node.

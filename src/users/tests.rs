@@ -187,11 +187,12 @@ async fn an_import_replaces_the_entries_of_its_users_and_others_only_on_request(
         a.save(user(name, device), 0).await.unwrap();
     }
     let more = || vec![user("alice", "5101"), user("bob", "5108"), user("bob", "5109"), user("dave", "5104")];
-    let done = a.import(more(), false).await.unwrap();
+    let done = a.import(more(), Arc::default(), false).await.unwrap();
     assert_eq!(done, Imported { added: 2, changed: 1, removed: 0 });
     assert_eq!(served(&a).await, ["alice 5101", "bob 5108", "bob 5109", "carol 5103", "dave 5104"]);
-    assert_eq!(a.import(more(), true).await.unwrap(), Imported { added: 0, changed: 0, removed: 1 });
-    let faulty = a.import(vec![user("erin", "5105"), user("frank", "")], true).await.unwrap_err().to_string();
+    assert_eq!(a.import(more(), Arc::default(), true).await.unwrap(), Imported { added: 0, changed: 0, removed: 1 });
+    let faulty =
+        a.import(vec![user("erin", "5105"), user("frank", "")], Arc::default(), true).await.unwrap_err().to_string();
     assert!(faulty.starts_with("nothing was changed: entry 2 (\"sip:frank@contoso.com\"): its device"), "{faulty}");
     assert_eq!(served(&a).await, ["alice 5101", "bob 5108", "bob 5109", "dave 5104"]);
 }

@@ -2,11 +2,13 @@
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
-use lyncpin_admin::view::schema;
+use lyncpin_admin::view::schema::one_of;
 use lyncpin_proto::config::{Encoding, Problem};
-use lyncpin_proto::machine::user_list::{ListedUser, Person};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+use utoipa::openapi::ObjectBuilder;
 
 use super::files::csv_of;
 
@@ -118,7 +120,7 @@ pub struct ImportColumnView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ImportChangeView {
     /// `new`, `changed` or `removed`.
-    #[schema(schema_with = schema::import_change)]
+    #[schema(schema_with = import_change)]
     pub change: String,
     pub user: String,
     /// Empty: the user has none.
@@ -269,4 +271,8 @@ pub struct LeftOutAccounts {
     pub accounts: usize,
     /// The SIP addresses of the first ones.
     pub named: Vec<String>,
+}
+
+fn import_change() -> ObjectBuilder {
+    one_of(&["new", "changed", "removed"])
 }

@@ -3,16 +3,10 @@
 use std::net::IpAddr;
 use std::time::Instant;
 
-use axum::http::StatusCode;
-use axum::response::Response;
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::lock_out::LockOut;
 use super::password::{PasswordCheck, Verdict};
-use crate::backend::account_book::Account;
-use crate::backend::domain_check::{DomainRefusal, FoundAccount};
-use crate::http::response::phone_problem;
-use crate::view::phone_problem::PhoneProblem;
 
 /// Wrong passwords from one address at the phone page, for all accounts together. Behind a balancer, all people have one
 /// address.
@@ -40,64 +34,32 @@ pub struct Guesses {
     at_phone_page: LockOut<IpAddr, PHONE_PAGE_FAILURES_MAX>,
 }
 
-/// The answer to a client that is locked out.
-pub fn locked_out() -> Response {
-    phone_problem(StatusCode::TOO_MANY_REQUESTS, PhoneProblem::LockedOut)
-}
-
 /// A name without an account is counted like an account, so that a lock-out does not show which accounts exist.
 fn key_of(name: &str) -> u64 {
     fingerprint(name.trim().to_lowercase().as_bytes())
 }
 
 impl Guesses {
-    /// Checks the password of an account of the gateway. `account`: `None` if the typed `name` has none.
-    pub async fn check_local(&self, by: Guesser, name: &str, account: Option<&Account>, password: String) -> Verdict {
-        let key = key_of(name);
-        let hash = account.map(|account| account.password.clone());
-        let verdict = self.passwords.check(|| self.count(by, key), password, hash).await;
+    /// Checks the password of an account of the gateway. `hash`: `None` if the typed `name` has no account.
+    pub async fn check_local(&self, by: Guesser, name: &str, hash: Option<String>, password: String) -> Verdict {
+        let verdict = self.passwords.check(|| self.count(by, name), password, hash).await;
         if verdict == Verdict::Granted {
-            self.refund(by, key);
+            self.refund(by, name);
         }
         verdict
     }
 
-    /// Checks the password of a domain account: `find` looks the typed `name` up, and then `check` tries the password.
-    /// Also returns the result of `find`. `None`: the client is locked out.
-    pub async fn check_domain<T>(
-        &self,
-        by: Guesser,
-        name: &str,
-        find: impl Future<Output = Result<Option<FoundAccount>, DomainRefusal>>,
-        check: impl Future<Output = Result<T, DomainRefusal>>,
-    ) -> Option<(Option<FoundAccount>, Result<T, DomainRefusal>)> {
-        let now = Instant::now();
-        let is_locked_out = match by.page {
-            Page::Admin => self.at_admin_page.is_on(by.from, now),
-            Page::Phone => self.at_phone_page.is_on(by.from, now),
-        };
-        if is_locked_out {
-            return None;
+    /// Whether the client is locked out of its page for all accounts.
+    pub fn is_locked_out(&self, Guesser { from, page }: Guesser) -> bool {
+        match page {
+            Page::Admin => self.at_admin_page.is_on(from, Instant::now()),
+            Page::Phone => self.at_phone_page.is_on(from, Instant::now()),
         }
-        let found = match find.await {
-            Ok(found) => found,
-            Err(unanswered) => return Some((None, Err(unanswered))),
-        };
-        let key = key_of(found.as_ref().map_or(name, |found| &found.id));
-        // Counted before the answer: guesses sent together count one by one.
-        if !self.count(by, key) {
-            return None;
-        }
-        let checked = check.await;
-        if !checked.as_ref().is_err_and(|refusal| !refusal.is_down) {
-            self.refund(by, key);
-        }
-        Some((found, checked))
     }
 
-    /// False: the client is locked out.
-    fn count(&self, Guesser { from, page }: Guesser, key: u64) -> bool {
-        let now = Instant::now();
+    /// Counts a guess as wrong. False: the client is locked out.
+    pub fn count(&self, Guesser { from, page }: Guesser, account: &str) -> bool {
+        let (key, now) = (key_of(account), Instant::now());
         if !self.of_account.count((from, key), now) {
             return false;
         }
@@ -111,8 +73,9 @@ impl Guesses {
         is_counted
     }
 
-    fn refund(&self, Guesser { from, page }: Guesser, key: u64) {
-        self.of_account.refund((from, key));
+    /// The last guess was right, or was not checked.
+    pub fn refund(&self, Guesser { from, page }: Guesser, account: &str) {
+        self.of_account.refund((from, key_of(account)));
         match page {
             Page::Admin => self.at_admin_page.refund(from),
             Page::Phone => self.at_phone_page.refund(from),
@@ -126,7 +89,6 @@ mod tests {
 
     use super::*;
     use crate::auth::lock_out::FAILURES_MAX;
-    use crate::view::role::Role;
 
     const AT_PHONE: Guesser = Guesser { from: IpAddr::V4(std::net::Ipv4Addr::LOCALHOST), page: Page::Phone };
 
@@ -134,8 +96,8 @@ mod tests {
     async fn guess(guesses: &Guesses, by: Guesser, names: impl Iterator<Item = String>) -> usize {
         // Cheap to compare, so that the test is fast.
         let password = "$argon2id$v=19$m=8,t=1,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
-        let account = Account { name: String::new(), role: Role::User, password: password.to_owned(), user: None };
-        let one = async |name: String| guesses.check_local(by, &name, Some(&account), "wrong".to_owned()).await;
+        let one =
+            async |name: String| guesses.check_local(by, &name, Some(password.to_owned()), "wrong".to_owned()).await;
         join_all(names.map(one)).await.into_iter().filter(|verdict| *verdict == Verdict::Denied).count()
     }
 

@@ -1,16 +1,14 @@
 //! The identity of a request's sender, and how it was proved.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 use std::time::Instant;
 
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use blake2::{Blake2s256, Digest};
-use lyncpin_node::clock::now_ms;
-use lyncpin_node::runtime::spawn_task;
+use futures_util::future::BoxFuture;
 use lyncpin_node::store::try_catch_up;
 use lyncpin_proto::machine::access::{Credential, PersonStatus};
 use lyncpin_proto::machine::api_token::TokenScope;
@@ -21,7 +19,7 @@ use super::read_tokens::{READ_PREFIX, ReadTokens};
 use super::token::{Authenticator, token_of};
 use crate::backend::{Backend, NotDone};
 use crate::http::OPERATOR_HEADER;
-use crate::http::response::{answer, problem};
+use crate::http::response::problem;
 use crate::view::role::Role;
 
 /// Begins every token of a sign-in, so that an expired one is not counted as a guess of the configured token.
@@ -113,9 +111,16 @@ pub(crate) fn operator_of(headers: &HeaderMap) -> String {
     operator.chars().take(64).collect()
 }
 
+/// Finds a sign-in by its id. `None`: it has ended, or never existed. Err: this node cannot read the sign-ins yet.
+pub type FindSignIn = fn(&dyn Backend, &str) -> Result<Option<Identity>, NotDone>;
+
+/// The status of the person whom the local account with this name names. `None`: it depends on no person.
+pub type FindPerson = for<'a> fn(&'a dyn Backend, &'a str) -> BoxFuture<'a, Option<PersonStatus>>;
+
 /// Err: the answer to a request that is not let in.
 pub(crate) async fn identify(
-    backend: Arc<dyn Backend>,
+    backend: &dyn Backend,
+    signed_in: FindSignIn,
     authenticator: &Authenticator,
     from: IpAddr,
     headers: &HeaderMap,
@@ -123,12 +128,12 @@ pub(crate) async fn identify(
     let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     let bearer = authorization.and_then(|value| value.split_once(' ')).map(|(_, token)| token.trim());
     if let Some(token) = bearer.filter(|token| token.starts_with(TOKEN_PREFIX)) {
-        let find = || signed_in(backend.clone(), &hashed_token(token));
-        return required(&*backend, find, "this sign-in has ended; sign in again").await.map_err(refusal);
+        let find = || signed_in(backend, &hashed_token(token));
+        return required(backend, find, "this sign-in has ended; sign in again").await.map_err(refusal);
     }
     if let Some(token) = authorization.and_then(token_of).filter(|token| token.starts_with(READ_PREFIX)) {
-        let find = || reader(&*backend, &hashed_token(&token));
-        return required(&*backend, find, "this token is revoked or wrong").await.map_err(refusal);
+        let find = || reader(backend, &hashed_token(&token));
+        return required(backend, find, "this token is revoked or wrong").await.map_err(refusal);
     }
     match authenticator.check(from, authorization, Instant::now()).await {
         Verdict::Granted => Ok(Identity { name: operator_of(headers), role: Role::Administrator, proof: Proof::Token }),
@@ -165,22 +170,11 @@ pub(crate) async fn has_quorum(backend: &dyn Backend) -> bool {
     !backend.node().service.is_some_and(|service| service.serves_alone) && tokens.0.catch_up().await.is_ok()
 }
 
-/// The status of the person whom a local account names. A role from the domain or the provider depends on no person.
-pub(crate) async fn person_of(backend: &dyn Backend, identity: &Identity) -> Option<PersonStatus> {
-    let Proof::SignIn(_) = identity.proof else { return None };
-    let load = || backend.accounts().and_then(|accounts| accounts.load()).ok();
-    load()?.account(&identity.name)?.user.as_ref()?;
-    // After a change of the list, a person who has only moved would look like one who has left.
-    backend.settle_people().await;
-    let book = load()?;
-    backend.person_of_account(&book, book.account(&identity.name)?)
-}
-
 fn refusal(reason: NotDone) -> Response {
     match reason {
         NotDone::Refused(reason) => unauthorized(&reason),
         // 503: a page that is signed in stays so while the node starts.
-        NotDone::Failed(_) => answer(Err(reason)),
+        NotDone::Failed(_) => reason.into_response(),
     }
 }
 
@@ -189,10 +183,10 @@ fn reader(backend: &dyn Backend, id: &str) -> Result<Option<Identity>, NotDone> 
 }
 
 /// Whether the proof of an earlier request still gives the same name and role.
-pub(crate) fn is_still_valid(backend: Arc<dyn Backend>, identity: &Identity) -> bool {
+pub(crate) fn is_still_valid(backend: &dyn Backend, signed_in: FindSignIn, identity: &Identity) -> bool {
     let present = match &identity.proof {
         Proof::SignIn(id) | Proof::Domain(id) | Proof::Provider(id) => signed_in(backend, id),
-        Proof::ReadToken(id) => reader(&*backend, id),
+        Proof::ReadToken(id) => reader(backend, id),
         Proof::Token => return true,
     };
     present.is_ok_and(|present| present.as_ref() == Some(identity))
@@ -203,21 +197,6 @@ pub fn unauthorized(reason: &str) -> Response {
     let ask = HeaderValue::from_static("Basic realm=\"Lyncpin\", charset=\"UTF-8\"");
     refused.headers_mut().insert(header::WWW_AUTHENTICATE, ask);
     refused
-}
-
-/// `None`: the sign-in has ended, or never existed. Err: this node cannot read the sign-ins yet.
-pub(crate) fn signed_in(backend: Arc<dyn Backend>, id: &str) -> Result<Option<Identity>, NotDone> {
-    let now_ms = now_ms();
-    let book = backend.accounts()?.load()?;
-    let Some((sign_in, role)) = book.sign_in(id, now_ms) else { return Ok(None) };
-    if sign_in.is_use_due(now_ms) {
-        let id = id.to_owned();
-        // Err: there is no quorum. The next request tries again.
-        spawn_task(
-            async move { backend.accounts()?.change(Box::new(move |book| book.use_sign_in(&id, now_ms))).await },
-        );
-    }
-    Ok(Some(Identity { name: sign_in.name.clone(), role, proof: sign_in.proof() }))
 }
 
 #[cfg(test)]

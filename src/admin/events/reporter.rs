@@ -9,11 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_node::store::kinds::RecordType;
-use lyncpin_node::store::{Notice, Watch, Watched};
+use lyncpin_node::store::{Notice, Records, Watch, Watched};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::event::{Event, NodeEvent};
 use super::journal::Journal;
+use crate::backend::Backend;
 use crate::backend_slot::BackendSlot;
 use crate::view::{ClusterView, LinkView, SeenNode, SessionView, TakeoverView};
 
@@ -102,6 +103,11 @@ impl Changed {
     }
 }
 
+/// Changes applied to the records from now on. `None`: this machine shows no sessions.
+fn watch_records(backend: &dyn Backend) -> Option<Watch> {
+    Some(backend.feature::<Records>().ok()?.store().watch())
+}
+
 async fn next(watch: &mut Option<Watch>) -> Watched {
     if let Some(following) = watch {
         match following.next().await {
@@ -133,7 +139,7 @@ impl Reporter {
     /// Runs until there has been no reader for [`LINGER`].
     async fn follow(&mut self) {
         let mut watched_backend = Arc::downgrade(&self.slot.backend());
-        let mut watch = self.slot.backend().watch();
+        let mut watch = watch_records(&*self.slot.backend());
         let mut poll = interval(POLL_INTERVAL);
         poll.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut gather = interval(GATHER);
@@ -148,7 +154,7 @@ impl Reporter {
                     let backend = self.slot.backend();
                     if !watched_backend.ptr_eq(&Arc::downgrade(&backend)) {
                         watched_backend = Arc::downgrade(&backend);
-                        watch = backend.watch();
+                        watch = watch_records(&*backend);
                         self.changed.note(Watched::Notice(Notice::Replaced));
                     }
                     if self.journal.is_read() {

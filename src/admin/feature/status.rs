@@ -9,8 +9,10 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use lyncpin_node::memory_limit::MemoryLimit;
+use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::files;
+use serde::Deserialize;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -107,4 +109,15 @@ fn publish(latest: &watch::Sender<Dated>, woken: &Receiver<()>, collect: &dyn Fn
             latest.send_replace((began_at, Arc::new(report)));
         }
     }
+}
+
+/// The limits that the other voters report. `None`: the node runs alone.
+pub async fn memory_limits(pair: Option<&ClusterNode>) -> Option<Vec<MemoryLimit>> {
+    #[derive(Deserialize)]
+    struct Reported {
+        memory_limit: Option<MemoryLimit>,
+    }
+
+    let statuses = pair?.peer_statuses().await.into_values().flatten();
+    Some(statuses.filter_map(|status| serde_json::from_slice::<Reported>(&status).ok()?.memory_limit).collect())
 }

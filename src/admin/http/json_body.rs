@@ -4,24 +4,14 @@ use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use lyncpin_proto::machine::personal_phone::Choice;
 use serde::de::DeserializeOwned;
 
 use super::response::problem;
-use crate::view::phone::PhoneCommand;
 
 /// A type that can be a body.
 pub trait RequestBody: DeserializeOwned {
     /// Shown in the error if the body is invalid.
     const EXAMPLE: &str;
-}
-
-impl RequestBody for Choice {
-    const EXAMPLE: &str = r#"{"line": "tel:+14255550101;ext=5101", "device": "5101"}"#;
-}
-
-impl RequestBody for PhoneCommand {
-    const EXAMPLE: &str = r#"{"do": "call", "number": "5102"}"#;
 }
 
 /// A parsed body. An invalid one is answered 400, with the example and the position of the error.

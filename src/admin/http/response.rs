@@ -7,28 +7,20 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::backend::NotDone;
-use crate::backend::phone_error::PhoneError;
-use crate::view::Done;
-use crate::view::phone_problem::PhoneProblem;
+use crate::view::{Done, schema};
 
 /// The JSON body of an error.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Problem {
     /// The fault and its remedy, as text.
-    error: String,
-    /// Only for the problems that the phone page shows.
+    pub error: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = PhoneProblem, required = false)]
-    code: Option<PhoneProblem>,
+    #[schema(schema_with = schema::problem_code)]
+    pub code: Option<serde_json::Value>,
 }
 
 pub fn problem(status: StatusCode, error: impl Into<String>) -> Response {
     (status, Json(Problem { error: error.into(), code: None })).into_response()
-}
-
-/// An error response like [`problem`], with the code by which the phone page translates it.
-pub fn phone_problem(status: StatusCode, code: PhoneProblem) -> Response {
-    (status, Json(Problem { error: code.text().to_owned(), code: Some(code) })).into_response()
 }
 
 /// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.
@@ -47,19 +39,23 @@ pub struct AuditDetail(pub String);
 #[derive(Clone, Copy, Debug)]
 pub struct Unchanged;
 
-pub fn json_or_problem(outcome: Result<impl Serialize, impl Into<PhoneError>>) -> Response {
-    outcome.map_or_else(|error| answer(Err(error)), |view| Json(view).into_response())
+impl NotDone {
+    pub fn status(&self) -> StatusCode {
+        match self {
+            Self::Refused(_) => StatusCode::CONFLICT,
+            Self::Failed(_) => StatusCode::SERVICE_UNAVAILABLE,
+        }
+    }
 }
 
-pub fn answer(outcome: Result<Done, impl Into<PhoneError>>) -> Response {
-    match outcome.map_err(Into::into) {
-        Ok(done) => (Extension(AuditDetail(done.done.clone())), Json(done)).into_response(),
-        Err(PhoneError { reason, code }) => {
-            let (status, error) = match reason {
-                NotDone::Refused(error) => (StatusCode::CONFLICT, error),
-                NotDone::Failed(error) => (StatusCode::SERVICE_UNAVAILABLE, error),
-            };
-            (status, Json(Problem { error, code })).into_response()
-        }
+impl IntoResponse for NotDone {
+    fn into_response(self) -> Response {
+        problem(self.status(), self.to_string())
+    }
+}
+
+impl IntoResponse for Done {
+    fn into_response(self) -> Response {
+        (Extension(AuditDetail(self.done.clone())), Json(self)).into_response()
     }
 }

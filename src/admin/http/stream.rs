@@ -1,5 +1,7 @@
 //! Server-sent events (WHATWG HTML), and the responses when a limit of streams is reached.
 
+use std::time::Duration;
+
 use axum::body::Body;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -37,3 +39,7 @@ pub(crate) fn full(refused: Response) -> Response {
 fn try_later(status: StatusCode, refused: Response) -> Response {
     (status, [(header::RETRY_AFTER, HeaderValue::from_static("5"))], refused).into_response()
 }
+
+/// After this time without a line, a stream of JSON lines sends an empty one. This detects whether the client is still
+/// connected.
+pub const SILENCE_MAX: Duration = Duration::from_secs(5);

@@ -25,7 +25,7 @@ use crate::view::role::Role;
 
 const LAST_EVENT_ID: &str = "last-event-id";
 
-pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(events), Role::Viewer, Audit::None);
 }
 

@@ -16,7 +16,7 @@ use tracing::info;
 use super::pass::Pass;
 use super::state::AdminState;
 use super::table::{Access, Policies, Policy};
-use crate::auth::identity::{Identity, catch_up, hashed_token, signed_in};
+use crate::auth::identity::{Identity, catch_up, hashed_token};
 use crate::http::masking::masked_answer;
 use crate::http::rate_limit::{Sender, too_fast};
 use crate::http::response::problem;
@@ -26,7 +26,7 @@ use crate::view::role::Role;
 /// The key of the rate limit. Behind a balancer all people have one address, so a signed-in person counts alone.
 fn sender(state: &AdminState, from: IpAddr, headers: &HeaderMap) -> Sender {
     let token = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
-    let person = token.and_then(|token| signed_in(state.backend(), &hashed_token(token)).ok()?);
+    let person = token.and_then(|token| (state.api.find_sign_in)(&*state.backend(), &hashed_token(token)).ok()?);
     person.map_or(Sender::Address(from), |person| Sender::Person(fingerprint(person.name.as_bytes())))
 }
 

@@ -1,9 +1,10 @@
-//! Health checks, the verdict and metrics.
+//! Health checks, the verdict, metrics, and the status of the node and the pair.
 
 use axum::Json;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
+use lyncpin_node::actor::node::Node;
 use lyncpin_node::transport::OpenFiles;
 use lyncpin_proto::machine::alone::LAST_RESORT;
 use utoipa_axum::routes;
@@ -14,15 +15,19 @@ use super::table::{Access, RouteTable};
 use crate::NotReady;
 use crate::feature::status::{LOCAL_WAIT, refresh};
 use crate::health_checks;
+use crate::http::response::{Problem, problem};
 use crate::metrics::Scrape;
 use crate::view::health::Verdict;
 use crate::view::role::Role;
+use crate::view::{ClusterView, NodeView};
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(livez), Access::Public, Audit::None);
     table.add(routes!(readyz), Access::Public, Audit::None);
     table.add(routes!(health), Role::Viewer, Audit::None);
     table.add(routes!(metrics), Role::Viewer, Audit::None);
+    table.add(routes!(node), Role::Viewer, Audit::None);
+    table.add(routes!(cluster), Role::Viewer, Audit::None);
 }
 
 /// Whether the process answers.
@@ -80,10 +85,42 @@ async fn metrics(State(state): Shared) -> Response {
         node: state.backend().node(),
         cluster: state.backend().cluster().await,
         links: state.backend().links().await,
-        counters: state.backend().counters(),
+        counters: state.backend().feature::<Node>().map(|node| node.counters.snapshot()).unwrap_or_default(),
         backend: Some(state.backend()),
         figures,
         is_ready: state.backend().not_ready().await.is_empty(),
     };
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], scrape.text(state.api.metrics())).into_response()
+}
+
+/// This node.
+#[utoipa::path(
+    get, path = "/api/v1/node", operation_id = "node", tag = "Look",
+    responses((status = 200, body = NodeView, description = "The node's own status.")),
+)]
+async fn node(State(state): Shared) -> Response {
+    let backend = state.backend();
+    refresh(&*backend, LOCAL_WAIT).await;
+    Json(backend.node()).into_response()
+}
+
+/// The pair and its witness.
+#[utoipa::path(
+    get, path = "/api/v1/cluster", operation_id = "cluster", tag = "Look",
+    responses(
+        (status = 200, body = ClusterView, description = "The status of every voter, and the readiness of the pair."),
+        (
+            status = 404,
+            body = Problem,
+            description = "This node is alone, or starts and has no contact with the others yet.",
+        ),
+    ),
+)]
+async fn cluster(State(state): Shared) -> Response {
+    match state.backend().cluster().await {
+        Some(cluster) => Json(cluster).into_response(),
+        None => {
+            problem(StatusCode::NOT_FOUND, "this node has no peer: it is starting, or [[cluster.voter]] names none")
+        }
+    }
 }

@@ -1,11 +1,11 @@
-//! The routes of the core, and the table that all routes enter.
+//! The routes for status and health, and the table that all routes enter.
 //!
 //! A route is declared once, in the file of its handler. The handler's `utoipa::path` attribute has the method, the
 //! path and the responses. The file's `declare` function adds the role and the audit text. The router, the guard and
 //! the OpenAPI document all follow from that declaration.
 
 pub mod audit;
-mod events;
+pub mod events;
 mod guard;
 mod health;
 mod openapi;
@@ -29,6 +29,7 @@ use self::guard::guard;
 use self::state::AdminState;
 use self::state::Shared;
 use self::table::{Access, RouteTable};
+use super::auth::identity::{FindPerson, FindSignIn};
 use super::backend_slot::BackendSlot;
 use super::http::response::problem;
 use super::metrics::{self, Metric};
@@ -44,6 +45,9 @@ pub struct Api {
     /// The routes of the phone page, which have a guard of their own.
     pub phone_router: fn(Arc<BackendSlot>) -> Router,
     pub phone_paths: fn() -> OpenApi,
+    /// The guard's access to the accounts.
+    pub find_sign_in: FindSignIn,
+    pub find_person: FindPerson,
     pub metrics: &'static [&'static [Metric]],
     pub files: PageFiles,
     pub document: OnceLock<String>,
@@ -74,13 +78,6 @@ fn core_table() -> RouteTable<AdminState> {
     table.add(routes!(page::part), Access::Public, Audit::None);
     table.add(routes!(document), Access::Public, Audit::None);
     health::declare(&mut table);
-    status::declare(&mut table);
-    events::declare(&mut table);
-    commands::declare(&mut table);
-    nodes::declare(&mut table);
-    trace::declare(&mut table);
-    history::declare(&mut table);
-    log_level::declare(&mut table);
     table
 }
 

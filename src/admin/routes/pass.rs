@@ -15,7 +15,7 @@ use tokio::time::timeout;
 
 use super::state::AdminState;
 use super::table::Access;
-use crate::auth::identity::{Identity, Proof, has_quorum, identify, is_still_valid, person_of, unauthorized};
+use crate::auth::identity::{Identity, Proof, has_quorum, identify, is_still_valid, unauthorized};
 use crate::http::response::problem;
 use crate::view::role::Role;
 
@@ -40,7 +40,7 @@ impl Pass {
         access: Access,
         is_changing: bool,
     ) -> Result<Self, Response> {
-        let identity = identify(state.backend(), &state.authenticator, from, headers).await?;
+        let identity = identify(&*state.backend(), state.api.find_sign_in, &state.authenticator, from, headers).await?;
         let action = match access {
             Access::Role(least) if is_changing => Action::Change(least),
             Access::Role(least) => Action::Read(least),
@@ -59,10 +59,15 @@ impl Pass {
 
     async fn check(&self) -> Result<(), Denial> {
         let Self { state, identity, action, secret } = self;
-        let person = person_of(&*state.backend(), identity).await;
+        let backend = state.backend();
+        // A role from the domain or the provider depends on no person.
+        let person = match identity.proof {
+            Proof::SignIn(_) => (state.api.find_person)(&*backend, &identity.name).await,
+            _ => None,
+        };
         let is_valid = match identity.proof {
             Proof::Token => state.authenticator.secret() == *secret,
-            _ => is_still_valid(state.backend(), identity),
+            _ => is_still_valid(&*backend, state.api.find_sign_in, identity),
         };
         decide(identity.credential(), AccountStatus::valid_if(is_valid), person, *action)
     }

@@ -23,7 +23,7 @@ pub struct AdminState {
     pub(super) rate_limit: RateLimit<Sender>,
     pub(crate) journal: Arc<Journal>,
     /// The certificate of the listeners that use TLS.
-    pub(super) certificate: Option<Arc<KeptEngine>>,
+    pub certificate: Option<Arc<KeptEngine>>,
     pub scans: ScanQueue,
 }
 

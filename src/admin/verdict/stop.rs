@@ -246,7 +246,7 @@ fn expired_certificate(machine: &NodeView, section: &str) -> Option<String> {
 mod tests {
     use super::*;
     use crate::verdict::tests::{pair, pair_with, with_trouble};
-    use crate::view::trunk::{TrunkPeerView, TrunkView};
+    use crate::view::features::{TrunkPeerView, TrunkView};
 
     /// The ids of the machines that may stop.
     fn free(cluster: &ClusterView) -> Vec<u64> {

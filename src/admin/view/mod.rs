@@ -16,12 +16,10 @@ use lyncpin_proto::machine::user_list::Source;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use self::backup::BackupView;
+use self::features::{BackupView, PresenceView, TrunkView};
 use self::health::RefusedPhonesView;
-use self::presence::PresenceView;
 pub use self::revert::Revert;
 pub use self::trouble::{EXPIRES_SOON_S, TroubleView};
-use self::trunk::TrunkView;
 
 /// One node, as reported by itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -358,19 +356,6 @@ pub struct SessionView {
     pub problem: Option<String>,
     pub monitors: usize,
     pub calls: Vec<CallView>,
-}
-
-/// The columns by which sessions can be sorted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum SessionColumn {
-    /// The name, or the address of a person without one.
-    User,
-    Device,
-    /// The number of calls.
-    Calls,
-    Node,
-    Link,
 }
 
 /// One call, as the user's phone sees it.

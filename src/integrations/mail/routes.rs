@@ -1,14 +1,16 @@
 //! `POST /api/v1/mail/test`.
 
 use axum::extract::State;
-use axum::response::Response;
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{Done, NotDone, Refusal};
+use lyncpin_node::actor::node::Node;
 use utoipa_axum::routes;
+
+use super::Mail;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(test_mail), Role::Operator, Audit::Change("sent a test mail"));
@@ -22,6 +24,8 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn test_mail(State(state): Shared) -> Response {
-    answer(state.backend().test_mail().await)
+async fn test_mail(State(state): Shared) -> Result<Done, NotDone> {
+    let backend = state.backend();
+    backend.feature::<Node>().map_err(|_| Refusal::SendsNoMail)?;
+    backend.feature_or::<Mail>(Refusal::MailOff)?.mailer.test().await
 }

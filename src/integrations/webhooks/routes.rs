@@ -2,14 +2,12 @@
 
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::response::Response;
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Backend, NotDone};
+use lyncpin_admin::{Backend, Done, NotDone};
 use utoipa_axum::routes;
 
 use super::view::ReceiverView;
@@ -34,10 +32,9 @@ async fn receivers(State(state): Shared) -> Json<Vec<ReceiverView>> {
     post, path = "/api/v1/webhooks/{name}/test", operation_id = "testWebhook", tag = "Act",
     params(("name" = String, Path, description = "The receiver.")), responses(Executed, Refused, Failed),
 )]
-async fn test_receiver(State(state): Shared, Path(name): Path<String>) -> Response {
-    let backend = state.backend();
-    let webhooks = backend.feature::<Webhooks>().map_err(|_| NotDone::refused(TestError::NotRunning));
-    answer(async { webhooks?.test(name).await }.await)
+async fn test_receiver(State(state): Shared, Path(name): Path<String>) -> Result<Done, NotDone> {
+    let webhooks = state.backend().feature::<Webhooks>().map_err(|_| NotDone::refused(TestError::NotRunning))?;
+    webhooks.test(name).await
 }
 
 /// Empty at a witness, and while a node starts.

@@ -66,7 +66,7 @@ impl Signals {
 /// Reloads like `lyncpin ctl reload`, and reports the result to the log and to systemd.
 pub fn reload(backend: Arc<dyn Backend>) {
     spawn_task(async move {
-        let reported = match backend.execute(AdminCommand::Reload).await {
+        let reported = match backend.execute(NodeCommand::Reload).await {
             Ok(done) => {
                 info!("reloaded: {}", done.done);
                 format!("reloaded: {}", done.done)

@@ -4,6 +4,7 @@ use std::sync::OnceLock;
 
 use lyncpin_admin::Api;
 use lyncpin_admin::page::PageFiles;
+use lyncpin_admin::routes::events;
 use lyncpin_integrations::mail;
 use lyncpin_integrations::teams;
 use lyncpin_integrations::webhooks;
@@ -22,8 +23,16 @@ use lyncpin_site::turn;
 use lyncpin_trunk as trunk;
 use lyncpin_users as users;
 
+use super::routes;
+
 pub static API: Api = Api {
     routes: &[
+        routes::status::declare,
+        events::declare,
+        routes::commands::declare,
+        routes::trace::declare,
+        routes::history::declare,
+        routes::log_level::declare,
         accounts::routes::declare,
         sign_on::routes::declare,
         people::routes::declare,
@@ -41,6 +50,8 @@ pub static API: Api = Api {
     ],
     phone_router: phone_page::routes::router_for,
     phone_paths: phone_page::routes::paths,
+    find_sign_in: accounts::find_sign_in,
+    find_person: accounts::find_person,
     metrics: &[
         users::metrics::LIST,
         presence::metrics::LIST,

@@ -44,7 +44,7 @@ pub(super) struct Prepared<'a> {
     pub may_serve_alone: bool,
 }
 
-/// The running features. Those with a field of their own take part in a stop, a drain or a method of `Backend`.
+/// The running features. Those with a field of their own take part in a stop, a drain or a request to the node as a whole.
 pub(super) struct Features {
     all: Vec<Arc<dyn Feature>>,
     pub users: Arc<Users>,
@@ -54,7 +54,6 @@ pub(super) struct Features {
     pub setup: Arc<Setup>,
     pub settings: Arc<Settings>,
     pub phone_page: Arc<PhoneChoices>,
-    pub backups: Arc<Backups>,
     pub pair_address: Option<Arc<PairAddress>>,
     pub presence: Option<Arc<Presence>>,
     pub trunk: Option<Arc<Trunk>>,
@@ -91,7 +90,7 @@ impl Features {
         all.add(SiteTokens::new(context.node));
         all.add(ReadTokens::new(context.node.records.store().clone()));
         let certificate = all.add(PageCertificate::new(context, page_certificate));
-        let backups = all.add(Backups::new(context, &users, &accounts, &people, &settings, certificate));
+        all.add(Backups::new(context, &users, &accounts, &people, &settings, certificate));
         let presence = all.add_if_on(Presence::new(context));
         let trunk = all.add_if_on(trunk_listeners.map(|listeners| Trunk::new(context, listeners, may_serve_alone)));
         all.add(WatchedCalls::new(context));
@@ -107,7 +106,6 @@ impl Features {
             setup,
             settings,
             phone_page,
-            backups,
             pair_address,
             presence,
             trunk,

@@ -33,7 +33,7 @@ pub(crate) struct Membership {
     /// Answers the admin API while no gateway runs.
     pub admin_backend: Option<Arc<StartingBackend>>,
     /// The records of a single node.
-    lone_store: Option<Arc<dyn FencedStore>>,
+    pub(super) lone_store: Option<Arc<dyn FencedStore>>,
     /// `None`: the node has no configuration file.
     pub settings: Option<Arc<NodeSettings>>,
     /// The previous gateway was drained, so the next one starts drained.

@@ -45,6 +45,7 @@ pub use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_node::calls::{CallFeed, EventPerson};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::spawn_local;
+use lyncpin_node::store::FencedStore;
 use lyncpin_node::store::peers::Peers;
 use lyncpin_node::supervision::child::StopSignal;
 use lyncpin_node::supervision::intensity::Intensity;
@@ -66,6 +67,7 @@ use self::alerts::{MachineAlerts, address_book_alert};
 pub use self::backend::NodeBackend;
 use self::backend::cluster_status::NodeStatusSource;
 use self::backend::peer_requests::PeerRequests;
+pub use self::backend::routes;
 pub use self::backend::starting::StartingBackend;
 pub(crate) use self::backend::store_troubles::distance_remedy;
 pub use self::backend::witness::WitnessBackend;
@@ -89,6 +91,8 @@ pub struct Options {
     pub connect: Option<Connect>,
     /// Connects CTI links. Default: over the network.
     pub cti_connector: Option<Arc<dyn lyncpin_cti::Connector>>,
+    /// The records of a single node. Default: in its file, or in memory.
+    pub store: Option<Arc<dyn FencedStore>>,
 }
 
 /// A running node.
@@ -113,7 +117,9 @@ impl Gateway {
     /// Starts everything the configuration names and returns when the listeners are bound. Without a quorum, this
     /// gateway serves no users: serving alone takes a second one, which `lyncpin serve` starts.
     pub async fn start(config: Config, users_file: Arc<DirectoryWatch>, options: Options) -> Result<Self, StartError> {
-        Self::start_as(&mut Membership::new(WithoutQuorum::Stop), config, users_file, options).await
+        let mut membership = Membership::new(WithoutQuorum::Stop);
+        membership.lone_store.clone_from(&options.store);
+        Self::start_as(&mut membership, config, users_file, options).await
     }
 
     /// Starts a gateway like [`Gateway::start`], in the mode that the quorum allows.

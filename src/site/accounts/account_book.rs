@@ -3,16 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_admin::auth::identity::Proof;
+use lyncpin_admin::{NotDone, Role};
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use serde::{Deserialize, Serialize};
 
-use super::NotDone;
 use super::domain_check::DomainRole;
-use crate::auth::identity::Proof;
-use crate::view::role::Role;
 
 /// The most accounts that may use the admin page. Accounts with the role `user` have the limit of the user list.
 const ACCOUNTS_MAX: usize = 200;

@@ -1,10 +1,8 @@
-//! The interface between signing in and Active Directory.
+//! Checks a domain account's password within the limit of wrong guesses, for both pages.
 
-use futures_util::future::BoxFuture;
-use lyncpin_proto::config::Secret;
+use lyncpin_admin::Role;
+use lyncpin_admin::auth::guesses::{Guesser, Guesses};
 use serde::{Deserialize, Serialize};
-
-use crate::view::role::Role;
 
 /// A domain account with the role that its groups give it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,9 +38,30 @@ pub struct FoundAccount {
     pub password_set_ms: Option<u64>,
 }
 
-pub trait DomainCheck: Send + Sync {
-    /// `None`: there is no such account, and wrong passwords are counted by the name. Err: the domain does not answer.
-    fn find(&self, name: String) -> BoxFuture<'_, Result<Option<FoundAccount>, DomainRefusal>>;
-
-    fn check(&self, name: String, password: Secret) -> BoxFuture<'_, Result<DomainSignIn, DomainRefusal>>;
+/// `find` looks the typed `name` up, and then `check` tries the password. Also returns the result of `find`. `None`: the
+/// client is locked out.
+pub(crate) async fn check_counted<T>(
+    guesses: &Guesses,
+    by: Guesser,
+    name: &str,
+    find: impl Future<Output = Result<Option<FoundAccount>, DomainRefusal>>,
+    check: impl Future<Output = Result<T, DomainRefusal>>,
+) -> Option<(Option<FoundAccount>, Result<T, DomainRefusal>)> {
+    if guesses.is_locked_out(by) {
+        return None;
+    }
+    let found = match find.await {
+        Ok(found) => found,
+        Err(unanswered) => return Some((None, Err(unanswered))),
+    };
+    let account = found.as_ref().map_or(name, |found| &found.id);
+    // Counted before the answer: guesses sent together count one by one.
+    if !guesses.count(by, account) {
+        return None;
+    }
+    let checked = check.await;
+    if !checked.as_ref().is_err_and(|refusal| !refusal.is_down) {
+        guesses.refund(by, account);
+    }
+    Some((found, checked))
 }

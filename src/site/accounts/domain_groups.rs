@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
 use lyncpin_admin::{NotDone, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::config::{Config, Secret};
@@ -14,7 +13,7 @@ use tokio::time::sleep;
 use tracing::{info, warn};
 
 use super::account_book::AccountBook;
-use super::domain_check::{DomainRefusal, DomainRole, DomainSignIn, FoundAccount};
+use super::domain_check::{DomainRefusal, DomainRole, DomainSignIn};
 use super::domain_sign_ins::{Check, DomainSignIns, Review};
 use super::records::SiteAccounts;
 
@@ -48,19 +47,13 @@ impl DomainGroups {
     fn role(&self, account: &DomainAccount) -> Option<Role> {
         self.roles.iter().filter(|(group, _)| account.groups.contains(group)).map(|(_, role)| *role).max()
     }
-}
 
-impl DomainCheck for DomainGroups {
-    fn find(&self, name: String) -> BoxFuture<'_, Result<Option<FoundAccount>, DomainRefusal>> {
-        Box::pin(async move { self.sign_ins.find(&name).await })
-    }
-
-    fn check(&self, name: String, password: Secret) -> BoxFuture<'_, Result<DomainSignIn, DomainRefusal>> {
+    pub(super) async fn check(&self, name: &str, password: Secret) -> Result<DomainSignIn, DomainRefusal> {
         let admit = |Person { account, .. }: &Person| {
             let role = self.role(account).ok_or_else(|| NotSignedIn::NoGroup { account: account.name.clone() })?;
             Ok(DomainSignIn { name: account.name.clone(), domain: DomainRole { account: account.id.clone(), role } })
         };
-        Box::pin(async move { self.sign_ins.sign_in_if((&name, &password), &self.groups, admit, |_| {}).await })
+        self.sign_ins.sign_in_if((name, &password), &self.groups, admit, |_| {}).await
     }
 }
 
@@ -120,5 +113,5 @@ async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> 
         book.change_domain_sign_ins(&changes);
         Ok(())
     };
-    accounts.change(Box::new(change)).await
+    accounts.change(change).await
 }

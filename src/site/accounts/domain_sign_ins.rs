@@ -151,7 +151,7 @@ impl DomainSignIns {
         self.faults.lock()
     }
 
-    /// See [`lyncpin_admin::DomainCheck::find`].
+    /// `None`: there is no such account, and wrong passwords are counted by the name. Err: the domain does not answer.
     pub(crate) async fn find(&self, name: &str) -> Result<Option<FoundAccount>, DomainRefusal> {
         let unanswered = |error| DomainRefusal { reason: Refusal::from(error).to_string(), is_down: true };
         let person = self.accounts.find(name).await.map_err(unanswered)?;
@@ -196,7 +196,7 @@ impl DomainSignIns {
                 Ok(())
             };
             // Err: there is no quorum. The next review tries again.
-            let _ = self.book.change(Box::new(change)).await;
+            let _ = self.book.change(change).await;
         }
         Review { people, now_ms, grace_ms: self.grace_ms }
     }
@@ -307,7 +307,7 @@ mod tests {
             book.unchecked_since_ms.insert(Check::AdminGroups.name().to_owned(), began_ms);
             Ok(())
         };
-        book.change(Box::new(long_ago)).await.unwrap();
+        book.change(long_ago).await.unwrap();
         let ids = ["id".to_owned()];
         assert!(domain.review(Check::PhoneAccounts, &[], &[], false).await.is_answered());
         assert!(domain.review(Check::AdminAccounts, &ids, &[], true).await.keeps("id", began_ms, None));

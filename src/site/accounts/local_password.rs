@@ -7,6 +7,7 @@ use lyncpin_admin::backend_slot::BackendSlot;
 
 use super::Accounts;
 use super::account_book::{Account, account_name};
+use super::records::SiteAccounts;
 
 /// Returns the verdict, with the account that has this name or whose person has this mail address. `None`: Active
 /// Directory decides.
@@ -20,7 +21,7 @@ pub(crate) async fn check_local(
     has_domain: bool,
 ) -> Result<Option<(Verdict, Option<Account>)>, NotDone> {
     let node = slot.backend();
-    let book = node.accounts()?.load()?;
+    let book = SiteAccounts::of(&*node)?.load()?;
     // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot be
     // guessed at the phone page.
     let named = account_name(typed).ok().and_then(|name| book.account(&name));
@@ -35,6 +36,7 @@ pub(crate) async fn check_local(
     }
     // All names of an account share one limit of wrong passwords.
     let counted = account.as_ref().map_or(typed, |account| &account.name);
-    let verdict = slot.guesses.check_local(by, counted, account.as_ref(), password.to_owned()).await;
+    let hash = account.as_ref().map(|account| account.password.clone());
+    let verdict = slot.guesses.check_local(by, counted, hash, password.to_owned()).await;
     Ok((verdict == Verdict::Granted || !may_be_of_domain).then_some((verdict, account)))
 }

@@ -19,10 +19,15 @@ pub mod routes;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::Backend;
+use futures_util::future::BoxFuture;
 use lyncpin_admin::TroubleView;
+use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{Backend, NotDone};
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_users::UserList;
 use tokio::time::sleep;
 
@@ -30,6 +35,7 @@ use self::domain_groups::{DomainGroups, follow_groups};
 use self::domain_probe::DomainProbe;
 use self::names::Names;
 use self::records::SiteAccounts;
+use crate::people::People;
 
 /// Sign-ins are compared with Active Directory at least this often.
 const REVIEW_INTERVAL_S_MAX: u32 = 60;
@@ -42,6 +48,7 @@ pub struct Accounts {
     pub review_interval: Duration,
     /// False: people sign in only through the provider of single sign-on.
     pub accepts_passwords: bool,
+    pub(crate) has_phone_page: bool,
     pub(crate) names: Arc<Names>,
     /// `None`: domain accounts sign in to neither page.
     probe: Option<DomainProbe>,
@@ -77,7 +84,16 @@ impl Accounts {
         let review_interval = Duration::from_secs(poll_s.min(REVIEW_INTERVAL_S_MAX).into());
         let accepts_passwords = config.sign_on.accepts_passwords();
         let names = Arc::new(Names::new(users.clone()));
-        Self { local, domain, review_interval, accepts_passwords, names, probe, users: users.clone() }
+        Self {
+            local,
+            domain,
+            review_interval,
+            accepts_passwords,
+            has_phone_page: config.phone_page.is_on(),
+            names,
+            probe,
+            users: users.clone(),
+        }
     }
 
     async fn review(self: Arc<Self>) -> ! {
@@ -91,4 +107,30 @@ impl Accounts {
 
 pub(crate) fn accepts_passwords(node: &dyn Backend) -> bool {
     node.feature::<Accounts>().ok().is_none_or(|accounts| accounts.accepts_passwords)
+}
+
+/// See [`FindSignIn`](lyncpin_admin::auth::identity::FindSignIn).
+pub fn find_sign_in(node: &dyn Backend, id: &str) -> Result<Option<Identity>, NotDone> {
+    let now_ms = now_ms();
+    let accounts = SiteAccounts::of(node)?;
+    let book = accounts.load()?;
+    let Some((sign_in, role)) = book.sign_in(id, now_ms) else { return Ok(None) };
+    if sign_in.is_use_due(now_ms) {
+        let id = id.to_owned();
+        // Err: there is no quorum. The next request tries again.
+        spawn_task(async move { accounts.change(|book| book.use_sign_in(&id, now_ms)).await });
+    }
+    Ok(Some(Identity { name: sign_in.name.clone(), role, proof: sign_in.proof() }))
+}
+
+/// See [`FindPerson`](lyncpin_admin::auth::identity::FindPerson).
+pub fn find_person<'a>(node: &'a dyn Backend, name: &'a str) -> BoxFuture<'a, Option<PersonStatus>> {
+    Box::pin(async move {
+        let (accounts, people) = (SiteAccounts::of(node).ok()?, node.feature::<People>().ok()?);
+        accounts.load().ok()?.account(name)?.user.as_ref()?;
+        // After a change of the list, a person who has only moved would look like one who has left.
+        people.settle().await;
+        let book = accounts.load().ok()?;
+        people.person_of_account(&book, book.account(name)?)
+    })
 }

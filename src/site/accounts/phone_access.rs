@@ -2,17 +2,22 @@
 //!
 //! The answers of a domain controller and of the provider reach it through the person's record.
 
-use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
+use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
 use lyncpin_proto::machine::api_token::ApiToken;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_users::UserList;
 
 use super::account_book::AccountBook;
 use super::phone_holders::{is_current, is_with_its_person};
 use super::phone_problem::PhoneProblem;
+use crate::sign_on::SignOn;
 
 /// The sources of the facts about one person's credentials.
 pub(crate) struct PhoneAccess<'a> {
-    pub backend: &'a dyn PhoneBackend,
+    pub users: &'a UserList,
+    /// `None`: single sign-on is off.
+    pub sign_on: Option<&'a SignOn>,
+    pub person: PersonStatus,
     pub book: &'a AccountBook,
     pub user: &'a str,
     /// The record of `user`.
@@ -26,7 +31,7 @@ impl PhoneAccess<'_> {
             _ => &sign_in.account,
         };
         let status = self.account_status(account, sign_in.began_ms);
-        decide(Credential::PhonePage, status, Some(self.backend.person_status(self.user)), action)
+        decide(Credential::PhonePage, status, Some(self.person), action)
     }
 
     pub fn check_token(&self, token: &ApiToken, action: Action) -> Result<(), Denial> {
@@ -35,7 +40,7 @@ impl PhoneAccess<'_> {
             Some(holder) if holder.is_suspended => AccountStatus::Unconfirmed,
             Some(holder) => self.account_status(&holder.account, token.created_ms),
         };
-        decide(Credential::Token(token.scope), status, Some(self.backend.person_status(self.user)), action)
+        decide(Credential::Token(token.scope), status, Some(self.person), action)
     }
 
     /// The sign-ins that give access now.
@@ -50,18 +55,19 @@ impl PhoneAccess<'_> {
     }
 
     fn account_status(&self, account: &PhoneAccount, issued_ms: u64) -> AccountStatus {
-        let Self { backend, book, user, phone } = *self;
+        let Self { users, sign_on, book, user, phone, .. } = *self;
         let is_own = match account {
-            PhoneAccount::Domain(id) => backend.is_address_of(user, id),
+            PhoneAccount::Domain(id) => users.may_be_address_of(user, id),
             PhoneAccount::Local { name, .. } => {
-                is_current(book, user, account) && is_with_its_person(backend, user, phone, name)
+                is_current(book, user, account) && is_with_its_person(users, user, phone, name)
             }
             PhoneAccount::Provider => true,
         };
         // If passwords are turned off, only the provider can show that the person has not left.
+        let is_trusted = |sign_on: &SignOn| sign_on.settings().accepts_passwords() || sign_on.is_recent(issued_ms);
         let is_proved = match account {
             PhoneAccount::Provider => self.is_confirmed(),
-            _ => backend.trusts_password(issued_ms) || (phone.provided.is_some() && self.is_confirmed()),
+            _ => sign_on.is_none_or(is_trusted) || (phone.provided.is_some() && self.is_confirmed()),
         };
         match (is_own, is_proved) {
             (false, _) => AccountStatus::Ended,
@@ -72,10 +78,12 @@ impl PhoneAccess<'_> {
 
     /// Whether the person's last sign-in at the provider still gives access at this address.
     fn is_confirmed(&self) -> bool {
-        let Self { backend, user, phone, .. } = *self;
-        let is_own = |id| backend.is_address_of(user, id) && phone.domain_holder().is_none_or(|own| own == id);
+        let Self { users, sign_on, user, phone, .. } = *self;
+        let is_own = |id| users.may_be_address_of(user, id) && phone.domain_holder().is_none_or(|own| own == id);
+        // `None`: an older version has made the sign-in.
         let provided = phone.provided.as_ref();
-        backend.is_confirmed(provided) && provided.and_then(|one| one.domain.as_deref()).is_none_or(is_own)
+        sign_on.is_some_and(|sign_on| provided.is_none_or(|provided| sign_on.confirms(provided)))
+            && provided.and_then(|one| one.domain.as_deref()).is_none_or(is_own)
     }
 }
 

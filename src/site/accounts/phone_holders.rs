@@ -3,12 +3,21 @@
 
 use lyncpin_admin::auth::identity::hashed_token;
 use lyncpin_admin::backend::{Backend, NotDone};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::personal_phone::key;
+use lyncpin_node::store::RecordBody;
+use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_proto::machine::api_token::ApiToken;
 use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_users::UserList;
 use tracing::warn;
 
+use super::Accounts;
 use super::account_book::{Account, AccountBook};
+use super::phone_problem::{PhoneError, PhoneProblem};
+use crate::people::{People, Register};
 
 /// Changes with the account's password.
 pub(crate) fn local_account(account: &Account) -> PhoneAccount {
@@ -21,8 +30,8 @@ fn account_naming<'b>(book: &'b AccountBook, name: &str, user: &str) -> Option<&
 }
 
 /// False: this account of the gateway was given the phone of a domain account, which no longer has the address.
-pub(crate) fn is_with_its_person(backend: &dyn PhoneBackend, user: &str, phone: &PersonalPhone, name: &str) -> bool {
-    phone.person_of_local(name).is_none_or(|person| backend.is_address_of(user, person))
+pub(crate) fn is_with_its_person(users: &UserList, user: &str, phone: &PersonalPhone, name: &str) -> bool {
+    phone.person_of_local(name).is_none_or(|person| users.may_be_address_of(user, person))
 }
 
 /// Whether a person's token has ended with its account of the gateway, or with that account's password.
@@ -73,23 +82,72 @@ pub(crate) enum Release {
 
 /// Removes an account of the gateway from the record of its user: its sign-ins, and with the last account the chosen
 /// phone and the missed calls. If that fails, the next sign-in at the address does it.
-pub(crate) async fn release_local(node: &dyn Backend, account: &Account, when: Release) {
-    // Err: the phone page is off.
-    let (Some(user), Ok(backend)) = (&account.user, node.phone()) else { return };
+pub(crate) async fn release_local(backend: &dyn Backend, account: &Account, when: Release) {
+    let has_phone_page = backend.feature::<Accounts>().is_ok_and(|accounts| accounts.has_phone_page);
+    let (Some(user), true) = (&account.user, has_phone_page) else { return };
     let releasing = async {
-        let phone = backend.load(user)?;
-        let name = account.name.clone();
+        let (node, people) = (backend.feature::<Node>()?, backend.feature::<People>()?);
+        let phone = people.record_at(&Address::of(user))?;
+        let name = account.name.as_str();
         let is_due = match when {
             Release::Always => true,
             Release::IfHolder => phone.local_holders().any(|holder| holder == name),
-            Release::IfMoved => !is_with_its_person(backend, user, &phone, &name),
+            Release::IfMoved => !is_with_its_person(&people.list, user, &phone, name),
         };
         if is_due {
-            backend.change(user.clone(), Box::new(move |phone| phone.release_local(&name))).await?;
+            let release = |phone: &mut PersonalPhone| {
+                phone.release_local(name);
+                Ok(())
+            };
+            edit_phone(&node, &people.register, user, &release).await?;
         }
-        Ok::<_, NotDone>(())
+        Ok::<_, PhoneError>(())
     };
     if let Err(error) = releasing.await {
         warn!(user, reason = %error, "the missed calls of a former account cannot be removed yet");
     }
+}
+
+/// Changes the record of the person who has this address now.
+pub(crate) async fn edit_phone(
+    node: &Node,
+    register: &Register,
+    user: &str,
+    change: &(dyn Fn(&mut PersonalPhone) -> Result<(), PhoneError> + Sync),
+) -> Result<(), PhoneError> {
+    let address = Address::of(user);
+    // Without its holder, the stored record would be replaced like that of a former one.
+    register.load(&address).map_err(NotDone::failed)?;
+    let change = |phone: &mut PersonalPhone| {
+        *phone = register.own_record(&address, std::mem::take(phone));
+        change(phone)?;
+        phone.name_people(&address, |address| Some(register.load(address).ok()?.holder.id));
+        Ok(())
+    };
+    edit(node, &key(user), &change).await
+}
+
+/// Changes a record, unless `change` refuses. An empty record is not stored.
+pub(crate) async fn edit<T>(
+    node: &Node,
+    key: &str,
+    change: &(dyn Fn(&mut T) -> Result<(), PhoneError> + Sync),
+) -> Result<(), PhoneError>
+where
+    T: RecordBody + Clone + Default + PartialEq,
+{
+    let edit = |stored: Option<&T>| -> Result<Edit<T>, PhoneError> {
+        let mut value = stored.cloned().unwrap_or_default();
+        change(&mut value)?;
+        Ok(if value == T::default() { Edit::Remove } else { Edit::Put(value) })
+    };
+    match node.records.edit(key, edit).await {
+        Ok(()) => Ok(()),
+        Err(EditError::Rejected(refusal)) => Err(refusal),
+        Err(error) => Err(not_stored(error)),
+    }
+}
+
+pub(crate) fn not_stored(reason: impl ToString) -> PhoneError {
+    PhoneProblem::NotStored.failed_with(&reason.to_string())
 }

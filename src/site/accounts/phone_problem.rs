@@ -1,6 +1,12 @@
-//! The problems that the phone page shows, each with a stable code for its translations.
+//! The problems that the phone page and the sign-in forms show, each with a stable code for its translations.
 
-use serde::{Deserialize, Serialize};
+use axum::Json;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use lyncpin_admin::NotDone;
+use lyncpin_admin::http::response::Problem;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
 macro_rules! problems {
@@ -92,7 +98,7 @@ impl PhoneProblem {
         self.text().replace("{}", detail)
     }
 
-    /// Only for the forms that have no code: [`OrderError::NotDone`](crate::OrderError::NotDone), and the stored result of a dial.
+    /// Only for the forms that have no code: `OrderError::NotDone`, and the stored result of a dial.
     pub(crate) fn from_text(text: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|problem| match problem.text().split_once("{}") {
             Some((before, after)) => text.starts_with(before) && text.ends_with(after),
@@ -150,6 +156,23 @@ impl PhoneProblem {
     pub fn because(self, reason: NotDone) -> PhoneError {
         PhoneError { reason, code: Some(self) }
     }
+}
+
+impl IntoResponse for PhoneError {
+    fn into_response(self) -> Response {
+        let problem = Problem { error: self.reason.to_string(), code: self.code.map(|code| json!(code)) };
+        (self.reason.status(), Json(problem)).into_response()
+    }
+}
+
+/// An error response with the code by which the phone page translates it.
+pub(crate) fn phone_problem(status: StatusCode, code: PhoneProblem) -> Response {
+    (status, code.refused()).into_response()
+}
+
+/// The answer to a client that is locked out.
+pub(crate) fn locked_out() -> Response {
+    phone_problem(StatusCode::TOO_MANY_REQUESTS, PhoneProblem::LockedOut)
 }
 
 #[cfg(test)]

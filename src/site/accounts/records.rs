@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
-use lyncpin_admin::NotDone;
+use lyncpin_admin::{Backend, NotDone, Refusal};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::contents::Contents;
@@ -14,6 +13,7 @@ use lyncpin_node::store::{Record, Unreadable, part_of};
 use lyncpin_proto::machine::transaction::fingerprint;
 use parking_lot::Mutex;
 
+use super::Accounts;
 use super::account_book::{Account, AccountBook, AccountRefusal};
 
 /// The key of the first record, and the prefix of the further ones.
@@ -74,7 +74,7 @@ impl SiteAccounts {
             book.follow_terms(terms.as_deref());
             Ok(())
         };
-        self.change(Box::new(follow)).await
+        self.change(follow).await
     }
 }
 
@@ -118,10 +118,14 @@ impl SiteAccounts {
     fn parts(&self) -> Result<Parts, NotDone> {
         Parts::read(&self.records.store().scan(KEY)).map_err(NotDone::failed)
     }
-}
 
-impl AccountStore for SiteAccounts {
-    fn load(&self) -> Result<Arc<AccountBook>, NotDone> {
+    /// Err: this machine has no accounts, or cannot read them yet.
+    pub fn of(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+        Ok(backend.feature_or::<Accounts>(Refusal::NoAccounts)?.local.clone())
+    }
+
+    /// The accounts as stored on this node. It needs no quorum.
+    pub fn load(&self) -> Result<Arc<AccountBook>, NotDone> {
         let version = self.records.store().read(KEY).map_or(0, |record| record.version);
         let mut decoded = self.decoded.lock();
         if decoded.version != version {
@@ -139,35 +143,35 @@ impl AccountStore for SiteAccounts {
         Ok(decoded.book.clone())
     }
 
-    fn change(&self, change: AccountsChange) -> BoxFuture<'_, Result<(), NotDone>> {
-        Box::pin(async move {
-            let failed = |error| NotDone::failed(AccountRefusal::NotStored(error));
-            let _one = self.changing.lock().await;
-            loop {
-                self.records.store().catch_up().await.map_err(|error| failed(error.into()))?;
-                let parts = self.parts()?;
-                let before = parts.joined();
-                let mut book = before.clone();
-                change(&mut book)?;
-                if self.is_sign_ins_only && book.accounts() != before.accounts() {
-                    return Err(NotDone::failed(AccountRefusal::ServesAlone));
-                }
-                // A removal is noted before it is made, so that no restore undoes it.
-                let gone = before.accounts().iter().filter(|account| book.account(&account.name).is_none());
-                let removed: Vec<String> = gone.map(right_of).collect();
-                self.records.note_removed(&removed, now_ms()).await.map_err(|error| failed(error.into()))?;
-                let next = parts.changes(book);
-                let decide = |key: &str, stored: Option<&AccountBook>| match &next[key] {
-                    _ if stored != parts.0.get(key) => Err(Outdated),
-                    book if key != KEY && book.accounts().is_empty() => Ok(Edit::Remove),
-                    book => Ok(Edit::Put(book.clone())),
-                };
-                match self.records.edit_all(&Vec::from_iter(next.keys().cloned()), decide).await {
-                    Err(EditError::Rejected(Outdated)) => {}
-                    stored => return stored.map_err(|error| failed(error.into())),
-                }
+    /// Calls `change` again if another node has changed the accounts meanwhile. Err: nothing has changed, unless the
+    /// reason calls the outcome uncertain.
+    pub async fn change(&self, change: impl Fn(&mut AccountBook) -> Result<(), NotDone>) -> Result<(), NotDone> {
+        let failed = |error| NotDone::failed(AccountRefusal::NotStored(error));
+        let _one = self.changing.lock().await;
+        loop {
+            self.records.store().catch_up().await.map_err(|error| failed(error.into()))?;
+            let parts = self.parts()?;
+            let before = parts.joined();
+            let mut book = before.clone();
+            change(&mut book)?;
+            if self.is_sign_ins_only && book.accounts() != before.accounts() {
+                return Err(NotDone::failed(AccountRefusal::ServesAlone));
             }
-        })
+            // A removal is noted before it is made, so that no restore undoes it.
+            let gone = before.accounts().iter().filter(|account| book.account(&account.name).is_none());
+            let removed: Vec<String> = gone.map(right_of).collect();
+            self.records.note_removed(&removed, now_ms()).await.map_err(|error| failed(error.into()))?;
+            let next = parts.changes(book);
+            let decide = |key: &str, stored: Option<&AccountBook>| match &next[key] {
+                _ if stored != parts.0.get(key) => Err(Outdated),
+                book if key != KEY && book.accounts().is_empty() => Ok(Edit::Remove),
+                book => Ok(Edit::Put(book.clone())),
+            };
+            match self.records.edit_all(&Vec::from_iter(next.keys().cloned()), decide).await {
+                Err(EditError::Rejected(Outdated)) => {}
+                stored => return stored.map_err(|error| failed(error.into())),
+            }
+        }
     }
 }
 
@@ -195,11 +199,11 @@ mod tests {
         let other = SiteAccounts::new(Records::join(store, "node2").await.unwrap());
         for n in 0..4 {
             let site = if n % 2 == 0 { &one } else { &other };
-            site.change(Box::new(move |book| book.add(account(format!("user{n}"))))).await.unwrap();
+            site.change(move |book| book.add(account(format!("user{n}")))).await.unwrap();
         }
         assert_eq!(one.load().unwrap(), other.load().unwrap());
         assert_eq!(one.load().unwrap().accounts().len(), 4);
-        let refused = one.change(Box::new(|book| book.remove("nobody"))).await;
+        let refused = one.change(|book| book.remove("nobody")).await;
         assert!(matches!(refused, Err(NotDone::Refused(_))), "{refused:?}");
     }
 
@@ -208,7 +212,7 @@ mod tests {
         let store = Arc::new(MemoryStore::new());
         let one = SiteAccounts::new(Records::join(store.clone(), "node1").await.unwrap());
         let other = SiteAccounts::new(Records::join(store, "node2").await.unwrap());
-        one.change(Box::new(|book| book.add(account("alice".to_owned())))).await.unwrap();
+        one.change(|book| book.add(account("alice".to_owned()))).await.unwrap();
         let before = other.load().unwrap();
         other.records.fence(one.records.incarnation()).await.unwrap();
         assert!(Arc::ptr_eq(&before, &other.load().unwrap()));
@@ -220,10 +224,10 @@ mod tests {
         let one = SiteAccounts::new(Records::join(store.clone(), "node1").await.unwrap());
         let other = SiteAccounts::new(Records::join(store, "node2").await.unwrap());
         let user = |n| Account { role: Role::User, ..account(format!("user{n:04}")) };
-        one.change(Box::new(move |book| (0..5_000).try_for_each(|n| book.add(user(n))))).await.unwrap();
+        one.change(move |book| (0..5_000).try_for_each(|n| book.add(user(n)))).await.unwrap();
         assert_eq!(other.load().unwrap().accounts().len(), 5_000);
-        other.change(Box::new(|book| book.remove("user4998"))).await.unwrap();
-        other.change(Box::new(|book| book.change("user4999", Some(Role::Viewer), None))).await.unwrap();
+        other.change(|book| book.remove("user4998")).await.unwrap();
+        other.change(|book| book.change("user4999", Some(Role::Viewer), None)).await.unwrap();
         let all = one.load().unwrap();
         assert_eq!((all.accounts().len(), all.account("user4998")), (4_999, None));
         // The accounts of the admin page are all in this record.
@@ -247,10 +251,10 @@ mod tests {
             book.begin_sign_in(sign_in, &account).unwrap();
         }
         let full = book.clone();
-        site.change(Box::new(move |book| {
+        site.change(move |book| {
             *book = full.clone();
             Ok(())
-        }))
+        })
         .await
         .unwrap();
         assert_eq!(*site.load().unwrap(), book);

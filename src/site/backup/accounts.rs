@@ -82,7 +82,7 @@ pub(super) async fn restore(
             *latest.lock() = merge(book, &some, tally.clone());
             Ok(())
         };
-        accounts.change(Box::new(change)).await.map_err(interrupted)?;
+        accounts.change(change).await.map_err(interrupted)?;
         tally = outcome.lock().clone();
     }
     Ok(tally)
@@ -99,7 +99,7 @@ async fn restore_bindings(accounts: &SiteAccounts, saved: Vec<AdminBinding>) -> 
         }
         Ok(())
     };
-    accounts.change(Box::new(change)).await
+    accounts.change(change).await
 }
 
 fn merge(book: &mut AccountBook, saved: &[Saved], mut tally: Tally) -> Tally {

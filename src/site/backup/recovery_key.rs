@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use axum::Json;
 use axum::extract::{Path, State};
-use axum::response::Response;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -111,10 +110,10 @@ impl Backups {
     get, path = "/api/v1/recovery-key", operation_id = "recoveryKey", tag = "Look",
     responses((status = 200, body = RecoveryKeyView, description = "Its state."), Refused, Failed),
 )]
-async fn state(State(state): Shared) -> Response {
+async fn state(State(state): Shared) -> Result<Json<RecoveryKeyView>, NotDone> {
     // A witness has no key.
-    let is_due = state.backend().feature::<Backups>().map_or(Ok(false), |backups| backups.is_key_due());
-    json_or_problem(is_due.map(|is_due| RecoveryKeyView { is_due }))
+    let is_due = state.backend().feature::<Backups>().map_or(Ok(false), |backups| backups.is_key_due())?;
+    Ok(Json(RecoveryKeyView { is_due }))
 }
 
 /// Download the recovery key, and note that it is saved.
@@ -122,20 +121,17 @@ async fn state(State(state): Shared) -> Response {
     post, path = "/api/v1/recovery-key", operation_id = "downloadRecoveryKey", tag = "Act",
     responses((status = 200, body = Vec<KeyFileView>, description = "Usually one file."), Refused, Failed),
 )]
-async fn download(State(state): Shared) -> Response {
-    let downloaded = async {
-        let backups = state.backend().feature::<Backups>()?;
-        let files = backups.key_files();
-        let note = |saved: Option<&SavedKeys>| {
-            let mut saved = saved.cloned().unwrap_or_default();
-            saved.names.extend(files.iter().map(|file| file.name.clone()));
-            Ok::<_, !>(Edit::Put(saved))
-        };
-        // Err: there is no quorum, when the key is needed most. The reminder then stays.
-        let _ = backups.node.records.edit(KEY, note).await;
-        Ok::<_, NotDone>(files)
+async fn download(State(state): Shared) -> Result<Json<Vec<KeyFileView>>, NotDone> {
+    let backups = state.backend().feature::<Backups>()?;
+    let files = backups.key_files();
+    let note = |saved: Option<&SavedKeys>| {
+        let mut saved = saved.cloned().unwrap_or_default();
+        saved.names.extend(files.iter().map(|file| file.name.clone()));
+        Ok::<_, !>(Edit::Put(saved))
     };
-    json_or_problem(downloaded.await)
+    // Err: there is no quorum, when the key is needed most. The reminder then stays.
+    let _ = backups.node.records.edit(KEY, note).await;
+    Ok(Json(files))
 }
 
 /// Add the recovery key of a backup, so that a restore can read its passwords.
@@ -145,7 +141,10 @@ async fn download(State(state): Shared) -> Response {
     request_body = KeyRequest,
     responses(Executed, Refused, Failed),
 )]
-async fn add(State(state): Shared, Path(id): Path<String>, JsonBody(request): JsonBody<KeyRequest>) -> Response {
-    let added = async { state.backend().feature::<Backups>()?.add_key(id, &request.content).await };
-    answer(added.await)
+async fn add(
+    State(state): Shared,
+    Path(id): Path<String>,
+    JsonBody(request): JsonBody<KeyRequest>,
+) -> Result<Done, NotDone> {
+    state.backend().feature::<Backups>()?.add_key(id, &request.content).await
 }

@@ -5,6 +5,7 @@ use std::mem::{DropGuard, take};
 use std::sync::Arc;
 
 use lyncpin_admin::NotDone;
+use lyncpin_admin::feature::status::memory_limits;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::memory_limit::{ListSize, MemoryLimit};
@@ -62,12 +63,7 @@ async fn check_users(
 
 impl Backups {
     /// Reads the whole file before it changes anything. `memory_limits`: those of the other voters.
-    pub async fn restore_file(
-        &self,
-        file: BackupParts,
-        terms: RestoreTerms,
-        memory_limits: impl Future<Output = Option<Vec<MemoryLimit>>>,
-    ) -> Result<RestoredView, NotDone> {
+    pub async fn restore_file(&self, file: BackupParts, terms: RestoreTerms) -> Result<RestoredView, NotDone> {
         if self.node.serves_alone {
             return Err(NotDone::refused(RestoreRefusal::ServesAlone));
         }
@@ -75,7 +71,8 @@ impl Backups {
 
         let contents = Contents::read(file).await.map_err(unreadable)?;
         self.node.records.store().catch_up().await.map_err(interrupted)?;
-        let names = check_users(self.users.list.clone(), contents.users.clone(), memory_limits.await).await?;
+        let limits = memory_limits(self.node.pair.as_ref()).await;
+        let names = check_users(self.users.list.clone(), contents.users.clone(), limits).await?;
         self.people.catch_up().await?;
         if let Some(base) = terms.base {
             let preview = self.run_steps(contents.clone(), RestoreTerms { dry_run: true, ..terms }).await?;

@@ -8,14 +8,17 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use futures_util::{StreamExt, TryStreamExt};
-use lyncpin_admin::http::response::{AuditDetail, Problem, answer, problem};
+use lyncpin_admin::http::response::{AuditDetail, Problem, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{NotDone, Refusal};
+use lyncpin_node::store::cluster_node::ClusterNode;
 use utoipa_axum::routes;
 
+use super::Backups;
 use super::view::{RestoreTerms, RestoredView};
 
 /// Limit for a file that is read in parts.
@@ -45,11 +48,14 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
         Failed,
     ),
 )]
-async fn download(State(state): Shared) -> Response {
-    match state.backend().backup().await {
-        Ok(bytes) => ([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn download(State(state): Shared) -> Result<Response, NotDone> {
+    let backend = state.backend();
+    let bytes = match backend.feature::<Backups>() {
+        Ok(backups) => backups.backup_file().await?,
+        // A witness has the records, too.
+        Err(_) => backend.feature::<ClusterNode>()?.backup().await.map_err(NotDone::failed)?,
+    };
+    Ok(([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response())
 }
 
 /// Add all data of a backup that is missing here, except sign-ins, and use its settings where they were not changed here.
@@ -64,15 +70,13 @@ async fn download(State(state): Shared) -> Response {
         Failed,
     ),
 )]
-async fn restore(State(state): Shared, Query(terms): Query<RestoreTerms>, body: Body) -> Response {
+async fn restore(State(state): Shared, Query(terms): Query<RestoreTerms>, body: Body) -> Result<Response, NotDone> {
     if body.size_hint().lower() > FILE_BYTES_MAX {
         let reason = format!("nothing was restored: a backup has at most {} MiB; check the file", FILE_BYTES_MAX >> 20);
-        return problem(StatusCode::PAYLOAD_TOO_LARGE, reason);
+        return Ok(problem(StatusCode::PAYLOAD_TOO_LARGE, reason));
     }
     let limited = Body::new(http_body_util::Limited::new(body, FILE_BYTES_MAX as usize));
     let parts = limited.into_data_stream().map_err(io::Error::other).boxed();
-    match state.backend().restore(parts, terms).await {
-        Ok(restored) => (Extension(AuditDetail(restored.done.done.clone())), Json(restored)).into_response(),
-        Err(reason) => answer(Err(reason)),
-    }
+    let restored = state.backend().feature_or::<Backups>(Refusal::TakesNoBackup)?.restore_file(parts, terms).await?;
+    Ok((Extension(AuditDetail(restored.done.done.clone())), Json(restored)).into_response())
 }

@@ -1,10 +1,17 @@
-//! A node's nightly backups, and the report of a restore.
+//! The request for a restore, and its report.
 
+use std::io;
+
+use axum::body::Bytes;
+use futures_util::stream::BoxStream;
+use lyncpin_admin::Done;
+use lyncpin_admin::view::schema::one_of;
 use serde::{Deserialize, Serialize};
+use utoipa::openapi::ObjectBuilder;
 use utoipa::{IntoParams, ToSchema};
 
-use super::Done;
-use super::schema;
+/// A backup file as it arrives.
+pub type BackupParts = BoxStream<'static, io::Result<Bytes>>;
 
 /// How a backup is restored.
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
@@ -61,10 +68,10 @@ pub struct RestoredView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SkippedView {
     /// `accounts`, `users`, `choices`, `sessions` or `records`.
-    #[schema(schema_with = schema::skipped_kind)]
+    #[schema(schema_with = skipped_kind)]
     pub what: String,
     /// A stable name: `present`, `changed`, `removed` ...
-    #[schema(schema_with = schema::skip_reason)]
+    #[schema(schema_with = skip_reason)]
     pub reason: String,
     pub count: usize,
     /// The first of them.
@@ -77,4 +84,24 @@ pub struct SkippedView {
     pub says: String,
     /// They should have come back: the restore is incomplete.
     pub is_problem: bool,
+}
+
+fn skipped_kind() -> ObjectBuilder {
+    one_of(&["accounts", "users", "choices", "sessions", "settings", "records"])
+}
+
+fn skip_reason() -> ObjectBuilder {
+    one_of(&[
+        "present",
+        "changed",
+        "removed",
+        "phone_taken",
+        "signed_in",
+        "no_right",
+        "ended",
+        "limit",
+        "no_key",
+        "unreadable",
+    ])
+    .description(Some("A stable name."))
 }

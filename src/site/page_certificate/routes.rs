@@ -1,14 +1,13 @@
 //! `/api/v1/certificate` and `/api/v1/authority`.
 
 use axum::extract::State;
-use axum::response::{IntoResponse, Response};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{Done, NotDone};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -44,9 +43,8 @@ impl RequestBody for CertificateRequest {
 async fn install(
     State(state): Shared,
     JsonBody(CertificateRequest { cert, key }): JsonBody<CertificateRequest>,
-) -> Response {
-    let backend = state.backend();
-    answer(async { backend.feature::<PageCertificate>()?.install(cert, key).await }.await)
+) -> Result<Done, NotDone> {
+    state.backend().feature::<PageCertificate>()?.install(cert, key).await
 }
 
 /// Remove the installed certificate, so that the pages use their own ones.
@@ -57,9 +55,8 @@ async fn install(
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn remove(State(state): Shared) -> Response {
-    let backend = state.backend();
-    answer(async { backend.feature::<PageCertificate>()?.remove().await }.await)
+async fn remove(State(state): Shared) -> Result<Done, NotDone> {
+    state.backend().feature::<PageCertificate>()?.remove().await
 }
 
 /// The certificate of the pair's own authority, for browsers that are to trust it. It is valid only for the pair's
@@ -71,9 +68,6 @@ async fn remove(State(state): Shared) -> Response {
         Refused, Failed,
     ),
 )]
-async fn authority(State(state): Shared) -> Response {
-    match state.backend().feature::<Setup>().and_then(|setup| setup.authority_for_browsers()) {
-        Ok(pem) => pem.into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn authority(State(state): Shared) -> Result<String, NotDone> {
+    state.backend().feature::<Setup>()?.authority_for_browsers()
 }

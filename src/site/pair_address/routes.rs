@@ -2,13 +2,12 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::response::Response;
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{Done, NotDone};
 use utoipa_axum::routes;
 
 use super::rehearsal::{Rehearsal, RehearsalView};
@@ -35,7 +34,6 @@ async fn rehearsal(State(state): Shared) -> Json<RehearsalView> {
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn rehearse(State(state): Shared) -> Response {
-    let backend = state.backend();
-    answer(async { backend.feature::<Rehearsal>()?.begin(u64::MAX).await }.await)
+async fn rehearse(State(state): Shared) -> Result<Done, NotDone> {
+    state.backend().feature::<Rehearsal>()?.begin(u64::MAX).await
 }

@@ -20,6 +20,7 @@ use super::machine::{AddressRecord, Holder};
 use super::review::phone_records;
 use crate::accounts::account_book::{AccountBook, SignIn};
 use crate::accounts::phone_access::PhoneAccess;
+use crate::accounts::records::SiteAccounts;
 use crate::phone_page::PhonePage;
 
 /// People in the list of all. The others have their cards.
@@ -95,7 +96,7 @@ pub(super) enum Comeback {
 
 /// Ends all sign-ins of each account that has a matching one, also under a former name. Returns how many have ended.
 pub(crate) async fn end_admin_sign_ins(
-    accounts: &dyn AccountStore,
+    accounts: &SiteAccounts,
     is_meant: impl Fn(&SignIn) -> bool,
 ) -> Result<usize, NotDone> {
     let book = accounts.load()?;
@@ -111,13 +112,13 @@ pub(crate) async fn end_admin_sign_ins(
     let ended = ids.len();
     if ended > 0 {
         let end = move |book: &mut AccountBook| ids.iter().try_for_each(|id| book.end_sign_in(id));
-        accounts.change(Box::new(end)).await?;
+        accounts.change(end).await?;
     }
     Ok(ended)
 }
 
 impl People {
-    pub(super) fn record_at(&self, address: &Address) -> Result<PersonalPhone, NotDone> {
+    pub(crate) fn record_at(&self, address: &Address) -> Result<PersonalPhone, NotDone> {
         let stored = self.register.0.load::<PersonalPhone>(&key(address.as_str())).map_err(NotDone::failed)?;
         Ok(self.register.own_record(address, stored.map(|stored| stored.value).unwrap_or_default()))
     }
@@ -139,7 +140,7 @@ impl People {
             for (address, phone) in phone_records(&register) {
                 let user = address.sip();
                 let phone = register.own_record(&address, phone);
-                let access = PhoneAccess { backend: &*page, book: &book, user: &user, phone: &phone };
+                let access = page.access(&book, &user, &phone);
                 let (sign_ins, tokens) = (access.sign_ins(now_ms()).count(), access.tokens().count());
                 if sign_ins + tokens > 0 {
                     let name = names.name_of(&user).unwrap_or_default().to_owned();
@@ -189,7 +190,7 @@ impl People {
         let is_own = self.is_own_sign_in(address)?;
 
         let user = address.sip();
-        let access = page.map(|backend| PhoneAccess { backend, book: &book, user: &user, phone: &phone });
+        let access = page.map(|page| page.access(&book, &user, &phone));
 
         let mut sign_ins = Vec::new();
         for sign_in in access.iter().flat_map(|access| access.sign_ins(now_ms())) {
@@ -250,7 +251,7 @@ impl People {
             book.bindings.retain(|one| !subjects.contains(&one.subject));
             Ok(())
         };
-        self.accounts.change(Box::new(forget)).await
+        self.accounts.change(forget).await
     }
 
     /// Ends the sign-ins and tokens that came through the provider of single sign-on.

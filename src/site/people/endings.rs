@@ -44,7 +44,7 @@ impl Register {
 }
 
 impl People {
-    /// See [`lyncpin_admin::Backend::person_of_account`].
+    /// The status of the person whom a local account names. `None`: it names no person who is or was listed.
     pub fn person_of_account(&self, book: &AccountBook, account: &Account) -> Option<PersonStatus> {
         let address = match book.person_of(&account.name) {
             None => Address::of(account.user.as_deref()?),

@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::NotDone;
+use lyncpin_admin::auth::identity::Identity;
 use lyncpin_node::runtime::run_blocking;
+use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_users::identity::{Answer, PeopleRegister, Question};
+use lyncpin_users::identity::{Answer, EntryChange, PeopleRegister, Question};
 use lyncpin_users::routes::import::{Plan, PresentList};
 use lyncpin_users::{not_done, source_rows, waiting};
 
@@ -32,7 +34,33 @@ impl PeopleRegister for People {
 
     fn present_list(&self) -> PresentList {
         let (register, stakes) = (self.register.clone(), self.last_review.lock().stakes.clone());
-        PresentList::Stored(self.list.clone(), Box::new(move |address| stakes.get(&register.address_record(address))))
+        let stake_at = Box::new(move |address: &Address| stakes.get(&register.address_record(address)));
+        PresentList { stored: self.list.clone(), stake_at }
+    }
+
+    fn change_entry<'a>(&'a self, removed: Option<&'a str>, change: EntryChange<'a>) -> EntryChange<'a> {
+        match removed {
+            Some(id) => Box::pin(self.around_removal(id, change)),
+            None => Box::pin(self.around(change)),
+        }
+    }
+
+    fn person_id(&self, address: &Address) -> Option<String> {
+        Some(self.register.address_record(address).present_person()?.to_string())
+    }
+
+    fn account_names(&self, users: &BTreeSet<u64>) -> Vec<String> {
+        let book = self.accounts.load().unwrap_or_default();
+        let is_meant = |user: &str| user_hash(user).is_some_and(|user| users.contains(&user));
+        let accounts = book.accounts().iter().filter(|account| account.user.as_deref().is_some_and(is_meant));
+        accounts.map(|account| account.name.clone()).collect()
+    }
+
+    fn check_administrators(&self, sender: &Identity, loses_access: &dyn Fn(&Address) -> bool) -> Result<(), NotDone> {
+        if sender.proof.sign_in().is_none() {
+            return Ok(());
+        }
+        self.keep_an_administrator(sender, &*self.accounts.load()?, loses_access)
     }
 }
 

@@ -187,7 +187,7 @@ impl People {
                 book.add(Account { name, role: Role::User, password: password.clone(), user: Some(user.sip()) })
             }
         };
-        self.accounts.change(Box::new(set_password)).await?;
+        self.accounts.change(set_password).await?;
         own_account(&*self.accounts.load()?, &address)
             .map(|own| own.name)
             .ok_or_else(|| PhoneProblem::NoPhone.refused())

@@ -523,7 +523,7 @@ impl People {
                 }
                 Ok(())
             };
-            self.accounts.change(Box::new(change)).await?;
+            self.accounts.change(change).await?;
         }
         Ok(())
     }

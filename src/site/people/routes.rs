@@ -6,7 +6,7 @@ use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, answer, json_or_problem};
+use lyncpin_admin::http::response::AuditDetail;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -27,7 +27,8 @@ use super::invitations::InvitationView;
 use super::rights::FrontDeskMemberView;
 use crate::accounts::account_book::AccountRefusal;
 use crate::accounts::names::to_sip;
-use crate::phone_page::{PhoneChoices, PhonePage};
+use crate::accounts::records::SiteAccounts;
+use crate::phone_page::PhonePage;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(all_access), Role::Administrator, Audit::None);
@@ -43,7 +44,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
 
 /// `None`: it is off.
 fn phone_page(state: &AdminState) -> Option<Arc<PhonePage>> {
-    state.backend().feature::<PhoneChoices>().ok()?.phones.clone()
+    PhonePage::of(&*state.backend()).ok()
 }
 
 /// The people whom `callers_shown_to` names.
@@ -51,8 +52,8 @@ fn phone_page(state: &AdminState) -> Option<Arc<PhonePage>> {
     get, path = "/api/v1/front-desk", operation_id = "frontDesk", tag = "Look",
     responses((status = 200, body = Vec<FrontDeskMemberView>, description = "Without the entries that fit no person."), Refused, Failed),
 )]
-async fn front_desk(State(state): Shared) -> Response {
-    json_or_problem(state.backend().feature::<People>().map(|people| people.rights.members()))
+async fn front_desk(State(state): Shared) -> Result<Json<Vec<FrontDeskMemberView>>, NotDone> {
+    Ok(Json(state.backend().feature::<People>()?.rights.members()))
 }
 
 /// The people whose new rows wait for an answer, grouped by what has changed.
@@ -60,10 +61,8 @@ async fn front_desk(State(state): Shared) -> Response {
     get, path = "/api/v1/questions", operation_id = "questions", tag = "Look",
     responses((status = 200, body = QuestionsView, description = "The open questions."), Refused, Failed),
 )]
-async fn questions(State(state): Shared) -> Response {
-    let node = state.backend();
-    let reading = async { node.feature::<People>()?.questions_view().await };
-    json_or_problem(reading.await)
+async fn questions(State(state): Shared) -> Result<Json<QuestionsView>, NotDone> {
+    state.backend().feature::<People>()?.questions_view().await.map(Json)
 }
 
 /// Answer "same person, or successor?" for one or many people, or undo earlier answers.
@@ -72,14 +71,11 @@ async fn questions(State(state): Shared) -> Response {
     request_body = Answers,
     responses(Executed, Refused, Failed),
 )]
-async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answers>) -> Response {
+async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answers>) -> Result<Done, NotDone> {
     let node = state.backend();
-    let answering = async {
-        let done = node.feature::<People>()?.answer(&answers).await?;
-        node.feature::<Users>()?.use_list();
-        Ok::<_, NotDone>(done)
-    };
-    answer(answering.await)
+    let done = node.feature::<People>()?.answer(&answers).await?;
+    node.feature::<Users>()?.use_list();
+    Ok(done)
 }
 
 /// Who is signed in to either page, or has a personal token.
@@ -87,8 +83,8 @@ async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answ
     get, path = "/api/v1/access", operation_id = "allAccess", tag = "Account",
     responses((status = 200, body = AllAccessView, description = "Sorted by name."), Refused, Failed),
 )]
-async fn all_access(State(state): Shared) -> Response {
-    json_or_problem(async { state.backend().feature::<People>()?.all_access(phone_page(&state)).await }.await)
+async fn all_access(State(state): Shared) -> Result<Json<AllAccessView>, NotDone> {
+    state.backend().feature::<People>()?.all_access(phone_page(&state)).await.map(Json)
 }
 
 /// End all sign-ins of an account to the admin page, whatever their kind.
@@ -97,16 +93,13 @@ async fn all_access(State(state): Shared) -> Response {
     params(("name" = String, Path, description = "As in the list. The prefix `sso:` may be left out.")),
     responses(Executed, Refused, Failed),
 )]
-async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Response {
+async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Result<Done, NotDone> {
     let names = [name.to_lowercase(), format!("sso:{name}").to_lowercase()];
-    let node = state.backend();
-    let ending = async {
-        match end_admin_sign_ins(node.accounts()?, |one| names.contains(&one.name.to_lowercase())).await? {
-            0 => Err(NotDone::refused(AccountRefusal::NotSignedIn { name: name.clone() })),
-            ended => Ok(Done::new(format!("{} of {name} ended", counted(ended, "sign-in")))),
-        }
-    };
-    answer(ending.await)
+    let accounts = SiteAccounts::of(&*state.backend())?;
+    match end_admin_sign_ins(&accounts, |one| names.contains(&one.name.to_lowercase())).await? {
+        0 => Err(NotDone::refused(AccountRefusal::NotSignedIn { name: name.clone() })),
+        ended => Ok(Done::new(format!("{} of {name} ended", counted(ended, "sign-in")))),
+    }
 }
 
 /// A person's sign-ins to the phone page, and personal tokens.
@@ -115,10 +108,9 @@ async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Response {
     params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses((status = 200, body = AccessView, description = "Those that give access now."), Refused, Failed),
 )]
-async fn access(State(state): Shared, Path(user): Path<String>) -> Response {
+async fn access(State(state): Shared, Path(user): Path<String>) -> Result<Json<AccessView>, NotDone> {
     let user = to_sip(&*state.backend(), &user).await;
-    let people = state.backend().feature::<People>();
-    json_or_problem(people.and_then(|people| people.access(phone_page(&state).as_deref(), &Address::of(&user))))
+    state.backend().feature::<People>()?.access(phone_page(&state).as_deref(), &Address::of(&user)).map(Json)
 }
 
 /// End all sign-ins of a person to both pages, and revoke the person's tokens and invitation.
@@ -127,9 +119,9 @@ async fn access(State(state): Shared, Path(user): Path<String>) -> Response {
     params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses(Executed, Refused, Failed),
 )]
-async fn end_access(State(state): Shared, Path(user): Path<String>) -> Response {
+async fn end_access(State(state): Shared, Path(user): Path<String>) -> Result<Done, NotDone> {
     let user = to_sip(&*state.backend(), &user).await;
-    answer(async { state.backend().feature::<People>()?.end_access(Address::of(&user)).await }.await)
+    state.backend().feature::<People>()?.end_access(Address::of(&user)).await
 }
 
 /// Forget a person's account at the provider of single sign-on, and end its access. The next one that fits is bound.
@@ -138,10 +130,10 @@ async fn end_access(State(state): Shared, Path(user): Path<String>) -> Response 
     params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses(Executed, Refused, Failed),
 )]
-async fn unbind(State(state): Shared, Path(user): Path<String>) -> Response {
+async fn unbind(State(state): Shared, Path(user): Path<String>) -> Result<Done, NotDone> {
     let user = to_sip(&*state.backend(), &user).await;
-    let unbound = async { state.backend().feature::<People>()?.unbind(Address::of(&user)).await };
-    answer(unbound.await.map(|()| Done::new("the next account that signs in as this person is bound instead")))
+    state.backend().feature::<People>()?.unbind(Address::of(&user)).await?;
+    Ok(Done::new("the next account that signs in as this person is bound instead"))
 }
 
 /// Names the people to invite.
@@ -170,15 +162,15 @@ struct InvitationsView {
     request_body = InvitationRequest,
     responses((status = 200, body = InvitationsView, description = "The links, which are shown only once."), Refused, Failed),
 )]
-async fn invite(State(state): Shared, JsonBody(InvitationRequest { user }): JsonBody<InvitationRequest>) -> Response {
+async fn invite(
+    State(state): Shared,
+    JsonBody(InvitationRequest { user }): JsonBody<InvitationRequest>,
+) -> Result<Response, NotDone> {
     let user = match user {
         Some(user) => Some(to_sip(&*state.backend(), &user).await),
         None => None,
     };
-    let invitations = match async { state.backend().feature::<People>()?.invite(user).await }.await {
-        Ok(invitations) => invitations,
-        Err(error) => return answer(Err(error)),
-    };
+    let invitations = state.backend().feature::<People>()?.invite(user).await?;
     let mut csv = "\u{feff}name,mail,phone,link\r\n".to_owned();
     for InvitationView { name, mail, device, link, .. } in &invitations {
         csv.push_str(&[name, mail, device, link].map(|text| csv_cell(text)).join(","));
@@ -188,5 +180,5 @@ async fn invite(State(state): Shared, JsonBody(InvitationRequest { user }): Json
         [one] => one.user.clone(),
         all => counted(all.len(), "link"),
     };
-    (Extension(AuditDetail(detail)), Json(InvitationsView { invitations, csv })).into_response()
+    Ok((Extension(AuditDetail(detail)), Json(InvitationsView { invitations, csv })).into_response())
 }

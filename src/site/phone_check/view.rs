@@ -1,8 +1,10 @@
-//! The phone systems of a site, and their services, extensions and queues.
+//! The phone systems of a site, their services, extensions and queues, and the result of their test.
 
 use lyncpin_admin::Trouble;
+use lyncpin_admin::view::schema::one_of;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+use utoipa::openapi::ObjectBuilder;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct PhoneSystemView {
@@ -97,7 +99,7 @@ pub enum Works {
 pub struct FunctionView {
     /// make calls, answer calls, ...
     pub name: String,
-    #[schema(schema_with = schema::works)]
+    #[schema(schema_with = works)]
     pub works: Works,
     /// Without it, Lync cannot be used with this phone.
     pub is_needed: bool,
@@ -109,4 +111,9 @@ impl FunctionView {
     pub fn is_possible(&self) -> bool {
         self.works != Works::No || !self.is_needed
     }
+}
+
+fn works() -> ObjectBuilder {
+    one_of(&["yes", "offered", "unknown", "no"])
+        .description(Some("yes: it was tried; offered: the phone system lists it; unknown: it lists nothing."))
 }

@@ -11,10 +11,12 @@ use lyncpin_node::store::kinds::READ_TOKENS_KEY;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenHolder, TokenRefusal, TokenScope, Tokens};
 use lyncpin_proto::machine::personal_phone::PhoneSignIn;
 
+use super::PhonePage;
 use super::token_view::{CreatedTokenView, NewToken};
 use super::tokens::{KEY, SiteTokens};
 use crate::accounts::phone_holders::has_ended;
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::records::SiteAccounts;
 
 pub(crate) const PERSONAL_PREFIX: &str = "lyncpin-personal-";
 pub(crate) const SITE_PREFIX: &str = "lyncpin-site-";
@@ -30,7 +32,7 @@ struct ReadIsForSite;
 
 /// The site's valid tokens of all scopes, oldest first.
 pub(super) fn of_site(node: &dyn Backend) -> Result<Tokens, NotDone> {
-    let for_crm = node.phone().and_then(|backend| backend.site_tokens());
+    let for_crm = PhonePage::of(node).and_then(|page| page.site_tokens());
     let for_monitoring = node.feature::<SiteTokens>().and_then(|tokens| tokens.for_monitoring());
     let mut all = Vec::new();
     for tokens in [for_crm, for_monitoring] {
@@ -62,7 +64,7 @@ pub(crate) async fn issue(
     };
     let token = token.ok_or_else(|| PhoneProblem::Internal.failed())?;
     let id = hashed_token(&token);
-    let book = node.accounts()?.load()?;
+    let book = SiteAccounts::of(node)?.load()?;
     let address = user.clone();
     let holder = sign_in.map(TokenHolder::from);
     let stored = ApiToken { id: id.clone(), name: name.trim().to_owned(), scope, created_ms: now_ms(), holder };
@@ -79,7 +81,7 @@ pub(crate) async fn issue(
     match (user, scope) {
         (Some(_), TokenScope::Read) => return Err(NotDone::refused(ReadIsForSite).into()),
         (None, TokenScope::Read) => node.feature::<SiteTokens>()?.edit(READ_TOKENS_KEY, Box::new(add)).await?,
-        (user, _) => node.phone()?.change_tokens(user, Box::new(add)).await?,
+        (user, _) => PhonePage::of(node)?.edit_tokens(user.as_deref(), Box::new(add)).await?,
     }
     Ok(CreatedTokenView { id, token })
 }
@@ -87,7 +89,7 @@ pub(crate) async fn issue(
 /// Succeeds also if the token is gone already, so that the request can be repeated.
 pub(crate) async fn revoke(node: &dyn Backend, user: Option<String>, id: String) -> Result<Done, PhoneError> {
     let tokens = match &user {
-        Some(user) => node.phone()?.load(user)?.tokens,
+        Some(user) => PhonePage::of(node)?.record(user).tokens,
         None => of_site(node)?,
     };
     let done = match tokens.find(&id) {
@@ -104,7 +106,7 @@ pub(crate) async fn revoke(node: &dyn Backend, user: Option<String>, id: String)
             site.edit(READ_TOKENS_KEY, Box::new(remove.clone())).await?;
             site.edit(KEY, Box::new(remove)).await?;
         }
-        (user, _) => node.phone()?.change_tokens(user, Box::new(remove)).await?,
+        (user, _) => PhonePage::of(node)?.edit_tokens(user.as_deref(), Box::new(remove)).await?,
     }
     Ok(Done::new(done))
 }

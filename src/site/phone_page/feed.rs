@@ -48,7 +48,8 @@ impl PhonePage {
         }
     }
 
-    /// See [`lyncpin_admin::PhoneBackend::call_events`]. It also ends with this gateway.
+    /// The id and the payload of each call event from now on. `user`: `None` for all people. The stream ends if its
+    /// reader is too slow, and with this gateway.
     pub(super) fn events_of(&self, user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
         let wanted = user.map(user_hash);
         let mut is_closed = self.is_closed.subscribe();

@@ -74,7 +74,7 @@ impl PhonePage {
     pub(super) fn user_of(&self, person: &Person) -> Option<String> {
         let DomainAccount { id, sip, .. } = &person.account;
         for user in person.addresses() {
-            if !self.has_phone(&user) || !self.is_address_of(&user, id) {
+            if !self.has_phone(&user) || !self.users.may_be_address_of(&user, id) {
                 continue;
             }
             // Its log-on name may be the SIP address of a colleague whom only the users file has.

@@ -14,7 +14,7 @@ use tokio::time::{sleep, timeout};
 use super::PhonePage;
 use super::peer::{PeerError, Request};
 use super::phone_order::NodeTime;
-use super::phone_view::PhoneView;
+use super::phone_view::{PhoneStatus, PhoneView};
 
 /// Changes that the home node remembers. A node that has missed more reads all its views again.
 const CHANGES_MAX: usize = 4_096;
@@ -107,7 +107,7 @@ impl PhonePage {
             Ok(client) => PhoneView::clone(&client.watch().borrow()),
             Err(error) => PhoneView {
                 user: user.clone(),
-                status: lyncpin_admin::PhoneStatus::Refused,
+                status: PhoneStatus::Refused,
                 problem: Some(error.to_string()),
                 problem_code: error.code,
                 ..PhoneView::default()

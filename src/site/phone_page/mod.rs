@@ -40,20 +40,19 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::NotDone;
+use lyncpin_admin::Refusal::PhonePageOff;
 use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{Backend, NotDone};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::{choice, follow_choices, key};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_node::client::{RccUser, SignInError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
-use lyncpin_node::store::RecordBody;
-use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::config::crm_url::CrmUrl;
-use lyncpin_proto::machine::access::Action;
+use lyncpin_proto::machine::access::{Action, PersonStatus};
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::call_back::Owner;
 use lyncpin_proto::machine::directory::Appearance;
@@ -78,9 +77,11 @@ use self::mirror::Mirror;
 use self::phone_view::PhoneStatus;
 use self::readers::ReaderRule;
 use crate::accounts::Accounts;
+use crate::accounts::account_book::AccountBook;
 use crate::accounts::domain_sign_ins::DomainSignIns;
 use crate::accounts::names::Names;
 use crate::accounts::phone_access::PhoneAccess;
+use crate::accounts::phone_holders::{edit, edit_phone, not_stored};
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::accounts::records::SiteAccounts;
 use crate::people::People;
@@ -152,7 +153,7 @@ impl PhoneChoices {
     }
 }
 
-/// The phone page's backend on one node. It owns the clients of the people that it serves.
+/// The phone page on one node. It owns the clients of the people that it serves.
 pub struct PhonePage {
     node: Arc<Node>,
     threads: WorkerThreads,
@@ -195,31 +196,6 @@ pub struct PhonePage {
 struct Running {
     client: Arc<PhoneClient>,
     task: AbortHandle,
-}
-
-fn not_stored(reason: impl ToString) -> PhoneError {
-    PhoneProblem::NotStored.failed_with(&reason.to_string())
-}
-
-/// Changes a record, unless `change` refuses. An empty record is not stored.
-async fn edit<T>(
-    node: &Node,
-    key: &str,
-    change: &(dyn Fn(&mut T) -> Result<(), PhoneError> + Sync),
-) -> Result<(), PhoneError>
-where
-    T: RecordBody + Clone + Default + PartialEq,
-{
-    let edit = |stored: Option<&T>| -> Result<Edit<T>, PhoneError> {
-        let mut value = stored.cloned().unwrap_or_default();
-        change(&mut value)?;
-        Ok(if value == T::default() { Edit::Remove } else { Edit::Put(value) })
-    };
-    match node.records.edit(key, edit).await {
-        Ok(()) => Ok(()),
-        Err(EditError::Rejected(refusal)) => Err(refusal),
-        Err(error) => Err(not_stored(error)),
-    }
 }
 
 impl PhonePage {
@@ -265,6 +241,12 @@ impl PhonePage {
             polling: tokio::sync::Mutex::default(),
             is_closed: watch::Sender::default(),
         }))
+    }
+
+    /// Err: this machine has no phone page, or none yet.
+    pub fn of(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+        let choices = backend.feature_or::<PhoneChoices>(PhonePageOff)?;
+        Ok(choices.phones.clone().ok_or(PhonePageOff)?)
     }
 
     fn clients(&self) -> MutexGuard<'_, HashMap<String, Running>> {
@@ -314,7 +296,7 @@ impl PhonePage {
     }
 
     /// The person's record, as far as this node has it.
-    fn record(&self, user: &str) -> PersonalPhone {
+    pub fn record(&self, user: &str) -> PersonalPhone {
         match self.node.records.load::<PersonalPhone>(&key(user)) {
             Ok(None) => PersonalPhone::default(),
             Ok(Some(loaded)) => self.people.register.own_record(&Address::of(user), loaded.value),
@@ -325,10 +307,42 @@ impl PhonePage {
         }
     }
 
+    /// Whether the user list has an entry of this person.
+    fn has_phone(&self, user: &str) -> bool {
+        self.node.rules.load().directory.appearances_of(user).next().is_some()
+    }
+
+    /// Whether it is not known yet who the person at this address is.
+    fn is_in_doubt(&self, user: &str) -> bool {
+        self.person_status(user) == PersonStatus::InDoubt
+    }
+
+    fn person_status(&self, user: &str) -> PersonStatus {
+        self.people.register.status(&self.node.rules.load().directory, &Address::of(user))
+    }
+
+    /// The objectGUID of the domain account that the user list has at this address.
+    async fn listed_account(&self, user: String) -> Option<String> {
+        let users = self.users.clone();
+        // Err: it has panicked.
+        spawn_blocking(move || users.account_of(&user)).await.ok()?
+    }
+
+    /// `phone`: the record of `user`.
+    pub(crate) fn access<'a>(
+        &'a self,
+        book: &'a AccountBook,
+        user: &'a str,
+        phone: &'a PersonalPhone,
+    ) -> PhoneAccess<'a> {
+        let person = self.person_status(user);
+        PhoneAccess { users: &self.users, sign_on: self.sign_on.as_deref(), person, book, user, phone }
+    }
+
     /// Whether this record of `user` has a valid sign-in, or a token whose call events need the client.
     fn is_signed_in(&self, user: &str, phone: &PersonalPhone) -> bool {
         let Ok(book) = self.accounts.load() else { return false };
-        let access = PhoneAccess { backend: self, book: &book, user, phone };
+        let access = self.access(&book, user, phone);
         if access.sign_ins(now_ms()).next().is_some() {
             return true;
         }
@@ -340,7 +354,12 @@ impl PhonePage {
         phone.tokens.all.iter().any(reads_events) && !shared_phone::has_yielded(self, user, phone)
     }
 
-    async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Sync) -> Result<(), PhoneError> {
+    /// Calls `change` again if another node has changed the record meanwhile.
+    pub async fn change_record(
+        &self,
+        user: &str,
+        change: impl Fn(&mut PersonalPhone) + Sync,
+    ) -> Result<(), PhoneError> {
         let change = |phone: &mut PersonalPhone| {
             change(phone);
             Ok(())
@@ -348,23 +367,12 @@ impl PhonePage {
         self.edit_record(user, &change).await
     }
 
-    /// Changes the record of the person who has this address now.
     async fn edit_record(
         &self,
         user: &str,
         change: &(dyn Fn(&mut PersonalPhone) -> Result<(), PhoneError> + Sync),
     ) -> Result<(), PhoneError> {
-        let address = Address::of(user);
-        let register = &self.people.register;
-        // Without its holder, the stored record would be replaced like that of a former one.
-        register.load(&address).map_err(NotDone::failed)?;
-        let change = |phone: &mut PersonalPhone| {
-            *phone = register.own_record(&address, std::mem::take(phone));
-            change(phone)?;
-            phone.name_people(&address, |address| Some(register.load(address).ok()?.holder.id));
-            Ok(())
-        };
-        edit(&self.node, &key(user), &change).await
+        edit_phone(&self.node, &self.people.register, user, change).await
     }
 
     fn change_soon(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Send + Sync + 'static) {

@@ -220,3 +220,6 @@ impl PhonePage {
         Ok(())
     }
 }
+
+/// Returns a person's favourites and colleagues at its first call, and whenever they have changed since the last one.
+pub(super) type PeopleChanges = Box<dyn FnMut() -> Option<PeopleView> + Send>;

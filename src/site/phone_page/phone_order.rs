@@ -5,14 +5,14 @@
 use std::fmt;
 use std::str::FromStr;
 
+use axum::response::{IntoResponse, Response};
+use lyncpin_admin::NotDone;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::personal_phone::Choice;
 use serde::{Deserialize, Serialize};
 
-use super::NotDone;
-use super::phone_error::PhoneError;
-use crate::view::phone::PhoneCommand;
-use crate::view::phone_problem::PhoneProblem;
+use super::phone_view::PhoneCommand;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 
 /// A time on the clock of one node, written as `3f2a91c0.1766744589000`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,5 +96,11 @@ impl From<OrderError> for PhoneError {
             OrderError::Late => PhoneProblem::Late.failed(),
             OrderError::Unanswered => PhoneProblem::NodeSilent.failed(),
         }
+    }
+}
+
+impl IntoResponse for OrderError {
+    fn into_response(self) -> Response {
+        PhoneError::from(self).into_response()
     }
 }

@@ -1,12 +1,12 @@
 //! The data of the phone page, and what it can request.
 
-pub use lyncpin_proto::machine::call_journal::result::CallFailure;
+use lyncpin_proto::machine::call_journal::result::CallFailure;
 use lyncpin_proto::machine::personal_phone::Choice;
+use lyncpin_users::phone_book_view::PhoneState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::phone_book::PhoneState;
-use super::phone_problem::PhoneProblem;
+use crate::accounts::phone_problem::PhoneProblem;
 
 /// A person's phone and its calls.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

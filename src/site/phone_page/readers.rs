@@ -97,7 +97,7 @@ impl PhonePage {
     }
 
     fn basis(&self) -> Basis {
-        let tokens = self.tokens_of(None).unwrap_or_default();
+        let tokens = self.site_tokens().unwrap_or_default();
         Basis {
             users: self.node.rules.load().directory.clone(),
             book: self.accounts.load().unwrap_or_default(),
@@ -137,7 +137,7 @@ impl PhonePage {
     /// sign-in need not be valid any more.
     pub(super) fn has_way_in(&self, book: &AccountBook, user: &str, record: &PersonalPhone, since_ms: u64) -> bool {
         record.accounts_used_since(since_ms).any(|account| match account {
-            PhoneAccount::Domain(id) => self.domain.is_some() && self.is_address_of(user, id),
+            PhoneAccount::Domain(id) => self.domain.is_some() && self.users.may_be_address_of(user, id),
             PhoneAccount::Local { name, .. } => {
                 book.account(name).and_then(|account| book.phone_user(account)).is_some_and(|own| key(own) == key(user))
             }

@@ -4,16 +4,18 @@ use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::{AuditDetail, answer};
+use lyncpin_admin::http::response::AuditDetail;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{Done, NotDone};
 use utoipa_axum::routes;
 
 use super::api_token;
 use super::token_view::{CreatedTokenView, NewToken, TokenView};
+use crate::accounts::phone_problem::PhoneError;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(list), Role::Administrator, Audit::None);
@@ -26,11 +28,8 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     get, path = "/api/v1/tokens", operation_id = "siteTokens", tag = "Account",
     responses((status = 200, body = Vec<TokenView>, description = "Oldest first."), Failed),
 )]
-async fn list(State(state): Shared) -> Response {
-    match api_token::of_site(&*state.backend()) {
-        Ok(tokens) => Json(tokens.all.into_iter().map(TokenView::from).collect::<Vec<_>>()).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn list(State(state): Shared) -> Result<Json<Vec<TokenView>>, NotDone> {
+    Ok(Json(api_token::of_site(&*state.backend())?.all.into_iter().map(TokenView::from).collect()))
 }
 
 /// Create a token that dials for any person, reads all call events, or reads this API as a viewer.
@@ -39,12 +38,10 @@ async fn list(State(state): Shared) -> Response {
     request_body = NewToken,
     responses((status = 200, body = CreatedTokenView, description = "The token, which is shown only once."), Refused, Failed),
 )]
-async fn add(State(state): Shared, JsonBody(new): JsonBody<NewToken>) -> Response {
+async fn add(State(state): Shared, JsonBody(new): JsonBody<NewToken>) -> Result<Response, PhoneError> {
     let detail = AuditDetail(format!("{}, with the scope {}", new.name.trim(), new.scope.name()));
-    match api_token::issue(&*state.backend(), None, new).await {
-        Ok(created) => (Extension(detail), Json(created)).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+    let created = api_token::issue(&*state.backend(), None, new).await?;
+    Ok((Extension(detail), Json(created)).into_response())
 }
 
 /// Revoke a token. Its open streams end.
@@ -53,6 +50,6 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewToken>) -> Respons
     params(("id" = String, Path, description = "As in the list.")),
     responses(Executed, Refused, Failed),
 )]
-async fn revoke(State(state): Shared, Path(id): Path<String>) -> Response {
-    answer(api_token::revoke(&*state.backend(), None, id).await)
+async fn revoke(State(state): Shared, Path(id): Path<String>) -> Result<Done, PhoneError> {
+    api_token::revoke(&*state.backend(), None, id).await
 }

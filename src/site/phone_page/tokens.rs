@@ -16,6 +16,9 @@ use crate::accounts::phone_problem::PhoneError;
 
 pub(crate) const KEY: &str = RecordType::SiteTokens.prefix();
 
+/// It is called again if another node has changed the tokens meanwhile. Err: the change is refused.
+type TokensChange = Box<dyn Fn(&mut Tokens) -> Result<(), PhoneError> + Send + Sync>;
+
 /// The tokens of the site. This feature also runs while the phone page is off.
 pub struct SiteTokens(Arc<Node>);
 
@@ -61,14 +64,12 @@ async fn prepare_change(
 }
 
 impl PhonePage {
-    /// `None`: the site's tokens for a CRM.
-    pub(super) fn tokens_of(&self, user: Option<&str>) -> Result<Tokens, NotDone> {
-        match user {
-            Some(user) => Ok(self.record(user).tokens),
-            None => SiteTokens::new(&self.node).load(KEY),
-        }
+    /// The site's tokens for a CRM.
+    pub(super) fn site_tokens(&self) -> Result<Tokens, NotDone> {
+        SiteTokens::new(&self.node).load(KEY)
     }
 
+    /// Changes the tokens of a person, or without one those of the site. No restore brings a removed token back.
     pub(super) async fn edit_tokens(&self, user: Option<&str>, change: TokensChange) -> Result<(), PhoneError> {
         let Some(user) = user else { return SiteTokens::new(&self.node).edit(KEY, change).await };
         prepare_change(&self.node, || Ok(self.record(user).tokens), &change).await?;

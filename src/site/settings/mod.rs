@@ -66,10 +66,7 @@ impl Feature for Settings {
 
 impl Settings {
     pub(crate) fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
-        backend.feature().map_err(|error| match error {
-            NotDone::Refused(_) => NotDone::refused(SettingsRefusal::NoSettings),
-            not_yet => not_yet,
-        })
+        backend.feature_or(SettingsRefusal::NoSettings)
     }
 
     pub fn new(

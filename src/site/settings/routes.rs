@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, Unchanged, answer, problem};
+use lyncpin_admin::http::response::{AuditDetail, Unchanged, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused, Responses, json_response};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -70,7 +70,7 @@ impl IntoResponses for Invalid {
 impl IntoResponse for SettingsError {
     fn into_response(self) -> Response {
         let problems = match self {
-            Self::NotDone(error) => return answer(Err(error)),
+            Self::NotDone(error) => return error.into_response(),
             Self::Invalid(problems) => problems,
         };
         let faults = problems.iter().filter(|problem| problem.is_fault());

@@ -11,7 +11,6 @@ use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::rate_limit::{RateLimit, Sender, too_fast};
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::server::listener::serve;
 use lyncpin_admin::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine};
 use lyncpin_node::history::{Entry, Kind};
@@ -71,10 +70,7 @@ async fn authority(State(state): State<Arc<JoinState>>, ConnectInfo(Caller(from)
     if let Some(refused) = too_fast(&state.rate_limit, Sender::Address(from.ip())) {
         return refused;
     }
-    match state.folder.read(PairFile::Authority) {
-        Ok(pem) => pem.into_response(),
-        Err(error) => answer(Err(NotDone::failed(error))),
-    }
+    state.folder.read(PairFile::Authority).map_err(NotDone::failed).into_response()
 }
 
 async fn join(
@@ -97,7 +93,7 @@ async fn join(
         }
         Err(error) => {
             info!(target: AUDIT, peer = %from, reason = %error, "audit: a machine was not admitted");
-            answer(Err(error))
+            error.into_response()
         }
     }
 }

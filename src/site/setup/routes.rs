@@ -6,8 +6,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::NotDone;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, answer, problem};
+use lyncpin_admin::http::response::{AuditDetail, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -51,17 +52,13 @@ impl RequestBody for JoinTokenRequest {
 async fn create_token(
     State(state): Shared,
     JsonBody(JoinTokenRequest { role, for_s }): JsonBody<JoinTokenRequest>,
-) -> Response {
+) -> Result<Response, NotDone> {
     let for_s = for_s.unwrap_or(DAY_S);
     if !(1..=VALID_S_MAX).contains(&for_s) {
-        return problem(StatusCode::BAD_REQUEST, "a token is valid for one second to seven days");
+        return Ok(problem(StatusCode::BAD_REQUEST, "a token is valid for one second to seven days"));
     }
-    let backend = state.backend();
-    let creating = async { backend.feature::<Setup>()?.create_token(role, Duration::from_secs(for_s)).await };
-    match creating.await {
-        Ok(token) => (Extension(AuditDetail(format!("for a {}", role.name()))), Json(token)).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+    let token = state.backend().feature::<Setup>()?.create_token(role, Duration::from_secs(for_s)).await?;
+    Ok((Extension(AuditDetail(format!("for a {}", role.name()))), Json(token)).into_response())
 }
 
 /// The HAProxy configuration for this pair: both pages and SIP under one name.
@@ -69,9 +66,6 @@ async fn create_token(
     get, path = "/api/v1/balancer", operation_id = "balancer", tag = "Look",
     responses((status = 200, body = BalancerView, description = "The file, and the page's address."), Refused, Failed),
 )]
-async fn balancer(State(state): Shared) -> Response {
-    match state.backend().feature::<Setup>().and_then(|setup| setup.balancer()) {
-        Ok(balancer) => Json(balancer).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn balancer(State(state): Shared) -> Result<Json<BalancerView>, NotDone> {
+    state.backend().feature::<Setup>()?.balancer().map(Json)
 }

@@ -2,11 +2,9 @@
 
 use axum::Json;
 use axum::extract::{ConnectInfo, Query, State};
-use axum::response::Response;
 use lyncpin_admin::auth::identity::new_token;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::json_or_problem;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -27,6 +25,7 @@ use crate::accounts::account_book::{AccountBook, ProvidedAccount, SignIn};
 use crate::accounts::page_refusal::PageRefusal;
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::accounts::provider::terms;
+use crate::accounts::records::SiteAccounts;
 use crate::accounts::routes::sign_in::{SignedInView, run_detached};
 use crate::people::access::end_admin_sign_ins;
 use crate::settings::Settings;
@@ -56,8 +55,11 @@ async fn ways(State(state): Shared) -> Json<WaysView> {
     request_body = SignOnRequest,
     responses((status = 200, body = SignOnView, description = "Where the browser signs in."), Refused, Failed),
 )]
-async fn begin(State(state): Shared, JsonBody(request): JsonBody<SignOnRequest>) -> Response {
-    json_or_problem(SignOn::begin(&*state.backend(), request).await)
+async fn begin(
+    State(state): Shared,
+    JsonBody(request): JsonBody<SignOnRequest>,
+) -> Result<Json<SignOnView>, PhoneError> {
+    SignOn::begin(&*state.backend(), request).await.map(Json)
 }
 
 /// Finish that sign-in, at any node of the pair.
@@ -70,12 +72,10 @@ async fn finish(
     State(state): Shared,
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     JsonBody(returned): JsonBody<SignOnReturn>,
-) -> Response {
-    let signed_in = run_detached(async move { sign_in(&*state.backend(), returned).await }).await;
-    if let Ok(SignedInView { name, role, .. }) = &signed_in {
-        info!(target: AUDIT, operator = name, %role, peer = %from, "audit: an operator signed in");
-    }
-    json_or_problem(signed_in)
+) -> Result<Json<SignedInView>, PhoneError> {
+    let signed_in = run_detached(async move { sign_in(&*state.backend(), returned).await }).await?;
+    info!(target: AUDIT, operator = signed_in.name, role = %signed_in.role, peer = %from, "audit: an operator signed in");
+    Ok(Json(signed_in))
 }
 
 async fn sign_in(node: &dyn Backend, returned: SignOnReturn) -> Result<SignedInView, PhoneError> {
@@ -86,13 +86,14 @@ async fn sign_in(node: &dyn Backend, returned: SignOnReturn) -> Result<SignedInV
     let role = match claims.role(settings) {
         Ok(role) => role,
         Err(error) => {
-            end_admin_sign_ins(node.accounts()?, |earlier| earlier.subject() == Some(&account.subject)).await?;
+            end_admin_sign_ins(&*SiteAccounts::of(node)?, |earlier| earlier.subject() == Some(&account.subject))
+                .await?;
             return Err(sign_on.refuse(&account.shown, &error));
         }
     };
     let (person, bound) = match &node.feature::<Accounts>()?.domain {
         Some(domain) => {
-            let bound = bound_domain_account(&sign_on, &*node.accounts()?.load()?, &account.subject).await;
+            let bound = bound_domain_account(&sign_on, &*SiteAccounts::of(node)?.load()?, &account.subject).await;
             (account.in_domain(&domain.sign_ins.accounts, settings, bound.as_ref()).await, bound)
         }
         None => (Ok(None), None),
@@ -117,7 +118,7 @@ async fn sign_in(node: &dyn Backend, returned: SignOnReturn) -> Result<SignedInV
         book.begin_domain_sign_in(sign_in.clone());
         Ok(())
     };
-    node.accounts()?.change(Box::new(begin)).await?;
+    SiteAccounts::of(node)?.change(begin).await?;
     Ok(view)
 }
 

@@ -174,7 +174,7 @@ impl StopTurn {
         if was_covered
             && !is_covered
             && let Some(backend) = backend.upgrade()
-            && backend.execute(AdminCommand::Undrain).await.is_ok()
+            && backend.execute(NodeCommand::Undrain).await.is_ok()
         {
             backend.record(Entry::new(Kind::Node, "takes users, because no stop has followed its drain"));
         }

@@ -1,14 +1,13 @@
 //! `/api/v1/turn`.
 
 use axum::extract::State;
-use axum::response::Response;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{Done, NotDone};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -42,9 +41,8 @@ impl RequestBody for NewTurn {
     request_body = NewTurn,
     responses(Executed, Refused, Failed),
 )]
-async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> Response {
-    let backend = state.backend();
-    answer(async { backend.feature::<StopTurn>()?.take(turn.hold_s, turn.until_restart).await }.await)
+async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> Result<Done, NotDone> {
+    state.backend().feature::<StopTurn>()?.take(turn.hold_s, turn.until_restart).await
 }
 
 /// End the turn of this machine, or of one that does not answer.
@@ -55,7 +53,7 @@ async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> R
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn cancel_turn(State(state): Shared) -> Response {
+async fn cancel_turn(State(state): Shared) -> Result<Done, NotDone> {
     let backend = state.backend();
-    answer(async { backend.feature::<StopTurn>()?.cancel(&*backend).await }.await)
+    backend.feature::<StopTurn>()?.cancel(&*backend).await
 }

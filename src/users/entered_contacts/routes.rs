@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use axum::extract::{Path, Query, Request, State};
 use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::{ErrorResponse, IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::{Problem, answer, json_or_problem, problem};
+use lyncpin_admin::http::response::{Problem, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -44,7 +44,7 @@ pub(crate) fn declare(table: &mut RouteTable<AdminState>, imports: Arc<ImportQue
 async fn read(state: &AdminState, respond: impl FnOnce(&Users) -> Response + Send + 'static) -> Response {
     match state.backend().feature::<Users>() {
         Ok(users) => state.scans.run(state.backend(), move |_| respond(&users)).await.into_response(),
-        Err(error) => answer(Err(error)),
+        Err(error) => error.into_response(),
     }
 }
 
@@ -112,7 +112,7 @@ async fn export_workbook(State(state): Shared) -> Response {
     ];
     let respond = move |users: &Users| match all(users).workbook(&users.dial_plan()) {
         Ok(file) => (headers, file).into_response(),
-        Err(error) => answer(Err(NotDone::failed(error))),
+        Err(error) => NotDone::failed(error).into_response(),
     };
     read(&state, respond).await
 }
@@ -127,9 +127,9 @@ fn all(users: &Users) -> ContactsView {
     request_body = ContactFields,
     responses(Executed, Refused, Failed),
 )]
-async fn add(State(state): Shared, JsonBody(fields): JsonBody<ContactFields>) -> Response {
-    let added = change(&state, |contacts| contacts.add(fields.checked(&contacts.plan)?)).await;
-    answer(added.map(|()| Done::new("the contact was added")))
+async fn add(State(state): Shared, JsonBody(fields): JsonBody<ContactFields>) -> Result<Done, NotDone> {
+    change(&state, |contacts| contacts.add(fields.checked(&contacts.plan)?)).await?;
+    Ok(Done::new("the contact was added"))
 }
 
 /// The version that the administrator saw.
@@ -152,9 +152,9 @@ async fn edit(
     Path(id): Path<String>,
     Query(Shown { version }): Query<Shown>,
     JsonBody(fields): JsonBody<ContactFields>,
-) -> Response {
-    let changed = change(&state, |contacts| contacts.replace(id, version, Some(fields.checked(&contacts.plan)?))).await;
-    answer(changed.map(|()| Done::new("the contact was changed")))
+) -> Result<Done, NotDone> {
+    change(&state, |contacts| contacts.replace(id, version, Some(fields.checked(&contacts.plan)?))).await?;
+    Ok(Done::new("the contact was changed"))
 }
 
 /// Remove a contact.
@@ -163,12 +163,13 @@ async fn edit(
     params(("id" = String, Path, description = "As in the list."), Shown),
     responses(Executed, Refused, Failed),
 )]
-async fn remove(State(state): Shared, Path(id): Path<String>, Query(Shown { version }): Query<Shown>) -> Response {
-    answer(
-        change(&state, |contacts| contacts.replace(id, version, None))
-            .await
-            .map(|()| Done::new("the contact was removed")),
-    )
+async fn remove(
+    State(state): Shared,
+    Path(id): Path<String>,
+    Query(Shown { version }): Query<Shown>,
+) -> Result<Done, NotDone> {
+    change(&state, |contacts| contacts.replace(id, version, None)).await?;
+    Ok(Done::new("the contact was removed"))
 }
 
 /// Add the contacts of a file, or show what that would change.
@@ -196,17 +197,17 @@ async fn import(
     Extension(imports): Extension<Arc<ImportQueue>>,
     Query(mut terms): Query<ImportTerms>,
     request: Request,
-) -> Result<Response, Response> {
-    let config = state.backend().feature::<Users>().map_err(|error| answer(Err(error)))?.config.clone();
-    let (bytes, turn) = imports.receive(request, &config.users).await.map_err(IntoResponse::into_response)?;
+) -> Result<Json<ImportView>, ErrorResponse> {
+    let config = state.backend().feature::<Users>()?.config.clone();
+    let (bytes, turn) = imports.receive(request, &config.users).await?;
     let upload = Upload::from_file(String::new(), bytes, terms.sheet.clone(), &config.users).await;
-    let Upload { bytes, sheets, notes, .. } = upload.map_err(IntoResponse::into_response)?;
+    let Upload { bytes, sheets, notes, .. } = upload?;
     terms.encoding = terms.encoding.filter(|_| sheets.is_empty());
     if terms.replace && terms.sheet.is_none() && sheets.len() > 1 {
         let reason = "the workbook has several sheets, and the contacts of the others would be removed; choose a sheet";
-        return Err(problem(StatusCode::CONFLICT, reason));
+        return Err(problem(StatusCode::CONFLICT, reason).into());
     }
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
-    let imported = change(&state, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, turn))).await;
-    Ok(json_or_problem(imported.map(|(view, _)| ImportView { sheets, workbook: notes, ..view })))
+    let (view, _) = change(&state, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, turn))).await?;
+    Ok(Json(ImportView { sheets, workbook: notes, ..view }))
 }

@@ -12,8 +12,12 @@ mod name_words;
 mod question;
 mod view;
 
+use std::collections::BTreeSet;
+
 use futures_util::future::BoxFuture;
-use lyncpin_admin::NotDone;
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::{Done, NotDone};
+use lyncpin_proto::machine::person_id::Address;
 
 pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake, WithoutRow, compare};
 pub use self::description::{Description, Key, Resemblances};
@@ -25,6 +29,8 @@ pub(crate) use self::view::first_names;
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};
 use crate::routes::import::{Plan, PresentList};
 
+pub type EntryChange<'a> = BoxFuture<'a, Result<Done, NotDone>>;
+
 /// The register of people, as the sources need it.
 pub trait PeopleRegister: Send + Sync {
     /// The list, with the stakes that the last review has found.
@@ -35,4 +41,16 @@ pub trait PeopleRegister: Send + Sync {
 
     /// Stores the rows of an import, and the questions about those that are held back.
     fn import(&self, plan: Plan) -> BoxFuture<'_, Result<(), NotDone>>;
+
+    /// Carries out the change of one entered user, and updates that person. `removed`: the entry's id, if it is removed.
+    fn change_entry<'a>(&'a self, removed: Option<&'a str>, change: EntryChange<'a>) -> EntryChange<'a>;
+
+    /// The id of the person who has this address now.
+    fn person_id(&self, address: &Address) -> Option<String>;
+
+    /// The names of the local accounts of the people with these hashes of their addresses.
+    fn account_names(&self, users: &BTreeSet<u64>) -> Vec<String>;
+
+    /// Refuses a change of the list after which no local account could sign in as an administrator.
+    fn check_administrators(&self, sender: &Identity, loses_access: &dyn Fn(&Address) -> bool) -> Result<(), NotDone>;
 }

@@ -7,7 +7,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::{Backend, NodeCommand, NotDone};
+use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::masking::{Search, is_hidden_id};
 use lyncpin_admin::http::response::{AuditTarget, Problem, problem};
@@ -82,8 +82,10 @@ async fn list(
     let max = parameters.max.unwrap_or(USERS_USUAL).min(USERS_MAX);
     let found = state.scans.run(state.backend(), move |backend| {
         let search = Search::new(&parameters.like, by.role);
-        let found = backend.users(&parameters.like, parameters.source, parameters.sort, search.limit(max));
-        let (users, total) = search.visible(found, &["user", "name", "line", "device"], max);
+        let found = backend
+            .feature::<Users>()
+            .map(|users| users.listed_users(&parameters.like, parameters.source, parameters.sort, search.limit(max)));
+        let (users, total) = search.visible(found.unwrap_or_default(), &["user", "name", "line", "device"], max);
         // A long list is written here, off the thread that answers health checks. Err: never, every field can be
         // written.
         serde_json::to_vec(&UserList { total, users }).unwrap_or_default()
@@ -102,7 +104,7 @@ async fn export(State(state): Shared) -> Response {
         (header::CONTENT_TYPE, "text/csv; charset=utf-8"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"users.csv\""),
     ];
-    let table = state.scans.run(state.backend(), |backend| users_csv(backend.users("", None, None, USERS_MAX).0));
+    let table = state.scans.run(state.backend(), |backend| users_csv(all_like(backend, "", None)));
     once_in_use(&state, table.await).await.map(|table| (headers, table)).into_response()
 }
 
@@ -112,7 +114,9 @@ async fn export(State(state): Shared) -> Response {
     responses((status = 200, body = Vec<UserSourceView>, description = "Every source in use.")),
 )]
 async fn sources(State(state): Shared) -> Response {
-    state.scans.run(state.backend(), |backend| Json(backend.user_sources())).await.into_response()
+    let read =
+        |backend: &dyn Backend| Json(backend.feature::<Users>().map(|users| users.sources()).unwrap_or_default());
+    state.scans.run(state.backend(), read).await.into_response()
 }
 
 /// One entry of the list.
@@ -140,8 +144,14 @@ async fn once_in_use<T>(state: &AdminState, entries: T) -> T {
     entries
 }
 
+/// Reads every record, so call it as a scan. Empty at a witness, and at a node that is starting.
+fn all_like(backend: &dyn Backend, like: &str, source: Option<Source>) -> Vec<ListedUserView> {
+    backend.feature::<Users>().map(|users| users.listed_users(like, source, None, USERS_MAX).0).unwrap_or_default()
+}
+
 async fn current(state: &AdminState, id: String) -> Option<ListedUserView> {
-    state.scans.run(state.backend(), move |backend| backend.user(&id)).await.ok().flatten()
+    let find = move |backend: &dyn Backend| backend.feature::<Users>().ok()?.listed_user(&id);
+    state.scans.run(state.backend(), find).await.ok().flatten()
 }
 
 fn example_user() -> serde_json::Value {
@@ -229,12 +239,14 @@ async fn save(state: &AdminState, sender: &Identity, mut id: String, expected: u
         return unfit(faults);
     }
     let before = if id.is_empty() { None } else { current(state, id.clone()).await.map(entry_of) };
-    if let Err(reason) = own_person::check_entry(&*state.backend(), sender, before.as_ref(), Some(&user)) {
-        return not_done(state, id, reason).await;
-    }
     let (appearance, person) = (user.appearance.clone(), user.person.clone());
     let concerned = Extension(AuditTarget { user: appearance.sip.clone(), name: person.name.clone() });
-    match state.backend().execute(AdminCommand::SaveUser { user: Box::new(user), expected }).await {
+    let saving = async {
+        let users = Users::for_change(&*state.backend())?;
+        own_person::check_entry(&users, sender, before.as_ref(), Some(&user))?;
+        users.register().change_entry(None, Box::pin(users.save_user(user, expected))).await
+    };
+    match saving.await {
         Ok(done) => {
             if id.is_empty() {
                 // It stays empty if an administrator has removed the user meanwhile.
@@ -265,11 +277,14 @@ async fn remove(
     Query(Expected { version }): Query<Expected>,
 ) -> Response {
     let before = current(&state, id.clone()).await.map(entry_of);
-    if let Err(reason) = own_person::check_entry(&*state.backend(), &sender, before.as_ref(), None) {
-        return not_done(&state, id, reason).await;
-    }
+    let removing = async {
+        let users = Users::for_change(&*state.backend())?;
+        own_person::check_entry(&users, &sender, before.as_ref(), None)?;
+        users.register().change_entry(Some(&id), Box::pin(users.remove_user(id.clone(), version))).await
+    };
+    let removed = removing.await;
     let (user, name) = before.map(|user| (user.appearance.sip, user.person.name)).unwrap_or_default();
-    match state.backend().execute(AdminCommand::RemoveUser { id: id.clone(), expected: version }).await {
+    match removed {
         Ok(done) => (Extension(AuditTarget { user, name }), Json(SavedUser { id, done: done.done })).into_response(),
         Err(reason) => not_done(&state, id, reason).await,
     }
@@ -296,7 +311,7 @@ async fn not_done(state: &AdminState, id: String, reason: NotDone) -> Response {
 
 pub async fn entered(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
     let find = move |backend: &dyn Backend| {
-        let (found, _) = backend.users(&appearance.sip, Some(Source::Entered), None, USERS_MAX);
+        let found = all_like(backend, &appearance.sip, Some(Source::Entered));
         found.into_iter().find(|user| entry_of(user.clone()).appearance == appearance)
     };
     state.scans.run(state.backend(), find).await.ok().flatten()
@@ -305,14 +320,14 @@ pub async fn entered(state: &AdminState, appearance: Appearance) -> Option<Liste
 /// The id of the entry that has replaced an edited one. It may have another generated address than the request.
 async fn successor(state: &AdminState, device: String, person: Person) -> Option<String> {
     let find = move |backend: &dyn Backend| {
-        let (found, _) = backend.users(&device, Some(Source::Entered), None, USERS_MAX);
+        let found = all_like(backend, &device, Some(Source::Entered));
         found.into_iter().find(|user| user.device == device && user.name == person.name).map(|user| user.id)
     };
     state.scans.run(state.backend(), find).await.ok().flatten()
 }
 
 pub fn dial_plan(backend: &dyn Backend) -> Arc<DialPlan> {
-    backend.feature::<crate::feature::Users>().map(|users| users.dial_plan()).unwrap_or_default()
+    backend.feature::<Users>().map(|users| users.dial_plan()).unwrap_or_default()
 }
 
 /// Without blanks around the texts. An address may lack its `sip:`.
@@ -340,7 +355,8 @@ pub fn listed(id: String, entered: EnteredUser) -> ListedUser {
 }
 
 pub fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProblemView> {
-    let unlinked = user.appearance.system.as_deref().and_then(|system| backend.unlinked_system(system));
+    let system = user.appearance.system.as_deref();
+    let unlinked = system.and_then(|system| backend.feature::<Users>().ok()?.list.unlinked_system(system));
     let faults = faults_of(&user.appearance).into_iter().chain(unlinked).map(|fault| FieldProblemView {
         field: if fault.key == "sip" { "user".to_owned() } else { fault.key },
         says: fault.allowed,

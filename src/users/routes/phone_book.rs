@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
+use crate::feature::Users;
 use crate::phone_book_view::{DirectoryColumn, DirectoryEntryView};
 
 /// Entries in one answer.
@@ -63,8 +64,10 @@ async fn find(
     let limit = parameters.limit.unwrap_or(LIMIT_USUAL).min(LIMIT_MAX);
     let find = move |backend: &dyn Backend| {
         let search = Search::new(&parameters.search, by.role);
-        let found = backend.directory(&parameters.search, parameters.sort, search.limit(limit));
-        search.visible(found, &["name", "department", "title", "mail", "user", "numbers"], limit)
+        let found = backend
+            .feature::<Users>()
+            .map(|users| users.phone_book_entries(&parameters.search, parameters.sort, search.limit(limit)));
+        search.visible(found.unwrap_or_default(), &["name", "department", "title", "mail", "user", "numbers"], limit)
     };
     let found = state.scans.run(state.backend(), find);
     found.await.map(|(entries, total)| Json(PhoneBookEntries { total, entries })).into_response()

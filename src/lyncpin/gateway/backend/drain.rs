@@ -124,8 +124,8 @@ impl NodeBackend {
     }
 
     /// Executes an administrator's command for the users of this node.
-    pub(super) async fn move_users(&self, command: &AdminCommand) -> Result<Done, NotDone> {
-        if matches!(command, AdminCommand::Undrain) && !self.drain_state.is_stopping() {
+    pub(super) async fn move_users(&self, command: NodeCommand) -> Result<Done, NotDone> {
+        if matches!(command, NodeCommand::Undrain) && !self.drain_state.is_stopping() {
             // This ends a drain in progress and cancels those that wait.
             self.drain_state.undrains.fetch_add(1, Ordering::Relaxed);
         }
@@ -137,13 +137,13 @@ impl NodeBackend {
         }
 
         match command {
-            AdminCommand::Drain => {
+            NodeCommand::Drain => {
                 let done = self.drain(is_wanted).await?;
                 self.drain_state.set_ended(None);
                 self.watch_drain();
                 Ok(done)
             }
-            AdminCommand::Switchover => {
+            NodeCommand::Switchover => {
                 let pair = self.pair()?;
                 let successor = self.successor_or_move_calls(pair).await?;
                 let (all, obstacle) = self.hand_over(pair, &successor, || true).await;

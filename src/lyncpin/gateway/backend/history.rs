@@ -2,10 +2,9 @@
 
 use std::cmp::Reverse;
 use std::collections::HashSet;
-use std::sync::Arc;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
+use lyncpin_admin::{Backend, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, Kind, Query, Span};
@@ -13,6 +12,7 @@ use lyncpin_node::runtime::{run_blocking, spawn_blocking};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::alert_name::AlertName;
 
+use super::NodeBackend;
 use super::refusals::hint_of;
 use crate::gateway::routes::history_view::{
     HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView,
@@ -38,23 +38,20 @@ fn missing(node: String, error: &RequestError) -> MissingNodeView {
     MissingNodeView { node, why: error.to_string() }
 }
 
-/// The selected entries of every node that answers. `this_node`: set if it serves users.
-pub(super) async fn history(
-    pair: Option<&ClusterNode>,
-    this_node: Option<(&str, &Arc<Node>)>,
-    query: Query,
-) -> HistoryView {
+/// The selected entries of every node that answers.
+pub(super) async fn collect_entries(backend: &dyn Backend, query: Query) -> HistoryView {
+    let this_node = NodeBackend::of(backend);
     let max = query.max;
     // One more shows whether there are more.
     let query = Query { max: max.saturating_add(1), ..query };
     let others = async {
-        match pair {
-            Some(pair) => request_all(pair, &PeerRequest::History(query.clone())).await,
-            None => Vec::new(),
+        match backend.feature::<ClusterNode>() {
+            Ok(pair) => request_all(&pair, &PeerRequest::History(query.clone())).await,
+            Err(_) => Vec::new(),
         }
     };
     let here = async {
-        let (name, node) = this_node?;
+        let NodeBackend { name, node, .. } = this_node?;
         let node = node.clone();
         let query = query.clone();
         let selected = spawn_blocking(move || node.history.select(&query)).await;
@@ -63,7 +60,7 @@ pub(super) async fn history(
     };
     let (mut parts, here): (Parts<Vec<Entry>>, _) = tokio::join!(others, here);
     parts.extend(here);
-    let node = this_node.map(|(_, node)| node.clone());
+    let node = this_node.map(|own| own.node.clone());
     run_blocking(move || {
         if let Some(node) = node {
             for entries in parts.iter_mut().filter_map(|(_, part)| part.as_mut().ok()) {
@@ -136,17 +133,13 @@ fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
 }
 
 /// The figures of every node that answers, for a graph that ends now.
-pub(super) async fn figures(
-    pair: Option<&ClusterNode>,
-    this_node: Option<(&str, &Arc<Node>)>,
-    span: Span,
-) -> HistoryFiguresView {
+pub(super) async fn collect_figures(backend: &dyn Backend, span: Span) -> HistoryFiguresView {
     let now_ms = wall_ms();
-    let mut parts = match pair {
-        Some(pair) => request_all(pair, &PeerRequest::Points { span, now_ms }).await,
-        None => Vec::new(),
+    let mut parts = match backend.feature::<ClusterNode>() {
+        Ok(pair) => request_all(&pair, &PeerRequest::Points { span, now_ms }).await,
+        Err(_) => Vec::new(),
     };
-    parts.extend(this_node.map(|(name, node)| (name.to_owned(), Ok(node.history.points(span, now_ms)))));
+    parts.extend(NodeBackend::of(backend).map(|own| (own.name.clone(), Ok(own.node.history.points(span, now_ms)))));
     parts.sort_by(|one, other| one.0.cmp(&other.0));
     let mut view = HistoryFiguresView { span, step_s: span.step_s(), nodes: Vec::new(), missing: Vec::new() };
     for (node, part) in parts {

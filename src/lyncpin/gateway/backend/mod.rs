@@ -11,6 +11,7 @@ pub(super) mod peer_requests;
 mod refusals;
 mod reload;
 mod revert_troubles;
+pub mod routes;
 mod session_summary;
 mod session_views;
 pub(super) mod starting;
@@ -30,28 +31,15 @@ use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    Author, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady, Refusal,
-    RefusalView, ServiceView, SessionView, TroubleSource, TroubleView,
+    Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady, Refusal, RefusalView,
+    ServiceView, SessionView, TroubleSource, TroubleView,
 };
-use lyncpin_integrations::mail::Mail;
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::history::{Entry, Query, Span};
 use lyncpin_node::memory_limit::MemoryLimit;
-use lyncpin_node::store::Watch;
+use lyncpin_node::store::Records;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::trace::Tracing;
 use lyncpin_node::transport::{TlsClient, are_short};
-use lyncpin_proto::config::Users;
 use lyncpin_proto::config::site::Merged;
-use lyncpin_proto::machine::access::PersonStatus;
-use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::sort_order::Order;
-use lyncpin_proto::machine::user_list::Source;
-use lyncpin_site::accounts::account_book::{Account, AccountBook};
-use lyncpin_site::backup::view::{BackupParts, RestoreTerms, RestoredView};
-use lyncpin_site::phone_check::view::LinkTestView;
-use lyncpin_users::phone_book_view::{DirectoryColumn, DirectoryEntryView};
-use lyncpin_users::view::{ListedUserView, UserColumn, UserSourceView};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -59,14 +47,9 @@ use self::cluster_status::{cluster_view, ms, takeover_view};
 use self::drain::DrainState;
 pub(super) use self::drain::set_drained;
 use self::links::{LinkReport, centre_alerts, standby_note};
-use self::peer_requests::execute_at;
 use self::refusals::NearestEntries;
-use self::trace_target::follow;
 use super::alerts::MachineAlerts;
 use super::features::Features;
-use super::routes::history_view::{HistoryFiguresView, HistoryView};
-use super::routes::status::SessionColumn;
-use super::routes::trace::TraceRequest;
 
 /// A session thread that does not answer within this time counts as hung.
 const PROBE: Duration = Duration::from_millis(500);
@@ -101,6 +84,11 @@ pub struct NodeBackend {
 }
 
 impl NodeBackend {
+    /// `None`: it is a witness, or a node that is starting.
+    fn of(backend: &dyn Backend) -> Option<&Self> {
+        (backend as &dyn Any).downcast_ref()
+    }
+
     fn reasons(&self) -> Vec<NotReady> {
         let node = &self.node;
         let mut reasons = Vec::new();
@@ -161,7 +149,6 @@ impl NodeBackend {
     }
 }
 
-#[deny(clippy::missing_trait_methods, reason = "the defaults are for backends that serve no users")]
 impl Backend for NodeBackend {
     fn node(&self) -> NodeView {
         let node = &self.node;
@@ -234,88 +221,8 @@ impl Backend for NodeBackend {
         })
     }
 
-    fn sessions(&self, like: &str, order: Option<Order<SessionColumn>>, max: usize) -> (Vec<SessionView>, usize) {
-        self.listed_sessions(like, order, max)
-    }
-
     fn session(&self, id: &str) -> Option<SessionView> {
         self.listed_session(id)
-    }
-
-    fn visit_users(&self, visit: &mut dyn FnMut(Source, lyncpin_proto::machine::user_list::ListedUser)) {
-        for entry in self.features.users.list.entries() {
-            visit(entry.source, entry.user);
-        }
-    }
-
-    fn person_id(&self, user: &str) -> Option<String> {
-        Some(self.features.people.register.address_record(&Address::of(user)).present_person()?.to_string())
-    }
-
-    fn unlinked_system(&self, system: &str) -> Option<lyncpin_proto::config::Problem> {
-        self.features.users.list.unlinked_system(system)
-    }
-
-    fn reload_with_loss(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async {
-            self.features.users.accept_loss().await?;
-            self.reload().await
-        })
-    }
-
-    fn users_config(&self) -> Users {
-        self.features.users.config.users.clone()
-    }
-
-    fn users(
-        &self,
-        like: &str,
-        source: Option<Source>,
-        order: Option<Order<UserColumn>>,
-        max: usize,
-    ) -> (Vec<ListedUserView>, usize) {
-        self.features.users.listed_users(like, source, order, max)
-    }
-
-    fn user(&self, id: &str) -> Option<ListedUserView> {
-        self.features.users.listed_user(id)
-    }
-
-    fn user_sources(&self) -> Vec<UserSourceView> {
-        self.features.users.sources()
-    }
-
-    fn directory(
-        &self,
-        search: &str,
-        order: Option<Order<DirectoryColumn>>,
-        limit: usize,
-    ) -> (Vec<DirectoryEntryView>, usize) {
-        self.features.users.phone_book_entries(search, order, limit)
-    }
-
-    fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
-        Ok(&*self.features.accounts.local)
-    }
-
-    fn person_of_account(&self, book: &AccountBook, account: &Account) -> Option<PersonStatus> {
-        self.features.people.person_of_account(book, account)
-    }
-
-    fn settle_people(&self) -> BoxFuture<'_, ()> {
-        Box::pin(self.features.people.settle())
-    }
-
-    fn domain(&self) -> Option<&dyn DomainCheck> {
-        Some(self.features.accounts.domain.as_deref().filter(|domain| domain.is_used())?)
-    }
-
-    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
-        Ok(self.features.phone_page.phones.as_deref().ok_or(Refusal::PhonePageOff)?)
-    }
-
-    fn watch(&self) -> Option<Watch> {
-        Some(self.node.records.store().watch())
     }
 
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
@@ -326,61 +233,18 @@ impl Backend for NodeBackend {
         self.local_refusals()
     }
 
-    fn refusals_everywhere(&self) -> BoxFuture<'_, Vec<RefusalView>> {
-        Box::pin(async {
-            let all = match &self.node.pair {
-                Some(pair) => cluster_status::refusals(pair, self.node(), self.refusals()).await,
-                None => self.refusals(),
-            };
-            self.with_nearest(all).await
-        })
-    }
-
-    fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
-        Box::pin(history::history(self.node.pair.as_ref(), Some((&self.name, &self.node)), query))
-    }
-
-    fn history_figures(&self, span: Span) -> BoxFuture<'_, HistoryFiguresView> {
-        Box::pin(history::figures(self.node.pair.as_ref(), Some((&self.name, &self.node)), span))
-    }
-
-    fn test_link(&self, link: String, phone: Option<String>) -> BoxFuture<'_, Result<LinkTestView, NotDone>> {
-        Box::pin(async move { self.features.phone_check.link_tests.run(&link, phone).await })
-    }
-
-    fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(
-            async move { (self as &dyn Backend).feature::<Mail>().map_err(|_| Refusal::MailOff)?.mailer.test().await },
-        )
-    }
-
     fn cluster_name(&self) -> Option<String> {
         self.node.pair.as_ref().map(|pair| pair.cluster().0)
     }
 
     fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
-        if kind == TypeId::of::<PublishedStatus>() {
-            return Ok(self.status.clone());
+        match kind {
+            _ if kind == TypeId::of::<PublishedStatus>() => Ok(self.status.clone()),
+            _ if kind == TypeId::of::<Node>() => Ok(self.node.clone()),
+            _ if kind == TypeId::of::<Records>() => Ok(Arc::new(self.node.records.clone())),
+            _ if kind == TypeId::of::<ClusterNode>() => Ok(Arc::new(self.pair()?.clone())),
+            _ => Ok(self.features.find(kind).ok_or(Refusal::FeatureOff)?),
         }
-        Ok(self.features.find(kind).ok_or(Refusal::FeatureOff)?)
-    }
-
-    fn record(&self, entry: Entry) {
-        self.node.history.record(entry);
-    }
-
-    fn execute_at(&self, node: String, command: NodeCommand, author: Author) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move {
-            if node == self.name {
-                self.execute_for(command, author, &self.name).await
-            } else {
-                execute_at(self.pair()?, &node, command, author).await
-            }
-        })
-    }
-
-    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
-        self.node.counters.snapshot()
     }
 
     fn figures(&self) -> Figures {
@@ -400,46 +264,10 @@ impl Backend for NodeBackend {
         }
     }
 
-    fn memory_limits(&self) -> BoxFuture<'_, Option<Vec<MemoryLimit>>> {
-        Box::pin(async { Some(cluster_status::memory_limits(self.node.pair.as_ref()?).await) })
-    }
-
-    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
-        Box::pin(self.features.backups.backup_file())
-    }
-
-    fn restore(&self, file: BackupParts, terms: RestoreTerms) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
-        Box::pin(self.features.backups.restore_file(file, terms, self.memory_limits()))
-    }
-
-    fn trace(&self, mut request: TraceRequest) -> Result<Tracing, NotDone> {
-        if let Some(sip) = self.features.accounts.sip_of_mail(&request.who) {
-            request.who = sip;
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+        match command {
+            NodeCommand::Reload => Box::pin(self.reload()),
+            _ => Box::pin(self.move_users(command)),
         }
-        follow(&self.node, &self.name, &request)
-    }
-
-    fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move {
-            match command {
-                AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover => {
-                    self.move_users(&command).await
-                }
-                AdminCommand::Reload => self.reload().await,
-                AdminCommand::SaveUser { user, expected } => {
-                    self.features.people.around(self.features.users.save_user(*user, expected)).await
-                }
-                AdminCommand::RemoveUser { id, expected } => {
-                    self.features
-                        .people
-                        .around_removal(&id, self.features.users.remove_user(id.clone(), expected))
-                        .await
-                }
-                AdminCommand::ImportUsers { users, replaces } => {
-                    self.features.people.around(self.features.users.import_users(users, replaces)).await
-                }
-                command => cluster_status::execute(self.pair()?, self.node(), command).await,
-            }
-        })
     }
 }

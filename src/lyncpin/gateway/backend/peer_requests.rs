@@ -107,9 +107,9 @@ impl NodeBackend {
         through: &str,
     ) -> Result<Done, NotDone> {
         let Author { name: operator, proof } = author;
-        let what = AdminCommand::from(command).name();
+        let what = command.name();
         info!(target: AUDIT, operator, proof, through, what, "audit: an operator begins to change something");
-        let done = self.execute(command.into()).await;
+        let done = self.execute(command).await;
         let is_done = done.is_ok();
         info!(target: AUDIT, operator, proof, through, what, is_done, "audit: an operator changed something");
         if is_done {

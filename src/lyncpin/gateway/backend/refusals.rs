@@ -18,6 +18,7 @@ use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_site::accounts::page_refusal::PageRefusal;
 use lyncpin_site::people::Register;
+use lyncpin_site::phone_page::PhonePage;
 use lyncpin_users::active_directory::LeftOutAccounts;
 use lyncpin_users::{InUse, UserList};
 use parking_lot::Mutex;
@@ -88,9 +89,9 @@ fn note_leavers(refusals: &mut [RefusalView], register: &Register) {
 }
 
 /// A refusal at the phone page is fixed if the person has signed in there since.
-fn note_sign_ins(refusals: &mut [RefusalView], page: &dyn PhoneBackend) {
+fn note_sign_ins(refusals: &mut [RefusalView], page: &PhonePage) {
     for refusal in refusals.iter_mut().filter(|refusal| PageRefusal::named(&refusal.reason).is_some()) {
-        let phone = page.load(&refusal.user).unwrap_or_default();
+        let phone = page.record(&refusal.user);
         let has_signed_in = phone.sign_ins(now_ms()).any(|sign_in| sign_in.began_ms > refusal.at_ms);
         refusal.is_fixed |= has_signed_in;
     }
@@ -189,7 +190,7 @@ impl NodeBackend {
             entries.fill(&users, &mut filled);
             note_leavers(&mut filled, &register);
             if let Some(page) = page {
-                note_sign_ins(&mut filled, &*page);
+                note_sign_ins(&mut filled, &page);
             }
             filled
         });

@@ -7,13 +7,12 @@ use std::time::{Duration, Instant};
 use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
-    Backend, ClusterView, Done, LinkView, NodeCommand, NodeView, NotDone, RefusalView, ServiceView, SessionView,
+    Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView, ServiceView,
+    SessionView, TroubleSource,
 };
 use lyncpin_admin::{Failure, MissingVoters, NotReady};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::config::{Cluster, Config};
-use lyncpin_proto::machine::sort_order::Order;
-use lyncpin_site::backup::view::{BackupParts, RestoreTerms, RestoredView};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -22,7 +21,6 @@ use super::cluster_status::{NodeStatusSource, node_view};
 use super::revert_troubles::revert_troubles;
 use super::version_troubles::version_troubles;
 use crate::gateway::file_checks::unanswered_alert;
-use crate::gateway::routes::status::SessionColumn;
 
 /// Interval between two polls of the other voters. A normal start is complete before the first one.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -115,12 +113,15 @@ impl Backend for StartingBackend {
         Box::pin(async { None })
     }
 
-    fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
-        (Vec::new(), 0)
+    /// A starting node reports only what delays its start.
+    fn set_admin_troubles(&self, _: TroubleSource) {}
+
+    fn figures(&self) -> Figures {
+        Figures::default()
     }
 
-    fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
-        self.not_yet()
+    fn session(&self, _: &str) -> Option<SessionView> {
+        None
     }
 
     fn cluster_name(&self) -> Option<String> {
@@ -135,10 +136,6 @@ impl Backend for StartingBackend {
         }
     }
 
-    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
-        self.not_yet()
-    }
-
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
         Box::pin(async { Vec::new() })
     }
@@ -147,19 +144,7 @@ impl Backend for StartingBackend {
         Vec::new()
     }
 
-    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
-        Vec::new()
-    }
-
-    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
-        Box::pin(async { self.not_yet() })
-    }
-
-    fn restore(&self, _: BackupParts, _: RestoreTerms) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
-        Box::pin(async { self.not_yet() })
-    }
-
-    fn execute(&self, _: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+    fn execute(&self, _: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async { self.not_yet() })
     }
 }

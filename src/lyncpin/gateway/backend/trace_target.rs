@@ -2,18 +2,25 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{NotDone, Refusal};
-use lyncpin_node::actor::node::Node;
+use lyncpin_admin::{Backend, NotDone, Refusal};
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
 use lyncpin_node::trace::{Filter, Tracing, What};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::directory::{Directory, address_of_record};
 
+use super::NodeBackend;
 use super::session_summary::{SessionSummary, session_summaries};
 use crate::gateway::routes::trace::TraceRequest;
 
-pub(super) fn follow(node: &Node, name: &str, request: &TraceRequest) -> Result<Tracing, NotDone> {
+/// Traces the messages of one user until the result is dropped. Reads every record, so call it as a scan.
+pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result<Tracing, NotDone> {
+    let Some(NodeBackend { node, name, features, .. }) = NodeBackend::of(backend) else {
+        return Err(Refusal::TracesNoUser { who: request.who }.into());
+    };
+    if let Some(sip) = features.accounts.sip_of_mail(&request.who) {
+        request.who = sip;
+    }
     let who = request.who.trim();
     let whom = found(&node.rules.load().directory, who).ok_or_else(|| Refusal::UnknownUser { who: who.to_owned() })?;
     let mut served_by = Vec::new();

@@ -10,32 +10,27 @@ use lyncpin_admin::backend::refusal::Refusal;
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    Author, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView, SessionView,
+    Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView, SessionView,
     TroubleSource, TroubleView,
 };
 use lyncpin_admin::{Failure, NotReady};
-use lyncpin_node::history::{History, Query, Span};
+use lyncpin_node::history::History;
 use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::peers::Peers;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::Config;
-use lyncpin_proto::machine::sort_order::Order;
 use lyncpin_site::pair_address::name_test::NameTest;
 use lyncpin_site::setup::renewal::Renewal;
 use lyncpin_site::turn::StopTurn;
 
-use super::cluster_status::{self, NodeStatusSource, cluster_view, node_view};
-use super::history;
-use super::peer_requests::execute_at;
+use super::cluster_status::{NodeStatusSource, cluster_view, node_view};
 use super::revert_troubles::revert_troubles;
 use super::version_troubles::version_troubles;
 use crate::gateway::alerts::MachineAlerts;
 use crate::gateway::file_checks::{FileChecks, require_answers};
 use crate::gateway::restarts;
-use crate::gateway::routes::history_view::{HistoryFiguresView, HistoryView};
-use crate::gateway::routes::status::SessionColumn;
 
 /// After its start, a witness without a quorum still counts as ready for this long.
 const STARTING: Duration = Duration::from_secs(2);
@@ -154,8 +149,12 @@ impl Backend for WitnessBackend {
         })
     }
 
-    fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
-        (Vec::new(), 0)
+    fn cluster_name(&self) -> Option<String> {
+        None
+    }
+
+    fn session(&self, _: &str) -> Option<SessionView> {
+        None
     }
 
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
@@ -166,53 +165,24 @@ impl Backend for WitnessBackend {
         Vec::new()
     }
 
-    fn refusals_everywhere(&self) -> BoxFuture<'_, Vec<RefusalView>> {
-        Box::pin(cluster_status::refusals(&self.pair, self.node(), Vec::new()))
-    }
-
-    fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
-        Box::pin(history::history(Some(&self.pair), None, query))
-    }
-
-    fn history_figures(&self, span: Span) -> BoxFuture<'_, HistoryFiguresView> {
-        Box::pin(history::figures(Some(&self.pair), None, span))
-    }
-
-    fn execute_at(&self, node: String, command: NodeCommand, author: Author) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move { execute_at(&self.pair, &node, command, author).await })
-    }
-
     fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
-        if kind == TypeId::of::<PublishedStatus>() {
-            return Ok(self.status.clone());
+        match kind {
+            _ if kind == TypeId::of::<PublishedStatus>() => Ok(self.status.clone()),
+            _ if kind == TypeId::of::<StopTurn>() => Ok(self.turn.clone()),
+            _ if kind == TypeId::of::<ReadTokens>() => Ok(Arc::new(ReadTokens::from_voter(&self.pair))),
+            _ if kind == TypeId::of::<ClusterNode>() => Ok(Arc::new(self.pair.clone())),
+            _ => Err(Refusal::ServesNoUsers.into()),
         }
-        if kind == TypeId::of::<StopTurn>() {
-            return Ok(self.turn.clone());
-        }
-        if kind != TypeId::of::<ReadTokens>() {
-            return Err(Refusal::ServesNoUsers.into());
-        }
-        Ok(Arc::new(ReadTokens::from_voter(&self.pair)))
-    }
-
-    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
-        Vec::new()
     }
 
     fn figures(&self) -> Figures {
         Figures { certificates: self.certificates.expiries(), ..Figures::default() }
     }
 
-    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
-        Box::pin(cluster_status::backup(&self.pair))
-    }
-
-    fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move {
-            match command {
-                AdminCommand::Reload => self.reload().await,
-                command => cluster_status::execute(&self.pair, self.node(), command).await,
-            }
-        })
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+        match command {
+            NodeCommand::Reload => Box::pin(self.reload()),
+            _ => Box::pin(async { Err(Refusal::WitnessServesNoUsers.into()) }),
+        }
     }
 }

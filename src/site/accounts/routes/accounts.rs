@@ -1,14 +1,12 @@
 //! `/api/v1/accounts`: who may sign in, and with which role.
 
 use axum::extract::{Path, State};
-use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::Failure;
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::auth::password::hash_of;
 use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -18,6 +16,8 @@ use lyncpin_admin::view::role::Role;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::machine::directory::{address_of_record, user_hash};
+use lyncpin_users::ListedEntry;
+use lyncpin_users::feature::Users;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -26,6 +26,8 @@ use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, accoun
 use crate::accounts::names::to_sip;
 use crate::accounts::phone_holders::{Release, release_local};
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::records::SiteAccounts;
+use crate::people::People;
 
 const PASSWORD_CHARS_MIN: usize = 12;
 const PASSWORD_BYTES_MAX: usize = 1_024;
@@ -111,9 +113,8 @@ async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String
     let user = user?;
     let key = user_hash(&user);
     let is_listed = move |backend: &dyn Backend| {
-        let mut is_listed = false;
-        backend.visit_users(&mut |_, entry| is_listed |= user_hash(&entry.appearance.sip) == key);
-        is_listed
+        let is_user = |entry: ListedEntry| user_hash(&entry.user.appearance.sip) == key;
+        backend.feature::<Users>().is_ok_and(|users| users.list.entries().any(is_user))
     };
     let is_listed = state.scans.run(state.backend(), is_listed).await.ok()?;
     if is_listed {
@@ -137,11 +138,8 @@ pub(crate) async fn hashed(password: String) -> Result<String, PhoneError> {
     get, path = "/api/v1/accounts", operation_id = "accounts", tag = "Account",
     responses((status = 200, body = Vec<AccountView>, description = "Every account."), Refused, Failed),
 )]
-async fn list(State(state): Shared) -> Response {
-    let loaded = match state.backend().accounts().and_then(|store| store.load()) {
-        Ok(book) => book,
-        Err(error) => return answer(Err(error)),
-    };
+async fn list(State(state): Shared) -> Result<Json<Vec<AccountView>>, NotDone> {
+    let loaded = SiteAccounts::of(&*state.backend())?.load()?;
     let now_ms = now_ms();
     let view = |account: &Account| AccountView {
         name: account.name.clone(),
@@ -149,7 +147,7 @@ async fn list(State(state): Shared) -> Response {
         sign_ins: loaded.sign_ins_of(&account.name, now_ms),
         user: account.user.clone(),
     };
-    Json(loaded.accounts().iter().map(view).collect::<Vec<_>>()).into_response()
+    Ok(Json(loaded.accounts().iter().map(view).collect()))
 }
 
 /// Add an account.
@@ -161,23 +159,20 @@ async fn list(State(state): Shared) -> Response {
     ),
     responses(Executed, Refused, Failed),
 )]
-async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Response {
-    let added = async {
-        let backend = state.backend();
-        let store = backend.accounts()?;
-        let NewAccount { name, role, password, user } = new;
-        let name = account_name(&name)?;
-        let user = phone_user(&to_sip(&*backend, &user.unwrap_or_default()).await)?;
-        let account = Account { name: name.clone(), role, password: hashed(password).await?, user };
-        check_user(&account)?;
-        let added = account.clone();
-        store.change(Box::new(move |book| book.add(account.clone()))).await?;
-        // A former account of this name may still be stored as a holder.
-        release_local(&*backend, &added, Release::IfHolder).await;
-        let warning = unknown_user(&state, added.user).await.unwrap_or_default();
-        Ok::<_, PhoneError>(Done::new(format!("{name} may sign in as {role}{warning}")))
-    };
-    answer(added.await)
+async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Result<Done, PhoneError> {
+    let backend = state.backend();
+    let store = SiteAccounts::of(&*backend)?;
+    let NewAccount { name, role, password, user } = new;
+    let name = account_name(&name)?;
+    let user = phone_user(&to_sip(&*backend, &user.unwrap_or_default()).await)?;
+    let account = Account { name: name.clone(), role, password: hashed(password).await?, user };
+    check_user(&account)?;
+    let added = account.clone();
+    store.change(move |book| book.add(account.clone())).await?;
+    // A former account of this name may still be stored as a holder.
+    release_local(&*backend, &added, Release::IfHolder).await;
+    let warning = unknown_user(&state, added.user).await.unwrap_or_default();
+    Ok(Done::new(format!("{name} may sign in as {role}{warning}")))
 }
 
 /// Change the role or the password of an account. A new password ends its sign-ins and tokens.
@@ -192,53 +187,50 @@ async fn change(
     Extension(sender): Extension<Identity>,
     Path(name): Path<String>,
     JsonBody(AccountChange { role, password, user }): JsonBody<AccountChange>,
-) -> Response {
-    let changed = async {
-        let backend = state.backend();
-        let store = backend.accounts()?;
-        let name = account_name(&name)?;
+) -> Result<Done, PhoneError> {
+    let backend = state.backend();
+    let store = SiteAccounts::of(&*backend)?;
+    let name = account_name(&name)?;
 
-        let mut details = Vec::new();
-        if let Some(role) = role {
-            details.push(format!("{name} is {role}"));
-        }
-        if password.is_some() {
-            details.push(format!("{name} has a new password and must sign in again"));
-        }
-        match user.as_deref() {
-            Some("") => details.push(format!("{name} controls no phone")),
-            Some(user) => details.push(format!("{name} controls the phone of {user}")),
-            None => {}
-        }
+    let mut details = Vec::new();
+    if let Some(role) = role {
+        details.push(format!("{name} is {role}"));
+    }
+    if password.is_some() {
+        details.push(format!("{name} has a new password and must sign in again"));
+    }
+    match user.as_deref() {
+        Some("") => details.push(format!("{name} controls no phone")),
+        Some(user) => details.push(format!("{name} controls the phone of {user}")),
+        None => {}
+    }
 
-        let password = match password {
-            Some(password) => Some(hashed(password).await?),
-            None => None,
-        };
-        let user = match user {
-            Some(user) => Some(phone_user(&to_sip(&*backend, &user).await)?),
-            None => None,
-        };
-        let warning = unknown_user(&state, user.clone().flatten()).await.unwrap_or_default();
-        // Also with the same address: the account then takes the phone of the person who has that address now.
-        let previous = store.load()?.account(&name).cloned().zip(user.clone());
-        let node = backend.clone();
-        let change = move |book: &mut AccountBook| {
-            book.change(&name, role, password.clone())?;
-            if let Some(user) = &user {
-                book.change_user(&name, user.clone())?;
-            }
-            book.account(&name).map_or(Ok(()), check_user)?;
-            keep_an_administrator(&*node, &sender, book, |_| false)
-        };
-        store.change(Box::new(change)).await?;
-        if let Some((previous, user)) = previous {
-            let release = if user == previous.user { Release::IfMoved } else { Release::Always };
-            release_local(&*backend, &previous, release).await;
-        }
-        Ok::<_, PhoneError>(Done::new(details.join("; ") + warning.as_str()))
+    let password = match password {
+        Some(password) => Some(hashed(password).await?),
+        None => None,
     };
-    answer(changed.await)
+    let user = match user {
+        Some(user) => Some(phone_user(&to_sip(&*backend, &user).await)?),
+        None => None,
+    };
+    let warning = unknown_user(&state, user.clone().flatten()).await.unwrap_or_default();
+    // Also with the same address: the account then takes the phone of the person who has that address now.
+    let previous = store.load()?.account(&name).cloned().zip(user.clone());
+    let people = backend.feature::<People>()?;
+    let change = move |book: &mut AccountBook| {
+        book.change(&name, role, password.clone())?;
+        if let Some(user) = &user {
+            book.change_user(&name, user.clone())?;
+        }
+        book.account(&name).map_or(Ok(()), check_user)?;
+        people.keep_an_administrator(&sender, book, |_| false)
+    };
+    store.change(change).await?;
+    if let Some((previous, user)) = previous {
+        let release = if user == previous.user { Release::IfMoved } else { Release::Always };
+        release_local(&*backend, &previous, release).await;
+    }
+    Ok(Done::new(details.join("; ") + warning.as_str()))
 }
 
 /// Remove an account and end its sign-ins.
@@ -247,23 +239,24 @@ async fn change(
     params(("name" = String, Path, example = "linus")),
     responses(Executed, Refused, Failed),
 )]
-async fn remove(State(state): Shared, Extension(sender): Extension<Identity>, Path(name): Path<String>) -> Response {
-    let removed = async {
-        let name = account_name(&name)?;
-        let details = format!("{name} is removed and signed out");
-        let backend = state.backend();
-        let store = backend.accounts()?;
-        let previous = store.load()?.account(&name).cloned();
-        let node = backend.clone();
-        let remove = move |book: &mut AccountBook| {
-            book.remove(&name)?;
-            keep_an_administrator(&*node, &sender, book, |_| false)
-        };
-        store.change(Box::new(remove)).await?;
-        if let Some(previous) = previous {
-            release_local(&*backend, &previous, Release::Always).await;
-        }
-        Ok::<_, NotDone>(Done::new(details))
+async fn remove(
+    State(state): Shared,
+    Extension(sender): Extension<Identity>,
+    Path(name): Path<String>,
+) -> Result<Done, NotDone> {
+    let name = account_name(&name)?;
+    let details = format!("{name} is removed and signed out");
+    let backend = state.backend();
+    let store = SiteAccounts::of(&*backend)?;
+    let previous = store.load()?.account(&name).cloned();
+    let people = backend.feature::<People>()?;
+    let remove = move |book: &mut AccountBook| {
+        book.remove(&name)?;
+        people.keep_an_administrator(&sender, book, |_| false)
     };
-    answer(removed.await)
+    store.change(remove).await?;
+    if let Some(previous) = previous {
+        release_local(&*backend, &previous, Release::Always).await;
+    }
+    Ok(Done::new(details))
 }

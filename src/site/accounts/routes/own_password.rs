@@ -3,14 +3,14 @@
 use axum::Extension;
 use axum::extract::{ConnectInfo, State};
 use axum::http::StatusCode;
-use axum::response::Response;
+use axum::response::ErrorResponse;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::{Identity, Proof};
 use lyncpin_admin::auth::password::Verdict;
 use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::http::response::problem;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -23,7 +23,8 @@ use utoipa_axum::routes;
 
 use super::accounts::hashed;
 use crate::accounts::account_book::{Account, AccountBook};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem, locked_out, phone_problem};
+use crate::accounts::phone_problem::{PhoneProblem, locked_out, phone_problem};
+use crate::accounts::records::SiteAccounts;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(change), Role::Viewer, Audit::Change("changed their own password"));
@@ -51,14 +52,14 @@ impl OwnPassword {
         slot: &BackendSlot,
         by: Guesser,
         name: &str,
-    ) -> Result<(Account, String), Response> {
-        let refused = |error: PhoneError| answer(Err(error));
-        let book = slot.backend().accounts().and_then(|store| store.load()).map_err(|error| refused(error.into()))?;
+    ) -> Result<(Account, String), ErrorResponse> {
+        let book = SiteAccounts::of(&*slot.backend())?.load()?;
         let account = book.account(name);
-        match (slot.guesses.check_local(by, name, account, self.old).await, account) {
-            (Verdict::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await.map_err(refused)?)),
-            (Verdict::LockedOut, _) => Err(locked_out()),
-            _ => Err(refused(PhoneProblem::WrongOldPassword.refused())),
+        let hash = account.map(|account| account.password.clone());
+        match (slot.guesses.check_local(by, name, hash, self.old).await, account) {
+            (Verdict::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await?)),
+            (Verdict::LockedOut, _) => Err(locked_out().into()),
+            _ => Err(PhoneProblem::WrongOldPassword.refused().into()),
         }
     }
 }
@@ -74,18 +75,15 @@ async fn change(
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     Extension(Identity { name, proof, .. }): Extension<Identity>,
     JsonBody(passwords): JsonBody<OwnPassword>,
-) -> Response {
+) -> Result<Done, ErrorResponse> {
     let sign_in = match proof {
         Proof::SignIn(sign_in) => sign_in,
-        Proof::Domain(_) => return phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword),
-        _ => return problem(StatusCode::CONFLICT, "this request was not signed in with name and password"),
+        Proof::Domain(_) => return Err(phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword).into()),
+        _ => return Err(problem(StatusCode::CONFLICT, "this request was not signed in with name and password").into()),
     };
     let by = Guesser { from: from.ip(), page: Page::Admin };
-    let (account, hash) = match passwords.check(&state.slot(), by, &name).await {
-        Ok(checked) => checked,
-        Err(refused) => return refused,
-    };
+    let (account, hash) = passwords.check(&state.slot(), by, &name).await?;
     let change = move |book: &mut AccountBook| book.change_own_password(&sign_in, &account, hash.clone());
-    let changed = async { state.backend().accounts()?.change(Box::new(change)).await };
-    answer(changed.await.map(|()| Done::new(CHANGED)))
+    SiteAccounts::of(&*state.backend())?.change(change).await?;
+    Ok(Done::new(CHANGED))
 }

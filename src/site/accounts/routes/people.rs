@@ -9,10 +9,11 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::Refusal;
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::{Backend, NodeCommand, NotDone};
+use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, AuditTarget, answer, problem};
+use lyncpin_admin::http::response::{AuditDetail, AuditTarget, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -22,17 +23,21 @@ use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::feature::Users;
-use lyncpin_users::files::{Appearance, complete_line, unused_address};
+use lyncpin_users::files::{complete_line, unused_address};
 use lyncpin_users::identity::Description;
 use lyncpin_users::routes::list::{Invalid, dial_plan, entered, field_problems, listed, unfit};
 use lyncpin_users::view::{EnteredUser, FieldProblemView};
+use lyncpin_users::{ListedEntry, UserList, shared_phone};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::accounts::{hashed, phone_user};
+use crate::accounts::Accounts;
 use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, account_name};
 use crate::accounts::phone_holders::{Release, release_local};
+use crate::accounts::records::SiteAccounts;
+use crate::people::People;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(add), Role::Operator, Audit::DetailedChange("added a person"));
@@ -98,30 +103,25 @@ async fn add(
     State(state): Shared,
     Extension(identity): Extension<Identity>,
     JsonBody(new): JsonBody<NewPerson>,
-) -> Response {
+) -> Result<Response, NotAdded> {
     let NewPerson { name, device, system, password, account, user, line, partition, department, title, mail, mobile } =
         new;
     if !password.is_empty() && identity.role < Role::Administrator {
-        return problem(StatusCode::FORBIDDEN, "a password creates an account; this requires the role administrator");
+        return Ok(problem(
+            StatusCode::FORBIDDEN,
+            "a password creates an account; this requires the role administrator",
+        ));
     }
     let backend = state.backend();
     let entry =
         EnteredUser { user, line, device, partition, system, is_licensed: true, name, department, title, mail, mobile };
-    let adding = async {
-        let node = backend.clone();
-        let user = run_blocking(move || checked_user(&*node, entry)).await?;
-        let account =
-            if password.is_empty() { None } else { Some(checked_account(&*backend, &user, &account, password).await?) };
-        let target = AuditTarget { user: user.appearance.sip.clone(), name: user.person.name.clone() };
-        Ok::<_, NotAdded>((target, store(&state, user, account).await?))
-    };
-    match adding.await {
-        Ok((target, added)) => {
-            (Extension(target), Extension(AuditDetail(added.done.clone())), Json(added)).into_response()
-        }
-        Err(NotAdded::Invalid(fields)) => unfit(fields),
-        Err(NotAdded::NotDone(error)) => answer(Err(error)),
-    }
+    let node = backend.clone();
+    let user = run_blocking(move || checked_user(&*node, entry)).await?;
+    let account =
+        if password.is_empty() { None } else { Some(checked_account(&*backend, &user, &account, password).await?) };
+    let target = AuditTarget { user: user.appearance.sip.clone(), name: user.person.name.clone() };
+    let added = store(&state, user, account).await?;
+    Ok((Extension(target), Extension(AuditDetail(added.done.clone())), Json(added)).into_response())
 }
 
 /// Why a person was not added: invalid fields, or a change that was refused or failed.
@@ -133,6 +133,15 @@ enum NotAdded {
 impl From<NotDone> for NotAdded {
     fn from(error: NotDone) -> Self {
         Self::NotDone(error)
+    }
+}
+
+impl IntoResponse for NotAdded {
+    fn into_response(self) -> Response {
+        match self {
+            Self::Invalid(fields) => unfit(fields),
+            Self::NotDone(error) => error.into_response(),
+        }
     }
 }
 
@@ -155,7 +164,7 @@ fn checked_user(backend: &dyn Backend, entry: EnteredUser) -> Result<ListedUser,
         if user.person.name.is_empty() {
             faults.push(field_problem("name", "the name is missing", "enter that of the person or the room"));
         }
-        user.appearance.sip = address_for(backend, &user);
+        user.appearance.sip = address_for(&Users::for_change(backend)?.list, &user);
     }
     complete_line(&mut user.appearance, &dial_plan(backend));
     faults.extend(field_problems(&user, backend));
@@ -168,18 +177,18 @@ fn checked_user(backend: &dyn Backend, entry: EnteredUser) -> Result<ListedUser,
 
 /// The address of the entered person who has the name of this entry, and its phone or mail address.
 /// Any other person gets a new one.
-fn address_for(backend: &dyn Backend, user: &ListedUser) -> String {
+fn address_for(list: &UserList, user: &ListedUser) -> String {
     let row = Description { address: None, ..user.into() };
     let mut taken = BTreeSet::new();
     let mut proved = BTreeSet::new();
-    backend.visit_users(&mut |source, entry| {
+    for ListedEntry { source, user: entry, .. } in list.entries() {
         taken.extend(user_hash(&entry.appearance.sip));
         let before = Description::from(&entry);
         let is_same = before.shares_name(&row) && before.likeness(&row) > 1 && before.shared_key(&row).is_some();
         if source == Source::Entered && is_same {
             proved.insert(entry.appearance.sip);
         }
-    });
+    }
     if proved.len() == 1
         && let Some(only) = proved.pop_first()
     {
@@ -194,7 +203,7 @@ async fn checked_account(
     name: &str,
     password: String,
 ) -> Result<Account, NotAdded> {
-    let mut trial = AccountBook::clone(&*backend.accounts()?.load()?);
+    let mut trial = AccountBook::clone(&*SiteAccounts::of(backend)?.load()?);
     let user = phone_user(&entry.sip)?;
     let is_extension_taken = trial.account(&entry.device).is_some_and(|other| other.user != user);
     let usual = if is_extension_taken && !person.mail.is_empty() { &person.mail } else { &entry.device };
@@ -218,36 +227,32 @@ fn put(book: &mut AccountBook, new: &Account) -> Result<(), NotDone> {
 
 async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -> Result<AddedPerson, NotDone> {
     let backend = state.backend();
+    let (users, people) = (Users::for_change(&*backend)?, backend.feature::<People>()?);
     let appearance = user.appearance.clone();
     let mut done = format!("{} was added", user.label());
-    let mut warnings = Vec::from_iter(shared_phone(state, &appearance).await);
+    let (list, entry) = (users.list.clone(), appearance.clone());
+    let mut warnings = Vec::from_iter(run_blocking(move || shared_phone(&list, entry)).await);
     let is_new = entered(state, appearance.clone()).await.is_none();
-    backend.execute(AdminCommand::SaveUser { user: Box::new(user), expected: 0 }).await?;
+    people.around(users.save_user(user, 0)).await?;
     let (id, version) = entered(state, appearance).await.map(|saved| (saved.id, saved.version)).unwrap_or_default();
     let Some(account) = account else { return Ok(AddedPerson { id, done, warnings }) };
 
     let incomplete = |error: NotDone| NotDone::failed(AccountRefusal::Incomplete(error));
     let new = account.clone();
-    match backend.accounts()?.change(Box::new(move |book| put(book, &new))).await {
+    match SiteAccounts::of(&*backend)?.change(move |book| put(book, &new)).await {
         Ok(()) => release_local(&*backend, &account, Release::IfHolder).await,
         // Another administrator has taken the name since the check.
         Err(refusal @ NotDone::Refused(_)) => {
             if is_new {
-                backend.execute(AdminCommand::RemoveUser { id, expected: version }).await.map_err(incomplete)?;
+                people.around_removal(&id, users.remove_user(id.clone(), version)).await.map_err(incomplete)?;
             }
             return Err(refusal);
         }
         Err(error) => return Err(incomplete(error)),
     }
     done.push_str(&format!(", and signs in to the phone page as {}", account.name));
-    if let Err(off) = backend.phone() {
-        warnings.push(off.to_string());
+    if !backend.feature::<Accounts>()?.has_phone_page {
+        warnings.push(Refusal::PhonePageOff.to_string());
     }
     Ok(AddedPerson { id, done, warnings })
-}
-
-/// A warning if another user has this phone.
-async fn shared_phone(state: &AdminState, entry: &Appearance) -> Option<String> {
-    let (list, entry) = (state.backend().feature::<Users>().ok()?.list.clone(), entry.clone());
-    run_blocking(move || lyncpin_users::shared_phone(&list, entry)).await
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use axum::extract::{ConnectInfo, State};
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
+use axum::response::{ErrorResponse, IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::Failure;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
@@ -15,13 +15,14 @@ use lyncpin_admin::auth::password::Verdict;
 use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::http::response::problem;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
+use lyncpin_admin::view::Done;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::view::{Done, schema};
+use lyncpin_admin::view::schema::one_of;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::runtime::spawn_task;
@@ -30,13 +31,17 @@ use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, 
 use serde::{Deserialize, Serialize};
 use tracing::info;
 use utoipa::ToSchema;
+use utoipa::openapi::ObjectBuilder;
 use utoipa_axum::routes;
 
-use crate::accounts::accepts_passwords;
 use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, SignIn};
-use crate::accounts::domain_check::{DomainRefusal, DomainSignIn};
+use crate::accounts::domain_check::{DomainRefusal, DomainSignIn, check_counted};
+use crate::accounts::domain_groups::DomainGroups;
 use crate::accounts::local_password::check_local;
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem, locked_out};
+use crate::accounts::records::SiteAccounts;
+use crate::accounts::{Accounts, accepts_passwords};
+use crate::people::People;
 
 /// With domain accounts, a refusal is answered after this time: an unknown name would be answered sooner than a wrong
 /// password.
@@ -75,7 +80,7 @@ pub struct MeView {
     pub name: String,
     pub role: Role,
     /// `password`, `domain`, `provider` or `token`.
-    #[schema(schema_with = schema::proof)]
+    #[schema(schema_with = proof)]
     pub proof: String,
 }
 
@@ -92,13 +97,19 @@ enum Checked {
     LockedOut,
 }
 
+/// `None`: no group of the domain has a role here.
+fn domain_of(node: &dyn Backend) -> Option<Arc<DomainGroups>> {
+    node.feature::<Accounts>().ok()?.domain.clone().filter(|domain| domain.is_used())
+}
+
 async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: String) -> Result<Checked, NotDone> {
     let by = Guesser { from, page: Page::Admin };
     let node = state.backend();
-    let local = check_local(&state.slot(), by, (&typed, &password), node.domain().is_some()).await?;
+    let domain = domain_of(&*node);
+    let local = check_local(&state.slot(), by, (&typed, &password), domain.is_some()).await?;
     let refused = |reason: String| Checked::Refused { reason, is_down: false };
-    let checked = match (local, node.domain()) {
-        (None, Some(domain)) => check_domain(&state, domain, by, typed.clone(), Secret::new(password)).await,
+    let checked = match (local, &domain) {
+        (None, Some(domain)) => check_domain(&state, domain, by, &typed, Secret::new(password)).await,
         (Some((Verdict::Granted, Some(account))), _) => match admit(&*node, &account).await? {
             Ok(()) => Checked::Account(account),
             Err(Denial::NotPermitted) => refused(format!("{} may only use the phone page", account.name)),
@@ -110,8 +121,8 @@ async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: St
         _ => refused("there is no such account".to_owned()),
     };
     // While the domain is down, every failure gets the same answer. Any other would show that the name is a local one.
-    if let (Checked::Refused { is_down: false, .. } | Checked::LockedOut, Some(domain)) = (&checked, node.domain())
-        && let Err(DomainRefusal { reason, is_down }) = domain.find(typed).await
+    if let (Checked::Refused { is_down: false, .. } | Checked::LockedOut, Some(domain)) = (&checked, &domain)
+        && let Err(DomainRefusal { reason, is_down }) = domain.sign_ins.find(&typed).await
     {
         return Ok(Checked::Refused { reason, is_down });
     }
@@ -120,21 +131,16 @@ async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: St
 
 /// Whether a local account, whose password was right, may use the admin page.
 async fn admit(node: &dyn Backend, account: &Account) -> Result<Result<(), Denial>, NotDone> {
-    node.settle_people().await;
-    let person = node.person_of_account(&*node.accounts()?.load()?, account);
+    let people = node.feature::<People>()?;
+    people.settle().await;
+    let person = people.person_of_account(&*SiteAccounts::of(node)?.load()?, account);
     Ok(decide(Credential::AdminPage(account.role), AccountStatus::Valid, person, Action::Read(Role::Viewer)))
 }
 
-async fn check_domain(
-    state: &AdminState,
-    domain: &dyn DomainCheck,
-    by: Guesser,
-    name: String,
-    password: Secret,
-) -> Checked {
-    let find = domain.find(name.clone());
-    let check = domain.check(name.clone(), password);
-    match state.slot().guesses.check_domain(by, &name, find, check).await {
+async fn check_domain(state: &AdminState, domain: &DomainGroups, by: Guesser, name: &str, password: Secret) -> Checked {
+    let find = domain.sign_ins.find(name);
+    let check = domain.check(name, password);
+    match check_counted(&state.slot().guesses, by, name, find, check).await {
         Some((found, Ok(signed_in))) => Checked::Domain(signed_in, found.and_then(|found| found.password_set_ms)),
         Some((_, Err(DomainRefusal { reason, is_down }))) => Checked::Refused { reason, is_down },
         None => Checked::LockedOut,
@@ -162,39 +168,30 @@ async fn sign_in(
     State(state): Shared,
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     JsonBody(Credentials { name, password }): JsonBody<Credentials>,
-) -> Response {
+) -> Result<Json<SignedInView>, ErrorResponse> {
     if !accepts_passwords(&*state.backend()) {
-        return answer(Err(NotDone::refused(AccountRefusal::PasswordsOff)));
+        return Err(NotDone::refused(AccountRefusal::PasswordsOff).into());
     }
     let started_at = Instant::now();
-    let checked = match run_detached(check(state.clone(), from.ip(), name, password)).await {
-        Ok(checked) => checked,
-        Err(error) => return answer(Err(error)),
-    };
-    let begun = match checked {
-        Checked::Account(account) => begin(&state, account).await,
-        Checked::Domain(signed_in, password_set_ms) => begin_domain(&state, signed_in, password_set_ms).await,
+    let view = match run_detached(check(state.clone(), from.ip(), name, password)).await? {
+        Checked::Account(account) => begin(&state, account).await?,
+        Checked::Domain(signed_in, password_set_ms) => begin_domain(&state, signed_in, password_set_ms).await?,
         Checked::LockedOut => {
             info!(peer = %from, "locked out of the admin API for a minute: too many wrong passwords");
-            return locked_out();
+            return Err(locked_out().into());
         }
         Checked::Refused { reason, is_down } => {
             info!(target: AUDIT, reason, peer = %from, "audit: a sign-in was refused");
-            return refused(&state, started_at, is_down).await;
+            return Err(refused(&state, started_at, is_down).await.into());
         }
     };
-    match begun {
-        Ok(view) => {
-            info!(target: AUDIT, operator = view.name, role = %view.role, peer = %from, "audit: an operator signed in");
-            Json(view).into_response()
-        }
-        Err(error) => answer(Err(error)),
-    }
+    info!(target: AUDIT, operator = view.name, role = %view.role, peer = %from, "audit: an operator signed in");
+    Ok(Json(view))
 }
 
 /// Refuses a sign-in with the same answer after the same time, whichever account it was and whether there is one.
 async fn refused(state: &AdminState, started_at: Instant, is_down: bool) -> Response {
-    if state.backend().domain().is_none() {
+    if domain_of(&*state.backend()).is_none() {
         return unauthorized("name or password is wrong");
     }
     tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
@@ -211,8 +208,8 @@ async fn begin(state: &AdminState, account: Account) -> Result<SignedInView, Not
     let Account { name, role, .. } = account.clone();
     let sign_in = SignIn::new(id, name.clone(), now_ms());
     let backend = state.backend();
-    let store = backend.accounts()?;
-    store.change(Box::new(move |book| book.begin_sign_in(sign_in.clone(), &account))).await?;
+    let store = SiteAccounts::of(&*backend)?;
+    store.change(move |book| book.begin_sign_in(sign_in.clone(), &account)).await?;
     Ok(SignedInView { token, name, role })
 }
 
@@ -229,7 +226,7 @@ async fn begin_domain(
         book.begin_domain_sign_in(sign_in.clone());
         Ok(())
     };
-    state.backend().accounts()?.change(Box::new(begin)).await?;
+    SiteAccounts::of(&*state.backend())?.change(begin).await?;
     Ok(SignedInView { token, name, role })
 }
 
@@ -242,12 +239,12 @@ fn fresh_token() -> Result<(String, String), NotDone> {
     delete, path = "/api/v1/sign-in", operation_id = "signOut", tag = "Account",
     responses((status = 200, body = Done, description = "It has ended."), Refused, Failed),
 )]
-async fn sign_out(State(state): Shared, Extension(identity): Extension<Identity>) -> Response {
+async fn sign_out(State(state): Shared, Extension(identity): Extension<Identity>) -> Result<Done, ErrorResponse> {
     let Some(id) = identity.proof.sign_in().map(str::to_owned) else {
-        return problem(StatusCode::CONFLICT, "this request was not signed in with name and password");
+        return Err(problem(StatusCode::CONFLICT, "this request was not signed in with name and password").into());
     };
-    let ended = async { state.backend().accounts()?.change(Box::new(move |book| book.end_sign_in(&id))).await };
-    answer(ended.await.map(|()| Done::new("signed out")))
+    SiteAccounts::of(&*state.backend())?.change(|book| book.end_sign_in(&id)).await?;
+    Ok(Done::new("signed out"))
 }
 
 /// The sender of this request, and its role.
@@ -257,4 +254,9 @@ async fn sign_out(State(state): Shared, Extension(identity): Extension<Identity>
 )]
 async fn me(Extension(Identity { name, role, proof }): Extension<Identity>) -> Response {
     Json(MeView { name, role, proof: proof.name().to_owned() }).into_response()
+}
+
+fn proof() -> ObjectBuilder {
+    one_of(&["password", "domain", "provider", "token"])
+        .description(Some("Domain: an account of Active Directory. Provider: single sign-on."))
 }

@@ -359,7 +359,7 @@ impl Rehearsal {
             return Err(error);
         }
 
-        let done = backend.execute(AdminCommand::Switchover).await?;
+        let done = backend.execute(NodeCommand::Switchover).await?;
         reached?;
         if done.stayed > 0 {
             return Err(NotDone::failed(MoveFailure::SessionsStayed { count: done.stayed }));

@@ -190,7 +190,7 @@ impl People {
             password: "x".into(),
             user: Some(self.user_at(phone).sip()),
         };
-        self.accounts.change(Box::new(move |book| book.add(account.clone()))).await.unwrap();
+        self.accounts.change(move |book| book.add(account.clone())).await.unwrap();
         self.review().await.unwrap();
     }
 

@@ -3,14 +3,14 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use lyncpin_admin::NotDone;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, answer};
+use lyncpin_admin::http::response::AuditDetail;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{Done, NotDone};
 use lyncpin_node::trace::masked;
 use utoipa_axum::routes;
 
@@ -27,20 +27,13 @@ impl RequestBody for AcceptanceRequest {
     const EXAMPLE: &str = r#"{"phones": ["5101", "5102", "5103"], "dry_run": true}"#;
 }
 
-fn respond(view: Result<AcceptanceView, NotDone>) -> Response {
-    match view {
-        Ok(view) => Json(view).into_response(),
-        Err(error) => answer(Err(error)),
-    }
-}
-
 /// The running or last acceptance test of this node.
 #[utoipa::path(
     get, path = "/api/v1/acceptance", operation_id = "acceptance", tag = "Look",
     responses((status = 200, body = AcceptanceView, description = "The results so far."), Refused),
 )]
-async fn show(State(state): Shared) -> Response {
-    respond(state.backend().feature::<Acceptance>().map(|test| test.view()))
+async fn show(State(state): Shared) -> Result<Json<AcceptanceView>, NotDone> {
+    Ok(Json(state.backend().feature::<Acceptance>()?.view()))
 }
 
 /// Try every service with real calls between three phones.
@@ -61,7 +54,7 @@ async fn begin(State(state): Shared, JsonBody(mut request): JsonBody<AcceptanceR
     } else {
         String::new()
     };
-    (Extension(AuditDetail(detail)), respond(begun)).into_response()
+    (Extension(AuditDetail(detail)), begun.map(Json)).into_response()
 }
 
 /// Stop the acceptance test after its present step.
@@ -72,6 +65,6 @@ async fn begin(State(state): Shared, JsonBody(mut request): JsonBody<AcceptanceR
     tag = "Act",
     responses(Executed, Refused)
 )]
-async fn stop(State(state): Shared) -> Response {
-    answer(state.backend().feature::<Acceptance>().map(|test| test.stop()))
+async fn stop(State(state): Shared) -> Result<Done, NotDone> {
+    Ok(state.backend().feature::<Acceptance>()?.stop())
 }

@@ -3,18 +3,20 @@
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
+use axum::response::ErrorResponse;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::http::response::problem;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{NotDone, Refusal};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use crate::phone_check::PhoneCheck;
 use crate::phone_check::view::LinkTestView;
 
 const PHONE_CHARS_MAX: usize = 128;
@@ -60,13 +62,14 @@ async fn test(
     State(state): Shared,
     Path(link): Path<String>,
     JsonBody(LinkTestRequest { phone }): JsonBody<LinkTestRequest>,
-) -> Response {
+) -> Result<Json<LinkTestView>, ErrorResponse> {
     let phone = phone.trim().to_owned();
     if !may_name_phone(&phone) {
-        return problem(StatusCode::BAD_REQUEST, NO_PHONE);
+        return Err(problem(StatusCode::BAD_REQUEST, NO_PHONE).into());
     }
-    match state.backend().test_link(link, Some(phone).filter(|phone| !phone.is_empty())).await {
-        Ok(found) => Json(found).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+    let check = state
+        .backend()
+        .feature::<PhoneCheck>()
+        .map_err(|_| NotDone::from(Refusal::NoSuchLink { link: link.clone() }))?;
+    Ok(Json(check.link_tests.run(&link, Some(phone).filter(|phone| !phone.is_empty())).await?))
 }

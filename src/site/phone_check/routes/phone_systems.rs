@@ -4,8 +4,9 @@ use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::NotDone;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, answer, problem};
+use lyncpin_admin::http::response::{AuditDetail, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -36,11 +37,8 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     get, path = "/api/v1/systems", operation_id = "phoneSystems", tag = "Look",
     responses((status = 200, body = Vec<PhoneSystemView>, description = "The default one first."), Refused),
 )]
-async fn list(State(state): Shared) -> Response {
-    match PhoneCheck::running(&*state.backend()) {
-        Ok(systems) => Json(systems.list()).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn list(State(state): Shared) -> Result<Json<Vec<PhoneSystemView>>, NotDone> {
+    Ok(Json(PhoneCheck::running(&*state.backend())?.list()))
 }
 
 /// How often the phone systems have done and refused each service of a client.
@@ -48,11 +46,8 @@ async fn list(State(state): Shared) -> Response {
     get, path = "/api/v1/services", operation_id = "services", tag = "Look",
     responses((status = 200, body = Vec<ServiceResultsView>, description = "For each link of each node that answers."), Refused),
 )]
-async fn services(State(state): Shared) -> Response {
-    match PhoneCheck::running(&*state.backend()) {
-        Ok(systems) => Json(systems.services().await).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn services(State(state): Shared) -> Result<Json<Vec<ServiceResultsView>>, NotDone> {
+    Ok(Json(PhoneCheck::running(&*state.backend())?.services().await))
 }
 
 /// Log in to a phone system, and list its extensions. Only Asterisk and Genesys PureConnect can do that.
@@ -61,12 +56,8 @@ async fn services(State(state): Shared) -> Response {
     params(("link" = String, Path)),
     responses((status = 200, body = Vec<ExtensionView>, description = "Sorted by number."), Refused, Failed),
 )]
-async fn extensions(State(state): Shared, Path(link): Path<String>) -> Response {
-    let listing = async { PhoneCheck::running(&*state.backend())?.extensions(link).await };
-    match listing.await {
-        Ok(extensions) => Json(extensions).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn extensions(State(state): Shared, Path(link): Path<String>) -> Result<Json<Vec<ExtensionView>>, NotDone> {
+    PhoneCheck::running(&*state.backend())?.extensions(link).await.map(Json)
 }
 
 /// A phone, and the number that it calls as a test.
@@ -114,7 +105,7 @@ async fn call(
     }
     let detail = AuditDetail(format!("from {} to {}", masked(&phone), masked(&call.number)));
     let calling = async { PhoneCheck::running(&*state.backend())?.call(link, phone, call.number, source).await };
-    (Extension(detail), answer(calling.await)).into_response()
+    (Extension(detail), calling.await).into_response()
 }
 
 /// An incoming call that the administrator is about to make.
@@ -147,8 +138,5 @@ async fn test_caller(State(state): Shared, Path(link): Path<String>, JsonBody(te
     }
     let detail = Extension(AuditDetail(format!("at {}", masked(&phone))));
     let testing = async { PhoneCheck::running(&*state.backend())?.test_caller(&link, phone, &test.number).await };
-    match testing.await {
-        Ok(view) => (detail, Json(view)).into_response(),
-        Err(error) => (detail, answer(Err(error))).into_response(),
-    }
+    (detail, testing.await.map(Json)).into_response()
 }

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use lyncpin_admin::NotDone;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::http::response::problem;
 use lyncpin_admin::http::stream::SILENCE_MAX;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Refused;
@@ -55,17 +55,13 @@ async fn record(
     State(state): Shared,
     Path(link): Path<String>,
     JsonBody(RecordingRequest { for_s }): JsonBody<RecordingRequest>,
-) -> Response {
+) -> Result<Response, NotDone> {
     if !(1..=RECORDING_S_MAX).contains(&for_s) {
-        return problem(StatusCode::BAD_REQUEST, format!("expected a time from 1 to {RECORDING_S_MAX} seconds"));
+        return Ok(problem(StatusCode::BAD_REQUEST, format!("expected a time from 1 to {RECORDING_S_MAX} seconds")));
     }
-    match PhoneCheck::running(&*state.backend()).and_then(|systems| begin(&systems, &link, for_s)) {
-        Ok(recording) => {
-            let kind = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CACHE_CONTROL, "no-store")];
-            (kind, Body::from_stream(stream::unfold(recording, next))).into_response()
-        }
-        Err(error) => answer(Err(error)),
-    }
+    let recording = begin(&*PhoneCheck::running(&*state.backend())?, &link, for_s)?;
+    let kind = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CACHE_CONTROL, "no-store")];
+    Ok((kind, Body::from_stream(stream::unfold(recording, next))).into_response())
 }
 
 fn begin(PhoneCheck { link_tests, node, .. }: &PhoneCheck, link: &str, for_s: u64) -> Result<Recording, NotDone> {

@@ -1,41 +1,26 @@
-//! Carries out the requests of the phone page.
+//! The phones that a person can choose, and the choice of one.
 
 mod listing;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, join_all};
-use futures_util::stream::BoxStream;
-use lyncpin_admin::{Done, NotDone};
+use futures_util::future::join_all;
+use lyncpin_admin::Done;
 use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
-use lyncpin_node::actor::node::recent_attempts::Attempt;
 use lyncpin_node::actor::record;
-use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::config::Secret;
 use lyncpin_proto::csta::{Features, Outcome, Service};
-use lyncpin_proto::machine::access::PersonStatus;
-use lyncpin_proto::machine::api_token::Tokens;
 use lyncpin_proto::machine::appearance::split_phone;
-use lyncpin_proto::machine::attempts::Repeats;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::provided::Provided;
-use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::Choice;
 use lyncpin_proto::machine::session::Session;
-use lyncpin_users::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 use serde::Deserialize;
-use tokio::sync::watch;
 
 use self::listing::{ListedPhone, Listing};
-use super::people::PeopleChanges;
-use super::phone_order::{NodeTime, OrderError, PhoneOrder};
-use super::phone_view::{AppearanceView, PhoneView};
-use super::tokens::TokensChange;
-use super::{PhonePage, USER_AGENT, shared_phone};
-use crate::accounts::domain_check::{DomainRefusal, FoundAccount};
-use crate::accounts::page_refusal::PageRefusal;
+use super::phone_view::AppearanceView;
+use super::{PhonePage, shared_phone};
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::phone_check::question::{ask_about, ask_link};
 
@@ -43,14 +28,41 @@ use crate::phone_check::question::{ask_about, ask_link};
 const PROBED_MAX: usize = 16;
 
 impl PhonePage {
-    /// Whether the user list has an entry of this person.
-    pub(super) fn has_phone(&self, user: &str) -> bool {
-        self.node.rules.load().directory.appearances_of(user).next().is_some()
-    }
+    pub(super) async fn appearances(&self, user: &str) -> Vec<AppearanceView> {
+        let user_list = self.node.rules.load().directory.clone();
+        let licensed = user_list.appearances_of(user).filter(|entry| entry.licensed).map(Appearance::from);
+        let licensed: Vec<Appearance> = licensed.take(PROBED_MAX).collect();
+        let present = self.own_phone(user).ok();
+        let listings = join_all(licensed.iter().map(|entry| self.listing(entry))).await;
+        let listings: Vec<Listing> = listings.into_iter().map(Option::unwrap_or_default).collect();
 
-    /// Whether it is not known yet who the person at this address is.
-    pub(super) fn is_in_doubt(&self, user: &str) -> bool {
-        self.person_status(user) == PersonStatus::InDoubt
+        // A listing shows whether its phones are registered. The other entries need a probe.
+        let mut unlisted = Vec::new();
+        for (entry, listing) in licensed.iter().zip(&listings) {
+            if listing.0.is_empty() {
+                unlisted.push(entry.clone());
+            }
+        }
+        let registered = self.registered(unlisted).await;
+
+        let mut views = Vec::new();
+        for (entry, listing) in licensed.iter().zip(&listings) {
+            let present = present.as_ref().filter(|present| Choice::of(present).is(entry.borrowed()));
+            if listing.0.is_empty() {
+                let device = self.node.rules.load().device_id(entry);
+                let is_registered = registered.get(&(entry.system.clone(), device)).copied();
+                views.push(AppearanceView { choice: Choice::of(entry), is_chosen: present.is_some(), is_registered });
+            }
+            let in_use = present.and_then(|present| listing.phone_of(present));
+            for ListedPhone { name, is_registered } in listing.0.iter() {
+                views.push(AppearanceView {
+                    choice: Choice::of(&entry.at_phone(name)),
+                    is_chosen: in_use.as_ref().is_some_and(|in_use| in_use.eq_ignore_ascii_case(name)),
+                    is_registered: Some(*is_registered),
+                });
+            }
+        }
+        views
     }
 
     pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
@@ -74,181 +86,6 @@ impl PhonePage {
         self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
         Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))
     }
-}
-
-impl PhoneBackend for PhonePage {
-    fn check_domain_account(
-        &self,
-        name: String,
-        password: Secret,
-    ) -> BoxFuture<'_, Option<Result<(String, String), DomainRefusal>>> {
-        let admit = |person: &Person| match self.user_of(person) {
-            Some(user) => Ok((person.account.id.clone(), user)),
-            None => Err(Refusal::NoPhone { account: person.account.name.clone() }),
-        };
-        let note = |refusal: &Refusal| {
-            let (account, reason) = page_refusal(refusal);
-            self.note_refusal(&account.map(|account| format!("sip:{account}")).unwrap_or_default(), reason);
-        };
-        Box::pin(async move {
-            self.learn_names().await;
-            Some(self.domain.as_ref()?.sign_in_if((&name, &password), &[], admit, note).await)
-        })
-    }
-
-    fn note_refusal(&self, user: &str, reason: PageRefusal) {
-        let now = self.node.clock.now();
-        self.node.refusals.add_of_page(now, user, reason.name(), USER_AGENT);
-        // An unknown name may be a typing error of a person who is counted already.
-        if !user.is_empty() {
-            self.node.refusals.attempts.failed(Attempt::PageSignIn, user, reason.name(), Repeats::Count, now);
-        }
-    }
-
-    fn note_sign_in(&self, user: &str) {
-        self.node.refusals.attempts.succeeded(&Attempt::PageSignIn, user);
-        let entry = Entry::new(Kind::Session, "signed in to the phone page");
-        self.node.history.record(Entry { user: user.to_owned(), ..entry });
-    }
-
-    fn has_domain(&self) -> bool {
-        self.domain.is_some()
-    }
-
-    fn find_domain_account(&self, name: String) -> BoxFuture<'_, Result<Option<FoundAccount>, DomainRefusal>> {
-        Box::pin(async move {
-            let Some(domain) = &self.domain else { return Ok(None) };
-            domain.find(&name).await.inspect_err(|_| self.note_refusal("", PageRefusal::DomainDown))
-        })
-    }
-
-    fn is_address_of(&self, user: &str, account: &str) -> bool {
-        self.users.may_be_address_of(user, account)
-    }
-
-    fn is_confirmed(&self, provided: Option<&Provided>) -> bool {
-        let Some(sign_on) = &self.sign_on else { return false };
-        provided.is_none_or(|provided| sign_on.confirms(provided))
-    }
-
-    fn trusts_password(&self, checked_ms: u64) -> bool {
-        let Some(sign_on) = &self.sign_on else { return true };
-        sign_on.settings().accepts_passwords() || sign_on.is_recent(checked_ms)
-    }
-
-    fn person_status(&self, user: &str) -> PersonStatus {
-        self.people.register.status(&self.node.rules.load().directory, &Address::of(user))
-    }
-
-    fn listed_account(&self, user: String) -> BoxFuture<'_, Option<String>> {
-        let users = self.users.clone();
-        // Err: it has panicked.
-        Box::pin(async { spawn_blocking(move || users.account_of(&user)).await.ok()? })
-    }
-
-    fn load(&self, user: &str) -> Result<PersonalPhone, NotDone> {
-        Ok(self.record(user))
-    }
-
-    fn change(&self, user: String, change: PhoneChange) -> BoxFuture<'_, Result<(), NotDone>> {
-        Box::pin(async move { self.change_record(&user, change).await.map_err(|error| error.reason) })
-    }
-
-    fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, NotDone> {
-        Ok(self.client(user).map_err(|error| error.reason)?.watch())
-    }
-
-    fn appearances(&self, user: String) -> BoxFuture<'_, Vec<AppearanceView>> {
-        Box::pin(async move {
-            let user_list = self.node.rules.load().directory.clone();
-            let licensed = user_list.appearances_of(&user).filter(|entry| entry.licensed).map(Appearance::from);
-            let licensed: Vec<Appearance> = licensed.take(PROBED_MAX).collect();
-            let present = self.own_phone(&user).ok();
-            let listings = join_all(licensed.iter().map(|entry| self.listing(entry))).await;
-            let listings: Vec<Listing> = listings.into_iter().map(Option::unwrap_or_default).collect();
-
-            // A listing shows whether its phones are registered. The other entries need a probe.
-            let mut unlisted = Vec::new();
-            for (entry, listing) in licensed.iter().zip(&listings) {
-                if listing.0.is_empty() {
-                    unlisted.push(entry.clone());
-                }
-            }
-            let registered = self.registered(unlisted).await;
-
-            let mut views = Vec::new();
-            for (entry, listing) in licensed.iter().zip(&listings) {
-                let present = present.as_ref().filter(|present| Choice::of(present).is(entry.borrowed()));
-                if listing.0.is_empty() {
-                    let device = self.node.rules.load().device_id(entry);
-                    let is_registered = registered.get(&(entry.system.clone(), device)).copied();
-                    views.push(AppearanceView {
-                        choice: Choice::of(entry),
-                        is_chosen: present.is_some(),
-                        is_registered,
-                    });
-                }
-                let in_use = present.and_then(|present| listing.phone_of(present));
-                for ListedPhone { name, is_registered } in listing.0.iter() {
-                    views.push(AppearanceView {
-                        choice: Choice::of(&entry.at_phone(name)),
-                        is_chosen: in_use.as_ref().is_some_and(|in_use| in_use.eq_ignore_ascii_case(name)),
-                        is_registered: Some(*is_registered),
-                    });
-                }
-            }
-            views
-        })
-    }
-
-    fn people(&self, user: &str) -> PeopleChanges {
-        self.people_of(user)
-    }
-
-    fn call_events(&self, user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
-        self.events_of(user)
-    }
-
-    fn site_tokens(&self) -> Result<Tokens, NotDone> {
-        self.tokens_of(None)
-    }
-
-    fn change_tokens(&self, user: Option<String>, change: TokensChange) -> BoxFuture<'_, Result<(), PhoneError>> {
-        Box::pin(async move { self.edit_tokens(user.as_deref(), change).await })
-    }
-
-    fn time(&self) -> Option<NodeTime> {
-        self.home_time()
-    }
-
-    fn serves_alone(&self) -> bool {
-        self.node.serves_alone
-    }
-
-    fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
-        Box::pin(async move { self.order_anywhere(&user, order).await })
-    }
-}
-
-/// The log-on name of a refused domain account, if it was found, and the reason.
-fn page_refusal(refusal: &Refusal) -> (Option<&str>, PageRefusal) {
-    let (account, reason) = match refusal {
-        Refusal::NotSignedIn(NotSignedIn::Unknown) => return (None, PageRefusal::AccountUnknown),
-        Refusal::NotSignedIn(NotSignedIn::Down(_)) => return (None, PageRefusal::DomainDown),
-        Refusal::NotSignedIn(NotSignedIn::LogOn { account, why: reason }) => match reason {
-            LogOn::Wrong => (account, PageRefusal::WrongPassword),
-            LogOn::Disabled | LogOn::Expired => (account, PageRefusal::AccountDisabled),
-            LogOn::Locked => (account, PageRefusal::AccountLocked),
-            LogOn::PasswordExpired | LogOn::PasswordMustChange => (account, PageRefusal::PasswordExpired),
-            LogOn::Hours | LogOn::Machine => (account, PageRefusal::DomainRefuses),
-        },
-        Refusal::NoPhone { account } => (account, PageRefusal::NoPhone),
-        Refusal::NearLockOut { account } => (account, PageRefusal::AccountLocked),
-        Refusal::NotSignedIn(NotSignedIn::NoGroup { account })
-        | Refusal::OwnAccount { account }
-        | Refusal::Hidden { account, .. } => (account, PageRefusal::DomainRefuses),
-    };
-    (Some(account.as_str()), reason)
 }
 
 /// The only member of a session's record that is read.

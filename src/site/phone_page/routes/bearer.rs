@@ -11,9 +11,9 @@ use lyncpin_proto::machine::person_id::Address;
 
 use super::identity::{self, Owner};
 use super::state::PhoneState;
-use crate::accounts::phone_access::{PhoneAccess, problem_of_token};
+use crate::accounts::phone_access::problem_of_token;
 use crate::accounts::phone_problem::PhoneProblem;
-use crate::people::People;
+use crate::phone_page::PhonePage;
 use crate::phone_page::api_token::{PERSONAL_PREFIX, SITE_PREFIX};
 
 #[derive(Clone)]
@@ -37,17 +37,14 @@ impl Bearer {
 
     /// A token names the address that its person had when it was issued. This finds the person's present one.
     pub fn at_present_address(self, state: &PhoneState) -> Self {
-        let node = state.backend();
-        let (Some(user), Ok(people), Ok(backend)) = (self.user(), node.feature::<People>(), node.phone()) else {
-            return self;
-        };
+        let (Some(user), Ok(page)) = (self.user(), state.page()) else { return self };
         let id = self.id().to_owned();
         let has_token = |user: &String| {
-            backend
-                .load(user)
-                .is_ok_and(|phone| phone.sign_in(&id, now_ms()).is_some() || phone.tokens.find(&id).is_some())
+            let phone = page.record(user);
+            phone.sign_in(&id, now_ms()).is_some() || phone.tokens.find(&id).is_some()
         };
-        let present = people.register.places(&Address::of(user)).skip(1).map(|address| address.sip()).find(has_token);
+        let present =
+            page.people.register.places(&Address::of(user)).skip(1).map(|address| address.sip()).find(has_token);
         match (present, self) {
             (Some(user), Self::SignIn(_)) => Self::SignIn(Arc::new(Owner { user, sign_in: id })),
             (Some(user), Self::Personal { .. }) => Self::Personal { user, id },
@@ -74,17 +71,16 @@ impl Bearer {
 
     /// Why it may not carry out `action` now. Err: the node cannot check it.
     pub fn refusal(&self, state: &PhoneState, action: Action) -> Result<Option<PhoneProblem>, NotDone> {
-        let node = state.backend();
-        let backend = node.phone()?;
+        let page = PhonePage::of(&*state.backend())?;
         let decision = match self {
             Self::SignIn(owner) => return state.refusal(owner, action),
             Self::Personal { user, id } => {
-                let (phone, book) = (backend.load(user)?, node.accounts()?.load()?);
-                let access = PhoneAccess { backend, book: &book, user, phone: &phone };
+                let (phone, book) = (page.record(user), page.accounts.load()?);
+                let access = page.access(&book, user, &phone);
                 phone.tokens.find(id).map(|token| access.check_token(token, action))
             }
             Self::Site { id } => {
-                let scope = backend.site_tokens()?.find(id).map(|token| token.scope);
+                let scope = page.site_tokens()?.find(id).map(|token| token.scope);
                 scope.map(|scope| decide(Credential::Token(scope), AccountStatus::Valid, None, action))
             }
         };

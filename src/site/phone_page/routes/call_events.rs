@@ -7,10 +7,9 @@ use std::time::Duration;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Query, State};
-use axum::response::Response;
+use axum::response::{ErrorResponse, Response};
 use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::http::stream::{event_stream, too_many};
 use lyncpin_admin::http::stream_limit::{Reader, StreamLimit};
 use lyncpin_admin::routes::audit::Audit;
@@ -77,19 +76,15 @@ async fn call_events(
     Extension(bearer): Extension<Bearer>,
     Extension(streams): Extension<Arc<StreamLimit>>,
     Query(wanted): Query<Parameters>,
-) -> Response {
+) -> Result<Response, ErrorResponse> {
     let names = wanted.events.as_deref().unwrap_or("ringing,answered,ended").split(',');
     let types: Vec<String> = names.map(|name| format!("call.{name}")).collect();
-    let open = match streams.open(Reader::Person(bearer.user().unwrap_or(bearer.id()).to_lowercase())) {
-        Ok(open) => open,
-        Err(error) => return too_many(&error),
-    };
-    let events = match state.backend().phone() {
-        Ok(backend) => backend
-            .call_events(bearer.user())
-            .filter(move |(_, payload)| ready(types.iter().any(|wanted| payload["type"] == **wanted)))
-            .boxed(),
-        Err(error) => return answer(Err(error)),
-    };
-    event_stream(Body::from_stream(unfold(Subscription { state, bearer, events }, Subscription::next)), open)
+    let reader = Reader::Person(bearer.user().unwrap_or(bearer.id()).to_lowercase());
+    let open = streams.open(reader).map_err(|error| too_many(&error))?;
+    let events = state
+        .page()?
+        .events_of(bearer.user())
+        .filter(move |(_, payload)| ready(types.iter().any(|wanted| payload["type"] == **wanted)))
+        .boxed();
+    Ok(event_stream(Body::from_stream(unfold(Subscription { state, bearer, events }, Subscription::next)), open))
 }

@@ -1,8 +1,7 @@
 //! Reads the id and the deadline of a command from its headers, and answers one that has failed.
 
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::Response;
-use lyncpin_admin::http::response::answer;
+use axum::response::{IntoResponse, Response};
 use lyncpin_admin::routes::responses::{Responses, problem_response};
 use utoipa::{IntoParams, IntoResponses};
 
@@ -78,7 +77,7 @@ pub(crate) fn error_response(error: OrderError, has_deadline: bool) -> Response 
     match error {
         OrderError::Late if has_deadline => phone_problem(StatusCode::PRECONDITION_FAILED, PhoneProblem::Late),
         OrderError::Unanswered if has_deadline => phone_problem(StatusCode::BAD_GATEWAY, PhoneProblem::NodeSilent),
-        error => answer(Err(error)),
+        error => error.into_response(),
     }
 }
 

@@ -6,15 +6,16 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::Done;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::problem;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Executed;
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, NotDone};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::machine::personal_phone::Choice;
+use lyncpin_users::feature::Users;
 use lyncpin_users::phone_book_view::DirectoryEntryView;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -24,7 +25,8 @@ use super::command::{OrderErrors, OrderHeaders, error_response, read_order};
 use super::identity::Owner;
 use super::number::NumberSource;
 use super::state::{PhoneState, Shared};
-use crate::accounts::phone_problem::PhoneProblem;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::phone_page::PhonePage;
 use crate::phone_page::phone_order::{PhoneAction, PhoneOrder};
 use crate::phone_page::phone_view::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
 
@@ -40,19 +42,29 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(phone_book), Role::User, Audit::None);
 }
 
+#[derive(Deserialize)]
+#[serde(transparent)]
+struct ChosenPhone(Choice);
+
+impl RequestBody for ChosenPhone {
+    const EXAMPLE: &str = r#"{"line": "tel:+14255550101;ext=5101", "device": "5101"}"#;
+}
+
+impl RequestBody for PhoneCommand {
+    const EXAMPLE: &str = r#"{"do": "call", "number": "5102"}"#;
+}
+
 /// The signed-in person's phone, with its calls.
 #[utoipa::path(
     get, path = "/api/v1/phone", operation_id = "phone", tag = "Phone",
     responses((status = 200, body = PhoneView, description = "Its present state.")),
 )]
-async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.watch(&owner.user) {
-        Ok(phone) => {
-            let view = phone.borrow().clone();
-            Json(&*view).into_response()
-        }
-        Err(error) => answer(Err(error)),
-    }
+async fn phone(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+) -> Result<Json<Arc<PhoneView>>, PhoneError> {
+    let view = state.watch(&owner.user)?.borrow().clone();
+    Ok(Json(view))
 }
 
 /// The lines and phones that the person may control.
@@ -60,11 +72,11 @@ async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) ->
     get, path = "/api/v1/phone/appearances", operation_id = "appearances", tag = "Phone",
     responses((status = 200, body = Vec<AppearanceView>, description = "Every one of them.")),
 )]
-async fn appearances(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.backend().phone() {
-        Ok(backend) => Json(backend.appearances(owner.user.clone()).await).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn appearances(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+) -> Result<Json<Vec<AppearanceView>>, PhoneError> {
+    Ok(Json(state.page()?.appearances(&owner.user).await))
 }
 
 /// Control another phone. The person's sessions, also that of Lync, move to it.
@@ -78,7 +90,7 @@ async fn choose(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     headers: HeaderMap,
-    JsonBody(choice): JsonBody<Choice>,
+    JsonBody(ChosenPhone(choice)): JsonBody<ChosenPhone>,
 ) -> Response {
     order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice), None).await
 }
@@ -116,14 +128,14 @@ async fn command(
         && !page.is_ringing_at(&owner.user, number, call)
     {
         page.record_failure(&owner.user, &PhoneAction::Command(command), None, &PhoneProblem::CallEnded.refused());
-        return answer(Err(PhoneProblem::CallEnded.refused()));
+        return PhoneProblem::CallEnded.refused().into_response();
     }
     if let (Some(source), Ok(page)) = (source, state.page()) {
         command = match page.command_for_home(&owner.user, &command, source.into()).await {
             Ok(command) => command,
             Err(error) => {
                 page.record_failure(&owner.user, &PhoneAction::Command(command), None, &error);
-                return answer(Err(error));
+                return error.into_response();
             }
         };
     }
@@ -139,7 +151,7 @@ async fn order(
     action: PhoneAction,
     call: Option<String>,
 ) -> Response {
-    order_with(state, user, headers, action, call, |done| answer(Ok::<_, NotDone>(done))).await
+    order_with(state, user, headers, action, call, Done::into_response).await
 }
 
 /// Carries out an action like [`order`], with another answer to a success.
@@ -157,11 +169,11 @@ pub(super) async fn order_with(
     };
     let has_deadline = order.deadline.is_some();
     // In a task of its own: if the page is closed, a command must not stop half-way.
-    let done = spawn_task(async move { state.backend().phone()?.order(user, order).await });
+    let done = spawn_task(async move { PhonePage::of(&*state.backend())?.order_anywhere(&user, order).await });
     match done.await {
         Ok(Ok(done)) => success(done),
         Ok(Err(error)) => error_response(error, has_deadline),
-        Err(_) => answer(Err(PhoneProblem::Internal.failed())),
+        Err(_) => PhoneProblem::Internal.failed().into_response(),
     }
 }
 
@@ -170,11 +182,8 @@ pub(super) async fn order_with(
     get, path = "/api/v1/phone/people", operation_id = "phonePeople", tag = "Phone",
     responses((status = 200, body = PeopleView, description = "Both lists.")),
 )]
-async fn people(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.backend().phone() {
-        Ok(backend) => Json(backend.people(&owner.user)().unwrap_or_default()).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn people(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Result<Json<PeopleView>, PhoneError> {
+    Ok(Json(state.page()?.people_of(&owner.user)().unwrap_or_default()))
 }
 
 /// The query of a search in the phone book.
@@ -208,7 +217,10 @@ async fn phone_book(
     let finding = state.scans.run(state.backend(), move |backend| {
         let (own, own_total) =
             page.map(|page| page.find_own_contacts(&owner.user, &search, FOUND_MAX)).unwrap_or_default();
-        let (others, total) = backend.directory(&search, None, FOUND_MAX);
+        let (others, total) = backend
+            .feature::<Users>()
+            .map(|users| users.phone_book_entries(&search, None, FOUND_MAX))
+            .unwrap_or_default();
         Json(Found { total: own_total + total, entries: own.into_iter().chain(others).take(FOUND_MAX).collect() })
     });
     finding.await.into_response()

@@ -8,7 +8,7 @@ use axum::response::IntoResponse;
 use axum::response::Response;
 use lyncpin_admin::Done;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::http::response::problem;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_node::logging::AUDIT;
@@ -98,19 +98,19 @@ async fn dial(
         (None, Some(named)) => phone_user(&named).unwrap_or_default(),
         (None, None) => None,
     };
-    let Some(user) = user else { return answer(Err(PhoneProblem::UnknownUser.refused())) };
+    let Some(user) = user else { return PhoneProblem::UnknownUser.refused().into_response() };
     // The guard has not seen the person for whom a token of the site dials.
-    let person = state.backend().phone().ok().map(|backend| backend.person_status(&user));
+    let person = state.page().ok().map(|page| page.person_status(&user));
     let dial = TokenScope::Dial;
     match decide(Credential::Token(dial), AccountStatus::Valid, person, Action::CallApi(dial)) {
         Ok(()) => {}
-        Err(Denial::Missing) => return answer(Err(PhoneProblem::UnknownUser.refused())),
+        Err(Denial::Missing) => return PhoneProblem::UnknownUser.refused().into_response(),
         Err(denial) => {
             let error = problem_of_page(denial).refused();
             if let Ok(page) = state.page() {
                 page.record_failure(&user, &PhoneAction::Dial { number, key }, None, &error);
             }
-            return answer(Err(error));
+            return error.into_response();
         }
     }
 

@@ -9,9 +9,8 @@ use std::time::Duration;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Query, State};
-use axum::response::Response;
+use axum::response::{ErrorResponse, Response};
 use futures_util::stream::unfold;
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::http::stream::{event_stream, too_many};
 use lyncpin_admin::http::stream_limit::{Reader, StreamLimit};
 use lyncpin_admin::routes::audit::Audit;
@@ -73,11 +72,11 @@ impl Following {
         };
         self.polled = Some(Instant::now());
         let deadline = Some(NodeTime { at: time.at.after_ms(POLL_TIMEOUT_MS), ..time });
-        let node = self.state.backend();
+        let page = self.state.page();
         let user = self.owner.user.clone();
         // Err: the next poll reads them.
         spawn_task(
-            async move { node.phone()?.order(user, PhoneOrder { action, id: None, deadline, call: None }).await },
+            async move { page?.order_anywhere(&user, PhoneOrder { action, id: None, deadline, call: None }).await },
         );
     }
 
@@ -148,18 +147,11 @@ async fn events(
     Extension(owner): Extension<Arc<Owner>>,
     Extension(streams): Extension<Arc<StreamLimit>>,
     Query(wanted): Query<Parameters>,
-) -> Response {
-    let open = match streams.open(Reader::Person(owner.user.to_lowercase())) {
-        Ok(open) => open,
-        Err(error) => return too_many(&error),
-    };
-    let phone = match state.watch(&owner.user) {
-        Ok(phone) => phone,
-        Err(error) => return answer(Err(error)),
-    };
-    let people =
-        if wanted.people { state.backend().phone().ok().map(|backend| backend.people(&owner.user)) } else { None };
+) -> Result<Response, ErrorResponse> {
+    let open = streams.open(Reader::Person(owner.user.to_lowercase())).map_err(|error| too_many(&error))?;
+    let phone = state.watch(&owner.user)?;
+    let people = if wanted.people { state.page().ok().map(|page| page.people_of(&owner.user)) } else { None };
     let desk = state.page().ok().filter(|_| wanted.people).map(|page| page.node.links.desk_changes.subscribe());
     let following = Following { state, owner, phone, silence: None, people, desk, polled: None };
-    event_stream(Body::from_stream(unfold(following, Following::next)), open)
+    Ok(event_stream(Body::from_stream(unfold(following, Following::next)), open))
 }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use lyncpin_admin::auth::identity::catch_up;
 use lyncpin_admin::http::rate_limit::too_fast;
-use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::http::response::problem;
 use lyncpin_admin::http::{Caller, OPERATOR_HEADER};
 use lyncpin_admin::routes::table::{Access, Policies};
 use lyncpin_admin::view::role::Role;
@@ -87,6 +87,6 @@ fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> 
         Ok(Some(refusal)) => phone_problem(StatusCode::UNAUTHORIZED, refusal),
         // For example, this node is starting. The page sends its command again.
         Err(_) if headers.contains_key(DEADLINE_HEADER) => error_response(OrderError::Late, true),
-        Err(error) => answer(Err(error)),
+        Err(error) => error.into_response(),
     }))
 }

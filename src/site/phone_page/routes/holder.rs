@@ -2,11 +2,9 @@
 
 use std::sync::Arc;
 
-use axum::Extension;
 use axum::extract::State;
-use axum::response::Response;
+use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
@@ -49,13 +47,13 @@ impl RequestBody for WantedPhone {
     get, path = "/api/v1/phone/holder", operation_id = "phoneHolder", tag = "Phone",
     responses((status = 200, body = PhoneHolderView, description = "The colleague."), Refused, Failed),
 )]
-async fn holder(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    let looking = async {
-        let page = state.page()?;
-        let name = shared_phone::holder(&page, &owner.user).await.map(|holder| page.name_of(&holder));
-        Ok::<_, PhoneError>(PhoneHolderView { name: name.unwrap_or_default() })
-    };
-    json_or_problem(looking.await)
+async fn holder(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+) -> Result<Json<PhoneHolderView>, PhoneError> {
+    let page = state.page()?;
+    let name = shared_phone::holder(&page, &owner.user).await.map(|holder| page.name_of(&holder));
+    Ok(Json(PhoneHolderView { name: name.unwrap_or_default() }))
 }
 
 /// Take a shared phone, and sign its other people out. Refused during a call, and while one of them uses Lync.
@@ -68,10 +66,10 @@ async fn take(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(WantedPhone { choice }): JsonBody<WantedPhone>,
-) -> Response {
+) -> Result<Done, PhoneError> {
     let taking = async move {
         shared_phone::take(&*state.page()?, &owner.user, choice).await?;
         Ok::<_, PhoneError>(Done::new("the phone is free for you"))
     };
-    answer(run_detached(taking).await)
+    run_detached(taking).await
 }

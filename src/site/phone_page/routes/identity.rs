@@ -8,8 +8,9 @@ use lyncpin_proto::machine::access::Action;
 use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn};
 
 use super::state::PhoneState;
-use crate::accounts::phone_access::{PhoneAccess, problem_of_page};
+use crate::accounts::phone_access::problem_of_page;
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::phone_page::PhonePage;
 
 const TOKEN_PREFIX: &str = "lyncpin-phone-";
 
@@ -35,7 +36,7 @@ pub(super) fn user_of(token: &str) -> Option<String> {
 
 impl PhoneState {
     pub(super) fn sign_in_of(&self, owner: &Owner) -> Result<PhoneSignIn, PhoneError> {
-        let phone = self.backend().phone()?.load(&owner.user)?;
+        let phone = self.page()?.record(&owner.user);
         phone.sign_in(&owner.sign_in, now_ms()).cloned().ok_or_else(|| PhoneProblem::SignedOut.refused())
     }
 
@@ -46,23 +47,19 @@ impl PhoneState {
 
     /// Why this sign-in may not carry out `action` now. Err: the node cannot check it.
     pub(super) fn refusal(&self, owner: &Owner, action: Action) -> Result<Option<PhoneProblem>, NotDone> {
-        let node = self.backend();
-        let backend = node.phone()?;
+        let page = PhonePage::of(&*self.backend())?;
         let now_ms = now_ms();
-        let phone = backend.load(&owner.user)?;
+        let phone = page.record(&owner.user);
         let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(Some(PhoneProblem::SignedOut)) };
-        let book = node.accounts()?.load()?;
-        let access = PhoneAccess { backend, book: &book, user: &owner.user, phone: &phone };
+        let book = page.accounts.load()?;
+        let access = page.access(&book, &owner.user, &phone);
         if let Err(denial) = access.check_sign_in(sign_in, action) {
             return Ok(Some(problem_of_page(denial)));
         }
         if sign_in.is_use_due(now_ms) {
-            let backend = self.backend();
             let Owner { user, sign_in } = owner.clone();
             // Err: there is no quorum. The next request tries again.
-            spawn_task(async move {
-                backend.phone()?.change(user, Box::new(move |phone| phone.use_sign_in(&sign_in, now_ms))).await
-            });
+            spawn_task(async move { page.change_record(&user, |phone| phone.use_sign_in(&sign_in, now_ms)).await });
         }
         Ok(None)
     }

@@ -2,10 +2,8 @@
 
 use axum::Json;
 use axum::extract::{ConnectInfo, State};
-use axum::response::{IntoResponse, Response};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::table::{Access, RouteTable};
@@ -17,7 +15,7 @@ use utoipa_axum::routes;
 
 use super::state::{PhoneState, Shared};
 use crate::accounts::accepts_passwords;
-use crate::accounts::phone_problem::PhoneProblem;
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::accounts::routes::accounts::hashed;
 use crate::accounts::routes::sign_in::run_detached;
 use crate::people::People;
@@ -54,7 +52,7 @@ async fn accept(
     State(state): Shared,
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     JsonBody(Acceptance { token, password }): JsonBody<Acceptance>,
-) -> Response {
+) -> Result<Json<AcceptedView>, PhoneError> {
     let node = state.backend();
     let accepted = run_detached(async move {
         if !accepts_passwords(&*node) {
@@ -65,11 +63,7 @@ async fn accept(
         people.invitee(&token)?;
         people.accept(&token, hashed(password).await?).await
     });
-    match accepted.await {
-        Ok(name) => {
-            info!(target: AUDIT, account = name, peer = %from, "audit: an invited person chose a password");
-            Json(AcceptedView { name }).into_response()
-        }
-        Err(error) => answer(Err(error)),
-    }
+    let name = accepted.await?;
+    info!(target: AUDIT, account = name, peer = %from, "audit: an invited person chose a password");
+    Ok(Json(AcceptedView { name }))
 }

@@ -3,10 +3,8 @@
 use std::sync::Arc;
 
 use axum::extract::{Query, State};
-use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
@@ -17,6 +15,7 @@ use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
+use crate::accounts::phone_problem::PhoneError;
 use crate::phone_page::target::ReadingView;
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
@@ -77,10 +76,8 @@ async fn read_number(
     Extension(owner): Extension<Arc<Owner>>,
     Query(Parameters { source }): Query<Parameters>,
     JsonBody(NumberRequest { text }): JsonBody<NumberRequest>,
-) -> Response {
+) -> Result<Json<ReadingView>, PhoneError> {
     let source = source.map_or(Source::Person, Source::from);
-    match state.page() {
-        Ok(phones) => Json(phones.reading_view(&owner.user, &phones.names.to_sip(&text).await, source)).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+    let page = state.page()?;
+    Ok(Json(page.reading_view(&owner.user, &page.names.to_sip(&text).await, source)))
 }

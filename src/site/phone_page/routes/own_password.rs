@@ -4,12 +4,10 @@ use std::sync::Arc;
 
 use axum::Extension;
 use axum::extract::{ConnectInfo, State};
-use axum::http::StatusCode;
-use axum::response::Response;
+use axum::response::ErrorResponse;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Executed;
 use lyncpin_admin::routes::table::RouteTable;
@@ -24,7 +22,7 @@ use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use crate::accounts::account_book::{Account, AccountBook};
 use crate::accounts::phone_holders::local_account;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem, phone_problem};
+use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 use crate::accounts::routes::own_password::{CHANGED, OwnPassword};
 use crate::accounts::routes::sign_in::run_detached;
 
@@ -46,42 +44,33 @@ async fn change(
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(passwords): JsonBody<OwnPassword>,
-) -> Response {
-    let name = match state.account_of(&owner) {
-        Ok(PhoneAccount::Local { name, .. }) => name,
-        Ok(PhoneAccount::Domain(_) | PhoneAccount::Provider) => {
-            return phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword);
-        }
-        Err(error) => return answer(Err(error)),
+) -> Result<Done, ErrorResponse> {
+    let PhoneAccount::Local { name, .. } = state.account_of(&owner)? else {
+        return Err(PhoneProblem::DomainPassword.refused().into());
     };
-    let (account, hash) =
-        match passwords.check(&state.slot, Guesser { from: from.ip(), page: Page::Phone }, &name).await {
-            Ok(checked) => checked,
-            Err(refused) => return refused,
-        };
+    let (account, hash) = passwords.check(&state.slot, Guesser { from: from.ip(), page: Page::Phone }, &name).await?;
     let stored = run_detached(async move {
         store(&state, &owner, account, hash).await?;
         info!(target: AUDIT, operator = name, peer = %from, "audit: a person changed the own password on the phone page");
         Ok::<_, PhoneError>(Done::new(CHANGED))
     });
-    answer(stored.await)
+    Ok(stored.await?)
 }
 
 /// This sign-in is valid after each step. All others of the account, and its tokens, end with the second one.
 async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String) -> Result<(), PhoneError> {
-    let node = state.backend();
     let next = local_account(&Account { password: hash.clone(), ..checked.clone() });
     let announce = {
         let id = owner.sign_in.clone();
         let next = next.clone();
         move |phone: &mut PersonalPhone| phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()))
     };
-    state.change(owner.user.clone(), Box::new(announce)).await?;
+    state.change(&owner.user, announce).await?;
 
     // No sign-in to the admin page has this id.
     let id = owner.sign_in.clone();
     let change = move |book: &mut AccountBook| book.change_own_password(&id, &checked, hash.clone());
-    node.accounts()?.change(Box::new(change)).await?;
+    state.page()?.accounts.change(change).await?;
 
     let id = owner.sign_in.clone();
     let settle = move |phone: &mut PersonalPhone| {
@@ -91,6 +80,6 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
         });
     };
     // Err: the password has changed all the same.
-    let _ = state.change(owner.user.clone(), Box::new(settle)).await;
+    let _ = state.change(&owner.user, settle).await;
     Ok(())
 }

@@ -6,7 +6,6 @@ use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
@@ -17,6 +16,7 @@ use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
+use crate::accounts::phone_problem::PhoneError;
 use crate::phone_page::call_backs::{CallBackRequest, RecipientView};
 use crate::phone_page::phone_view::RecentCallView;
 
@@ -35,11 +35,9 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     get, path = "/api/v1/phone/recent", operation_id = "recentCalls", tag = "Phone",
     responses((status = 200, body = Vec<RecentCallView>, description = "Newest first.")),
 )]
-async fn week(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.page() {
-        Ok(page) => state.scans.run(state.backend(), move |_| Json(page.week_view(&owner.user))).await.into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn week(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Result<Response, PhoneError> {
+    let page = state.page()?;
+    Ok(state.scans.run(state.backend(), move |_| Json(page.week_view(&owner.user))).await.into_response())
 }
 
 /// The colleague who would get a message.
@@ -61,11 +59,8 @@ async fn recipient(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     Query(Colleague { number }): Query<Colleague>,
-) -> Response {
-    match state.page().and_then(|page| page.recipient_view(&owner.user, &number)) {
-        Ok(view) => Json(view).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+) -> Result<Json<RecipientView>, PhoneError> {
+    state.page()?.recipient_view(&owner.user, &number).map(Json)
 }
 
 impl RequestBody for CallBackRequest {
@@ -82,12 +77,10 @@ async fn ask_call_back(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(request): JsonBody<CallBackRequest>,
-) -> Response {
-    let asked = async {
-        let phone = state.watch(&owner.user)?.borrow().clone();
-        state.page()?.ask_to_call_back(&owner.user, &phone.calls, &request).await
-    };
-    answer(asked.await.map(|()| Done::new("done")))
+) -> Result<Done, PhoneError> {
+    let phone = state.watch(&owner.user)?.borrow().clone();
+    state.page()?.ask_to_call_back(&owner.user, &phone.calls, &request).await?;
+    Ok(Done::new("done"))
 }
 
 /// Both members are those of a recent call.
@@ -112,9 +105,9 @@ async fn settle(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(DoneRequest { number, at_ms }): JsonBody<DoneRequest>,
-) -> Response {
-    let settled = async { state.page()?.settle_caller(&owner.user, &number, at_ms).await };
-    answer(settled.await.map(|()| Done::new("done")))
+) -> Result<Done, PhoneError> {
+    state.page()?.settle_caller(&owner.user, &number, at_ms).await?;
+    Ok(Done::new("done"))
 }
 
 /// Open a settled call-back again for its whole team, because the caller was not reached.
@@ -127,9 +120,9 @@ async fn reopen(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(DoneRequest { number, at_ms }): JsonBody<DoneRequest>,
-) -> Response {
-    let reopened = async { state.page()?.reopen_caller(&owner.user, &number, at_ms).await };
-    answer(reopened.await.map(|()| Done::new("done")))
+) -> Result<Done, PhoneError> {
+    state.page()?.reopen_caller(&owner.user, &number, at_ms).await?;
+    Ok(Done::new("done"))
 }
 
 /// A call that began after `at_ms` stays open, because the person has not seen it.
@@ -153,9 +146,9 @@ async fn settle_all(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(DoneAllRequest { at_ms }): JsonBody<DoneAllRequest>,
-) -> Response {
-    let settled = async { state.page()?.settle_front_desk(&owner.user, at_ms).await };
-    answer(settled.await.map(|()| Done::new("done")))
+) -> Result<Done, PhoneError> {
+    state.page()?.settle_front_desk(&owner.user, at_ms).await?;
+    Ok(Done::new("done"))
 }
 
 /// A number, and the name under which the person wants to see it.
@@ -182,7 +175,7 @@ async fn name_number(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(NameRequest { number, name }): JsonBody<NameRequest>,
-) -> Response {
-    let named = async { state.page()?.name_number(&owner.user, &number, &name).await };
-    answer(named.await.map(|()| Done::new("done")))
+) -> Result<Done, PhoneError> {
+    state.page()?.name_number(&owner.user, &number, &name).await?;
+    Ok(Done::new("done"))
 }

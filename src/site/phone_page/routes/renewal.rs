@@ -5,11 +5,9 @@
 
 use std::sync::Arc;
 
-use axum::Extension;
 use axum::extract::State;
-use axum::response::Response;
+use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::table::RouteTable;
@@ -98,8 +96,8 @@ impl RequestBody for Renewal {
     get, path = "/api/v1/phone/renewal", operation_id = "phoneRenewal", tag = "Phone",
     responses((status = 200, body = RenewalView, description = "Its times."), Refused, Failed),
 )]
-async fn term(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    json_or_problem(state.page().and_then(|page| RenewalView::new(&page, &owner)))
+async fn term(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Result<Json<RenewalView>, PhoneError> {
+    RenewalView::new(&*state.page()?, &owner).map(Json)
 }
 
 /// Renew that sign-in. Without the provider, this has no effect before it is due.
@@ -112,7 +110,7 @@ async fn renew(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(Renewal { sign_on }): JsonBody<Renewal>,
-) -> Response {
+) -> Result<Done, PhoneError> {
     let renewing = async move {
         let page = state.page()?;
         match sign_on {
@@ -120,7 +118,7 @@ async fn renew(
             None => renew_with_account(&page, &owner).await,
         }
     };
-    answer(run_detached(renewing).await)
+    run_detached(renewing).await
 }
 
 /// Needs no password, because a change of the account or of its password would have ended the sign-in.

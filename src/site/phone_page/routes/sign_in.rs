@@ -16,19 +16,23 @@ use lyncpin_admin::auth::password::Verdict;
 use lyncpin_admin::backend::NotDone;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::{Problem, answer};
+use lyncpin_admin::http::response::Problem;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::view::Done;
 use lyncpin_admin::view::role::Role;
+use lyncpin_node::actor::node::recent_attempts::Attempt;
 use lyncpin_node::clock::now_ms;
+use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
+use lyncpin_proto::machine::attempts::Repeats;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_users::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 use tracing::{info, warn};
 use utoipa_axum::routes;
 
@@ -36,7 +40,7 @@ use super::identity::{Owner, new_token};
 use super::state::{PhoneState, Shared};
 use crate::accounts::accepts_passwords;
 use crate::accounts::account_book::Account;
-use crate::accounts::domain_check::DomainRefusal;
+use crate::accounts::domain_check::{DomainRefusal, FoundAccount, check_counted};
 use crate::accounts::local_password::check_local;
 use crate::accounts::page_refusal::PageRefusal;
 use crate::accounts::phone_holders::{begin, is_with_its_person, local_account};
@@ -44,6 +48,7 @@ use crate::accounts::phone_problem::{PhoneError, PhoneProblem, locked_out, phone
 use crate::accounts::routes::sign_in::{Credentials, MeView, REFUSED_AFTER, run_detached};
 use crate::people::People;
 use crate::phone_page::phone_view::PhoneSignedInView;
+use crate::phone_page::{PhonePage, USER_AGENT};
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(sign_in), Access::SignIn, Audit::None);
@@ -73,7 +78,7 @@ enum Checked {
 }
 
 impl Checked {
-    fn of_local(backend: &dyn PhoneBackend, verdict: Verdict, account: Option<Account>) -> Self {
+    fn of_local(page: &PhonePage, verdict: Verdict, account: Option<Account>) -> Self {
         let with_user = account.and_then(|account| Some((account.user.clone()?, local_account(&account))));
         match (verdict, with_user) {
             (Verdict::Granted, Some((user, account))) => {
@@ -82,8 +87,8 @@ impl Checked {
             (Verdict::LockedOut, _) => Self::LockedOut,
             (_, account) => {
                 match account {
-                    Some((user, _)) => backend.note_refusal(&user, PageRefusal::WrongPassword),
-                    None => backend.note_refusal("", PageRefusal::AccountUnknown),
+                    Some((user, _)) => page.note_refusal(&user, PageRefusal::WrongPassword),
+                    None => page.note_refusal("", PageRefusal::AccountUnknown),
                 }
                 let reason = "name or password of an account of the gateway is wrong, or it names no user".to_owned();
                 Self::Wrong { reason, is_down: false }
@@ -92,21 +97,79 @@ impl Checked {
     }
 }
 
+impl PhonePage {
+    /// Checks a domain account. Returns its objectGUID and its user.
+    async fn check_domain_account(&self, name: &str, password: Secret) -> Result<(String, String), DomainRefusal> {
+        let Some(domain) = &self.domain else {
+            return Err(DomainRefusal { reason: "there is no such account".into(), is_down: false });
+        };
+        let admit = |person: &Person| match self.user_of(person) {
+            Some(user) => Ok((person.account.id.clone(), user)),
+            None => Err(Refusal::NoPhone { account: person.account.name.clone() }),
+        };
+        let note = |refusal: &Refusal| {
+            let (account, reason) = page_refusal(refusal);
+            self.note_refusal(&account.map(|account| format!("sip:{account}")).unwrap_or_default(), reason);
+        };
+        self.learn_names().await;
+        domain.sign_in_if((name, &password), &[], admit, note).await
+    }
+
+    async fn find_domain_account(&self, name: &str) -> Result<Option<FoundAccount>, DomainRefusal> {
+        let Some(domain) = &self.domain else { return Ok(None) };
+        domain.find(name).await.inspect_err(|_| self.note_refusal("", PageRefusal::DomainDown))
+    }
+
+    /// Adds to the node's refused sign-ins. `user`: empty if unknown.
+    pub(in crate::phone_page) fn note_refusal(&self, user: &str, reason: PageRefusal) {
+        let now = self.node.clock.now();
+        self.node.refusals.add_of_page(now, user, reason.name(), USER_AGENT);
+        // An unknown name may be a typing error of a person who is counted already.
+        if !user.is_empty() {
+            self.node.refusals.attempts.failed(Attempt::PageSignIn, user, reason.name(), Repeats::Count, now);
+        }
+    }
+
+    fn note_sign_in(&self, user: &str) {
+        self.node.refusals.attempts.succeeded(&Attempt::PageSignIn, user);
+        let entry = Entry::new(Kind::Session, "signed in to the phone page");
+        self.node.history.record(Entry { user: user.to_owned(), ..entry });
+    }
+}
+
+/// The log-on name of a refused domain account, if it was found, and the reason.
+fn page_refusal(refusal: &Refusal) -> (Option<&str>, PageRefusal) {
+    let (account, reason) = match refusal {
+        Refusal::NotSignedIn(NotSignedIn::Unknown) => return (None, PageRefusal::AccountUnknown),
+        Refusal::NotSignedIn(NotSignedIn::Down(_)) => return (None, PageRefusal::DomainDown),
+        Refusal::NotSignedIn(NotSignedIn::LogOn { account, why: reason }) => match reason {
+            LogOn::Wrong => (account, PageRefusal::WrongPassword),
+            LogOn::Disabled | LogOn::Expired => (account, PageRefusal::AccountDisabled),
+            LogOn::Locked => (account, PageRefusal::AccountLocked),
+            LogOn::PasswordExpired | LogOn::PasswordMustChange => (account, PageRefusal::PasswordExpired),
+            LogOn::Hours | LogOn::Machine => (account, PageRefusal::DomainRefuses),
+        },
+        Refusal::NoPhone { account } => (account, PageRefusal::NoPhone),
+        Refusal::NearLockOut { account } => (account, PageRefusal::AccountLocked),
+        Refusal::NotSignedIn(NotSignedIn::NoGroup { account })
+        | Refusal::OwnAccount { account }
+        | Refusal::Hidden { account, .. } => (account, PageRefusal::DomainRefuses),
+    };
+    (Some(account.as_str()), reason)
+}
+
 impl PhoneState {
     async fn check(self: Arc<Self>, from: IpAddr, typed: String, password: String) -> Result<Checked, PhoneError> {
-        let node = self.backend();
         let by = Guesser { from, page: Page::Phone };
-        let backend = node.phone()?;
-        if let Ok(people) = node.feature::<People>() {
-            people.catch_up().await?;
-        }
-        let checked = match check_local(&self.slot, by, (&typed, &password), backend.has_domain()).await? {
-            Some((verdict, account)) => Checked::of_local(backend, verdict, account),
-            None => self.check_domain(backend, by, typed.clone(), password).await,
+        let page = self.page()?;
+        page.people.catch_up().await?;
+        let checked = match check_local(&self.slot, by, (&typed, &password), page.domain.is_some()).await? {
+            Some((verdict, account)) => Checked::of_local(&page, verdict, account),
+            None => self.check_domain(&page, by, &typed, password).await,
         };
         // While the domain is down, every failure gets the same answer. Any other would show that the name is a local one.
         if matches!(checked, Checked::Wrong { is_down: false, .. } | Checked::LockedOut)
-            && let Err(DomainRefusal { reason, is_down }) = backend.find_domain_account(typed).await
+            && let Err(DomainRefusal { reason, is_down }) = page.find_domain_account(&typed).await
         {
             return Ok(Checked::Wrong { reason, is_down });
         }
@@ -114,13 +177,10 @@ impl PhoneState {
     }
 
     /// Checks the credentials against Active Directory, unless the lock-out forbids another guess.
-    async fn check_domain(&self, backend: &dyn PhoneBackend, by: Guesser, typed: String, password: String) -> Checked {
-        let find = backend.find_domain_account(typed.clone());
-        let check = async {
-            let checked = backend.check_domain_account(typed.clone(), Secret::new(password)).await;
-            checked.unwrap_or_else(|| Err(DomainRefusal { reason: "there is no such account".into(), is_down: false }))
-        };
-        match self.slot.guesses.check_domain(by, &typed, find, check).await {
+    async fn check_domain(&self, page: &PhonePage, by: Guesser, typed: &str, password: String) -> Checked {
+        let find = page.find_domain_account(typed);
+        let check = page.check_domain_account(typed, Secret::new(password));
+        match check_counted(&self.slot.guesses, by, typed, find, check).await {
             Some((found, Ok((id, user)))) => {
                 let password_set_ms = found.and_then(|found| found.password_set_ms);
                 Checked::Right(Verified { user, account: PhoneAccount::Domain(id), password_set_ms, provided: None })
@@ -132,20 +192,18 @@ impl PhoneState {
 
     /// The inner Err: this person may not use the phone page.
     async fn begin(&self, verified: Verified) -> Result<Result<PhoneSignedInView, Denial>, PhoneError> {
-        let node = self.backend();
         let Verified { user, account, password_set_ms, provided } = verified;
-        let backend = node.phone()?;
-        let book = node.accounts()?.load()?;
-        let people = node.feature::<People>().ok();
+        let page = self.page()?;
+        let book = page.accounts.load()?;
 
-        let mut status = backend.person_status(&user);
+        let mut status = page.person_status(&user);
         let mut person = None;
         let is_local = matches!(account, PhoneAccount::Local { .. });
         if let PhoneAccount::Local { name, .. } = &account {
-            let holder = people.as_ref().map(|people| people.register.address_record(&Address::of(&user)).holder);
-            let names_other = book.person_of(name).is_some_and(|named| !holder.is_some_and(|one| one.has_id(named)));
+            let holder = page.people.register.address_record(&Address::of(&user)).holder;
+            let names_other = book.person_of(name).is_some_and(|named| !holder.has_id(named));
             if status == PersonStatus::Active
-                && (names_other || !is_with_its_person(backend, &user, &backend.load(&user)?, name))
+                && (names_other || !is_with_its_person(&page.users, &user, &page.record(&user), name))
             {
                 warn!(
                     user,
@@ -154,7 +212,7 @@ impl PhoneState {
                 );
                 status = PersonStatus::Removed;
             }
-            person = backend.listed_account(user.clone()).await;
+            person = page.listed_account(user.clone()).await;
         }
         if let Err(denial) = decide(Credential::PhonePage, AccountStatus::Valid, Some(status), Action::UsePhone) {
             return Ok(Err(denial));
@@ -170,15 +228,13 @@ impl PhoneState {
             }
             begin(phone, &book, &address, sign_in.clone(), person.as_deref());
         };
-        self.change(user.clone(), Box::new(change)).await?;
+        self.change(&user, change).await?;
 
-        if let Some(people) = people {
-            if !is_local {
-                end_local_passwords(&people, &user).await;
-            }
-            people.note_sign_in(&user);
+        if !is_local {
+            end_local_passwords(&page.people, &user).await;
         }
-        backend.note_sign_in(&user);
+        page.people.note_sign_in(&user);
+        page.note_sign_in(&user);
         Ok(Ok(PhoneSignedInView { token, user }))
     }
 }
@@ -217,7 +273,7 @@ async fn sign_in(
     JsonBody(Credentials { name, password }): JsonBody<Credentials>,
 ) -> Response {
     if !accepts_passwords(&*state.backend()) {
-        return answer(Err(PhoneProblem::PasswordsOff.refused()));
+        return PhoneProblem::PasswordsOff.refused().into_response();
     }
     let started_at = Instant::now();
     let verified = match run_detached(state.clone().check(from.ip(), name, password)).await {
@@ -231,7 +287,7 @@ async fn sign_in(
             tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
             return phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::WrongPassword);
         }
-        Err(error) => return answer(Err(error)),
+        Err(error) => return error.into_response(),
     };
     admit(&state, verified, from).await
 }
@@ -243,7 +299,7 @@ pub(super) async fn admit(state: &PhoneState, verified: Verified, from: SocketAd
             info!(target: AUDIT, user, peer = %from, "audit: a person signed in to the phone page");
             Json(view).into_response()
         }
-        Ok(Err(Denial::InDoubt)) => answer(Err(PhoneProblem::InDoubt.refused())),
+        Ok(Err(Denial::InDoubt)) => PhoneProblem::InDoubt.refused().into_response(),
         Ok(Err(denial)) => {
             let (refusal, problem) = match denial {
                 Denial::Blocked => (PageRefusal::Blocked, PhoneProblem::NoLicence),
@@ -251,12 +307,12 @@ pub(super) async fn admit(state: &PhoneState, verified: Verified, from: SocketAd
                 _ => (PageRefusal::NoPhone, PhoneProblem::NoPhoneYet),
             };
             info!(target: AUDIT, user, reason = refusal.cause(), peer = %from, "audit: a sign-in to the phone page was refused");
-            if let Ok(backend) = state.backend().phone() {
-                backend.note_refusal(&user, refusal);
+            if let Ok(page) = state.page() {
+                page.note_refusal(&user, refusal);
             }
             phone_problem(StatusCode::FORBIDDEN, problem)
         }
-        Err(error) => answer(Err(error)),
+        Err(error) => error.into_response(),
     }
 }
 
@@ -265,14 +321,13 @@ pub(super) async fn admit(state: &PhoneState, verified: Verified, from: SocketAd
     get, path = "/api/v1/phone/me", operation_id = "phoneMe", tag = "Phone",
     responses((status = 200, body = MeView, description = "The account.")),
 )]
-async fn me(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    let (name, proof) = match state.account_of(&owner) {
-        Ok(PhoneAccount::Local { name, .. }) => (name, Proof::SignIn(owner.sign_in.clone())),
-        Ok(PhoneAccount::Domain(_)) => (owner.user.clone(), Proof::Domain(owner.sign_in.clone())),
-        Ok(PhoneAccount::Provider) => (owner.user.clone(), Proof::Provider(owner.sign_in.clone())),
-        Err(error) => return answer(Err(error)),
+async fn me(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Result<Json<MeView>, PhoneError> {
+    let (name, proof) = match state.account_of(&owner)? {
+        PhoneAccount::Local { name, .. } => (name, Proof::SignIn(owner.sign_in.clone())),
+        PhoneAccount::Domain(_) => (owner.user.clone(), Proof::Domain(owner.sign_in.clone())),
+        PhoneAccount::Provider => (owner.user.clone(), Proof::Provider(owner.sign_in.clone())),
     };
-    Json(MeView { name, role: Role::User, proof: proof.name().to_owned() }).into_response()
+    Ok(Json(MeView { name, role: Role::User, proof: proof.name().to_owned() }))
 }
 
 /// End the sign-in that this request uses.
@@ -280,8 +335,7 @@ async fn me(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Re
     delete, path = "/api/v1/phone/sign-in", operation_id = "phoneSignOut", tag = "Phone",
     responses((status = 200, body = Done, description = "It has ended.")),
 )]
-async fn sign_out(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    let Owner { user, sign_in } = (*owner).clone();
-    let ended = async { state.change(user, Box::new(move |phone| phone.sign_out(|one| one.id == sign_in))).await };
-    answer(ended.await.map(|()| Done::new("signed out")))
+async fn sign_out(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Result<Done, PhoneError> {
+    state.change(&owner.user, |phone| phone.sign_out(|one| one.id == owner.sign_in)).await?;
+    Ok(Done::new("signed out"))
 }

@@ -5,7 +5,6 @@ use axum::extract::{ConnectInfo, State};
 use axum::response::Response;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::{answer, json_or_problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::table::{Access, RouteTable};
@@ -14,6 +13,7 @@ use utoipa_axum::routes;
 
 use super::sign_in::{Verified, admit};
 use super::state::{PhoneState, Shared};
+use crate::accounts::phone_problem::PhoneError;
 use crate::accounts::routes::sign_in::run_detached;
 use crate::phone_page::phone_view::PhoneSignedInView;
 use crate::phone_page::provided::ProvidedPerson;
@@ -40,8 +40,11 @@ async fn ways(State(state): Shared) -> Json<WaysView> {
     request_body = SignOnRequest,
     responses((status = 200, body = SignOnView, description = "Where the browser signs in."), Refused, Failed),
 )]
-async fn begin(State(state): Shared, JsonBody(request): JsonBody<SignOnRequest>) -> Response {
-    json_or_problem(SignOn::begin(&*state.backend(), request).await)
+async fn begin(
+    State(state): Shared,
+    JsonBody(request): JsonBody<SignOnRequest>,
+) -> Result<Json<SignOnView>, PhoneError> {
+    SignOn::begin(&*state.backend(), request).await.map(Json)
 }
 
 /// Finish that sign-in, at any node of the pair.
@@ -54,18 +57,14 @@ async fn finish(
     State(state): Shared,
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     JsonBody(returned): JsonBody<SignOnReturn>,
-) -> Response {
+) -> Result<Response, PhoneError> {
     let node = state.backend();
     let page = state.page();
     let finishing = async move {
         let sign_on = node.feature::<SignOn>()?;
         page?.person_of(&sign_on, returned).await
     };
-    match run_detached(finishing).await {
-        Ok(ProvidedPerson { user, provided, password_set_ms }) => {
-            let account = PhoneAccount::Provider;
-            admit(&state, Verified { user, account, password_set_ms, provided: Some(provided) }, from).await
-        }
-        Err(error) => answer(Err(error)),
-    }
+    let ProvidedPerson { user, provided, password_set_ms } = run_detached(finishing).await?;
+    let account = PhoneAccount::Provider;
+    Ok(admit(&state, Verified { user, account, password_set_ms, provided: Some(provided) }, from).await)
 }

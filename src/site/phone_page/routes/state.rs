@@ -7,13 +7,13 @@ use lyncpin_admin::backend::Backend;
 use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::rate_limit::RateLimit;
 use lyncpin_admin::http::scan_queue::ScanQueue;
-use lyncpin_admin::{NotDone, Refusal};
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use tokio::sync::watch;
 
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::phone_page::PhonePage;
 use crate::phone_page::phone_order::NodeTime;
 use crate::phone_page::phone_view::PhoneView;
-use crate::phone_page::{PhoneChoices, PhonePage};
 
 pub struct PhoneState {
     pub(crate) slot: Arc<BackendSlot>,
@@ -39,25 +39,28 @@ impl PhoneState {
     }
 
     pub(super) fn page(&self) -> Result<Arc<PhonePage>, PhoneError> {
-        let page = self.backend().feature::<PhoneChoices>()?.phones.clone();
-        page.ok_or_else(|| NotDone::from(Refusal::PhonePageOff).into())
+        Ok(PhonePage::of(&*self.backend())?)
     }
 
     /// `None`: this node does not serve pages now.
     pub(crate) fn time(&self) -> Option<NodeTime> {
-        self.backend().phone().ok()?.time()
+        self.page().ok()?.home_time()
     }
 
     pub(super) fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, PhoneError> {
-        self.backend().phone()?.watch(user).map_err(|reason| PhoneProblem::TooManyPhones.because(reason))
+        Ok(self.page()?.client(user)?.watch())
     }
 
-    pub(super) async fn change(&self, user: String, change: PhoneChange) -> Result<(), PhoneError> {
-        self.backend().phone()?.change(user, change).await.map_err(|reason| PhoneProblem::NotStored.because(reason))
+    pub(super) async fn change(
+        &self,
+        user: &str,
+        change: impl Fn(&mut PersonalPhone) + Sync,
+    ) -> Result<(), PhoneError> {
+        self.page()?.change_record(user, change).await.map_err(|error| PhoneProblem::NotStored.because(error.reason))
     }
 
     pub(crate) fn serves_alone(&self) -> bool {
-        self.backend().phone().is_ok_and(|backend| backend.serves_alone())
+        self.page().is_ok_and(|page| page.node.serves_alone)
     }
 }
 

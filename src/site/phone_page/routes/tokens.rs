@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use axum::extract::{Path, State};
-use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::Done;
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Executed;
 use lyncpin_admin::routes::table::RouteTable;
@@ -18,6 +17,7 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use crate::accounts::phone_holders::has_ended;
+use crate::accounts::phone_problem::PhoneError;
 use crate::phone_page::api_token;
 use crate::phone_page::token_view::{CreatedTokenView, NewToken, TokenView};
 
@@ -32,18 +32,14 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     get, path = "/api/v1/phone/tokens", operation_id = "personalTokens", tag = "Phone",
     responses((status = 200, body = Vec<TokenView>, description = "Oldest first.")),
 )]
-async fn list(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    let node = state.backend();
-    let tokens = node.phone().and_then(|backend| {
-        let mut tokens = backend.load(&owner.user)?.tokens;
-        let book = node.accounts()?.load()?;
-        tokens.all.retain(|token| !has_ended(&book, &owner.user, token));
-        Ok(tokens)
-    });
-    match tokens {
-        Ok(tokens) => Json(tokens.all.into_iter().map(TokenView::from).collect::<Vec<_>>()).into_response(),
-        Err(error) => answer(Err(error)),
-    }
+async fn list(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+) -> Result<Json<Vec<TokenView>>, PhoneError> {
+    let page = state.page()?;
+    let book = page.accounts.load()?;
+    let tokens = page.record(&owner.user).tokens.all.into_iter();
+    Ok(Json(tokens.filter(|token| !has_ended(&book, &owner.user, token)).map(TokenView::from).collect()))
 }
 
 /// Create a token that dials from the person's phone, or reads its call events.
@@ -56,18 +52,13 @@ async fn add(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(new): JsonBody<NewToken>,
-) -> Response {
+) -> Result<Json<CreatedTokenView>, PhoneError> {
     let name = new.name.clone();
     let scope = new.scope.name();
-    let issuing =
-        async { api_token::issue(&*state.backend(), Some((owner.user.clone(), state.sign_in_of(&owner)?)), new).await };
-    match issuing.await {
-        Ok(created) => {
-            info!(target: AUDIT, user = owner.user, name, scope, "audit: a person added a token");
-            Json(created).into_response()
-        }
-        Err(error) => answer(Err(error)),
-    }
+    let created =
+        api_token::issue(&*state.backend(), Some((owner.user.clone(), state.sign_in_of(&owner)?)), new).await?;
+    info!(target: AUDIT, user = owner.user, name, scope, "audit: a person added a token");
+    Ok(Json(created))
 }
 
 /// Revoke a token. Its open streams end.
@@ -76,10 +67,12 @@ async fn add(
     params(("id" = String, Path, description = "As in the list.")),
     responses(Executed),
 )]
-async fn revoke(State(state): Shared, Extension(owner): Extension<Arc<Owner>>, Path(id): Path<String>) -> Response {
-    let revoked = api_token::revoke(&*state.backend(), Some(owner.user.clone()), id).await;
-    if let Ok(done) = &revoked {
-        info!(target: AUDIT, user = owner.user, outcome = done.done, "audit: a person revoked a token");
-    }
-    answer(revoked)
+async fn revoke(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    Path(id): Path<String>,
+) -> Result<Done, PhoneError> {
+    let done = api_token::revoke(&*state.backend(), Some(owner.user.clone()), id).await?;
+    info!(target: AUDIT, user = owner.user, outcome = done.done, "audit: a person revoked a token");
+    Ok(done)
 }

@@ -14,7 +14,7 @@ use crate::{Leavers, UserList, source_rows};
 
 /// Blocks the rows that do not state `licensed`, and whose people were blocked when an import removed them.
 pub(super) fn keep_blocked(list: &PresentList, rows: &mut [ImportedRow]) -> Option<Problem> {
-    let PresentList::Stored(list, _) = list else { return None };
+    let list = &list.stored;
     let blocked = without_listed(list, list.marks_under(BLOCKED));
     if blocked.is_empty() {
         return None;
@@ -36,7 +36,7 @@ pub(super) fn keep_blocked(list: &PresentList, rows: &mut [ImportedRow]) -> Opti
 
 /// The blocked people after an import, if they change. `removed`: the hashes of the addresses that it removes.
 pub(super) fn blocked_after(list: &PresentList, removed: &BTreeSet<u64>) -> Option<Leavers> {
-    let PresentList::Stored(list, _) = list else { return None };
+    let list = &list.stored;
     let former = list.marks_under(BLOCKED);
     let mut next = without_listed(list, former.clone());
     if !removed.is_empty() {

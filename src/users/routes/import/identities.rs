@@ -214,7 +214,7 @@ impl Sides {
         for entry in list.entries().filter(|entry| concerned.contains(&key(&entry.user))) {
             let address = entry.address();
             sides.sips.entry(address.clone()).or_insert_with(|| entry.user.appearance.sip.clone());
-            let stake = if let PresentList::Stored(_, stake_at) = list { stake_at(&address) } else { Stake::Nothing };
+            let stake = (list.stake_at)(&address);
             let person =
                 people.entry(address.clone()).or_insert(Person { address, stake, without_row, ..Person::default() });
             if entry.source != Source::Entered {

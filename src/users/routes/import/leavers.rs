@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use lyncpin_proto::config::Problem;
 
 use super::plan::{PresentList, Terms};
-use crate::feature::Users;
 use crate::files::ImportedRow;
 use crate::identity::{Description, Key, Resemblances};
 use crate::leavers::{Leavers, still_out};
@@ -18,11 +17,9 @@ pub(super) fn keep_out(
     terms: Terms<'_>,
     problems: &mut Vec<Problem>,
 ) -> Option<Leavers> {
-    let PresentList::Stored(stored, _) = list else { return None };
+    let stored = &list.stored;
     let former = stored.leavers();
-    let users = terms.backend.and_then(|backend| backend.feature::<Users>().ok());
-    let has_left =
-        |row: &Description| former.has(row) || users.as_ref().is_some_and(|users| users.file.has_leaver(row));
+    let has_left = |row: &Description| former.has(row) || terms.users.is_some_and(|users| users.file.has_leaver(row));
     let out = rows_of_leavers(list, rows, has_left);
     if let Some((first, person)) = out.first_key_value() {
         problems.push(still_out(out.len(), person).at(rows[*first].line));

@@ -12,10 +12,11 @@ use axum::Extension;
 use axum::Json;
 use axum::extract::{Query, Request, State};
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
+use axum::response::{ErrorResponse, IntoResponse, Response};
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::{Backend, NodeCommand, NotDone};
-use lyncpin_admin::http::response::{AuditDetail, Problem, answer, problem};
+use lyncpin_admin::backend::Backend;
+use lyncpin_admin::feature::status::memory_limits;
+use lyncpin_admin::http::response::{AuditDetail, Problem, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -30,13 +31,10 @@ use utoipa_axum::routes;
 pub use self::identities::Identities;
 pub use self::plan::{Plan, PresentList, Terms, is_same_line};
 use self::upload::Upload;
-use super::import_queue::{ImportQueue, NotReceived};
-use super::list::dial_plan;
-use super::own_person;
+use super::import_queue::ImportQueue;
 use crate::feature::Users;
 use crate::files::{ColumnChoice, ImportRules};
-use crate::identity::{Answers, PeopleRegister, QuestionsView, summary};
-use crate::source_rows::SourceRow;
+use crate::identity::{Answers, QuestionsView, summary};
 use crate::view::{ImportView, version_of};
 
 const EXAMPLE_FILE: &str =
@@ -134,11 +132,12 @@ async fn import(
     Query(how): Query<ImportOptions>,
     Query(answers): Query<Answers>,
     request: Request,
-) -> Result<Response, NotReceived> {
+) -> Result<Response, ErrorResponse> {
     let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet, encoding, version } = how;
-    let limits = state.backend().users_config();
-    let (bytes, turn) = imports.receive(request, &limits).await?;
-    let Upload { name, bytes, sheets, notes, is_ambiguous } = Upload::from_file(name, bytes, sheet, &limits).await?;
+    let users = Users::for_change(&*state.backend())?;
+    let limits = &users.config.users;
+    let (bytes, turn) = imports.receive(request, limits).await?;
+    let Upload { name, bytes, sheets, notes, is_ambiguous } = Upload::from_file(name, bytes, sheet, limits).await?;
     let encoding = encoding.filter(|_| sheets.is_empty());
     if replace && is_ambiguous {
         let reason = "several sheets have users, and those of the others would be removed; choose a sheet, or copy \
@@ -146,23 +145,23 @@ async fn import(
         return Ok(problem(StatusCode::CONFLICT, reason));
     }
 
-    let voters = state.backend().memory_limits().await;
-    if let Some(register) = register(&*state.backend())
-        && let Err(error) = register.update().await
+    let voters = memory_limits(users.node.pair.as_ref()).await;
+    if let Err(error) = users.register().update().await
         && !dry_run
     {
-        return Ok(answer(Err(error)));
+        return Err(error.into());
     }
 
     let (bytes_max, users_max) = (limits.file_bytes_max, limits.users_max);
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
-    let planning = move |backend: &dyn Backend| {
-        let rules = ImportRules { bytes_max, users_max, encoding, columns: &columns, plan: &dial_plan(backend) };
-        let terms = Terms { replace, accept_loss, backend: Some(backend), voters: voters.as_deref() };
+    let feature = users.clone();
+    let planning = move |_: &dyn Backend| {
+        let rules = ImportRules { bytes_max, users_max, encoding, columns: &columns, plan: &feature.dial_plan() };
+        let terms = Terms { replace, accept_loss, users: Some(&feature), voters: voters.as_deref() };
         // The version is read before a preview and after the plan of an import, so a change meanwhile is a conflict too.
-        let shown = if dry_run { list_version(backend) } else { String::new() };
-        let plan = Plan::new(&present_list(backend), (&name, bytes), &rules, &answers, terms);
-        let is_outdated = version.is_some_and(|version| version != list_version(backend));
+        let shown = if dry_run { list_version(&feature) } else { String::new() };
+        let plan = Plan::new(&feature.register().present_list(), (&name, bytes), &rules, &answers, terms);
+        let is_outdated = version.is_some_and(|version| version != list_version(&feature));
         ((!is_outdated).then_some(plan), shown, turn)
     };
     let (mut plan, shown, _turn) = match state.scans.run(state.backend(), planning).await {
@@ -189,15 +188,12 @@ async fn import(
         return Ok(problem(StatusCode::CONFLICT, reason));
     }
 
-    if let Err(error) = own_person::check(&*state.backend(), &sender, |address| plan.shuts_out(address)) {
-        return Ok(answer(Err(error)));
-    }
+    users.register().check_administrators(&sender, &|address| plan.shuts_out(address))?;
 
     let detail = (!plan.answered.is_empty()).then(|| Extension(AuditDetail(summary(&plan.answered))));
-    let view = match enter(&*state.backend(), plan).await {
-        Ok(view) => view,
-        Err(error) => return Ok(answer(Err(error))),
-    };
+    let view = ImportView { is_entered: true, ..std::mem::take(&mut plan.view) };
+    users.register().import(plan).await?;
+    users.use_list();
     if let Some(reason) = &questions.held_back {
         let advice = "the other rows were imported; answer under Users, or run `lyncpin users questions`";
         return Ok(problem(StatusCode::CONFLICT, format!("{reason}; {advice}")));
@@ -205,32 +201,8 @@ async fn import(
     Ok((detail, Json(ImportResult { view, questions })).into_response())
 }
 
-fn register(backend: &dyn Backend) -> Option<Arc<dyn PeopleRegister>> {
-    backend.feature::<Users>().ok()?.register.get().cloned()
-}
-
-fn present_list(backend: &dyn Backend) -> PresentList {
-    if let Some(register) = register(backend) {
-        return register.present_list();
-    }
-    let mut entries = Vec::new();
-    backend.visit_users(&mut |source, user| entries.push(SourceRow::new(source, user, None)));
-    PresentList::Copied(entries)
-}
-
-fn list_version(backend: &dyn Backend) -> String {
-    version_of(present_list(backend).entries().map(|row| (row.source.name(), row.user, row.employee_id)))
-}
-
-async fn enter(backend: &dyn Backend, mut plan: Plan) -> Result<ImportView, NotDone> {
-    let view = std::mem::take(&mut plan.view);
-    if let Some(register) = register(backend) {
-        register.import(plan).await?;
-        backend.feature::<Users>()?.use_list();
-    } else if view.new + view.changed + view.removed > 0 {
-        backend.execute(AdminCommand::ImportUsers { users: plan.users, replaces: plan.replaces }).await?;
-    }
-    Ok(ImportView { is_entered: true, ..view })
+fn list_version(users: &Users) -> String {
+    version_of(users.register().present_list().entries().map(|row| (row.source.name(), row.user, row.employee_id)))
 }
 
 /// Why the users of this file are not entered.

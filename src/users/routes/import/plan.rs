@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
 
-use lyncpin_admin::Backend;
 use lyncpin_node::memory_limit::{ListSize, MemoryLimit};
 use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::user_hash;
@@ -21,6 +20,7 @@ use super::blocked::{blocked_after, keep_blocked};
 use super::identities::{Identities, Sides};
 use super::leavers::keep_out;
 use crate::entered::EmployeeIds;
+use crate::feature::Users;
 use crate::files::{
     Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated, word_for_phone,
 };
@@ -39,31 +39,25 @@ const LINES_COMPARED_MAX: usize = 64;
 const NAMED_MAX: usize = 20;
 
 /// The user list before an import.
-pub enum PresentList {
-    /// The list of a node, with the stake of the person at each address.
-    Stored(Arc<UserList>, Box<dyn Fn(&Address) -> Stake + Send>),
-    /// The entries of a backend without a register of people.
-    Copied(Vec<SourceRow>),
+pub struct PresentList {
+    pub stored: Arc<UserList>,
+    /// The stake of the person at an address.
+    pub stake_at: Box<dyn Fn(&Address) -> Stake + Send>,
 }
 
 impl PresentList {
     /// The sources of each user are in the order in which they count.
-    pub(super) fn entries(&self) -> Box<dyn Iterator<Item = SourceRow> + '_> {
-        match self {
-            Self::Stored(list, _) => Box::new(source_rows::masked(list)),
-            Self::Copied(entries) => Box::new(entries.iter().cloned()),
-        }
+    pub(super) fn entries(&self) -> impl Iterator<Item = SourceRow> {
+        source_rows::masked(&self.stored)
     }
 
     /// Like [`Appearance::phone_hash`], but also equal if only one entry names the default phone system.
     fn phone_hash(&self, entry: &Appearance) -> u64 {
-        let Self::Stored(list, _) = self else { return entry.phone_hash() };
-        Appearance { system: list.config.system_named(entry.system.as_deref()), ..entry.clone() }.phone_hash()
+        Appearance { system: self.stored.config.system_named(entry.system.as_deref()), ..entry.clone() }.phone_hash()
     }
 
     fn has_further_phone(&self, entry: &Appearance) -> bool {
-        let Self::Stored(list, _) = self else { return false };
-        list.in_use().directory.appearances_of(&entry.sip).any(|other| other.device != entry.device)
+        self.stored.in_use().directory.appearances_of(&entry.sip).any(|other| other.device != entry.device)
     }
 }
 
@@ -98,8 +92,8 @@ pub struct Terms<'v> {
     /// Even if those are most of them.
     pub accept_loss: bool,
     /// Supplies the accounts, phone systems and ids that a preview names.
-    pub backend: Option<&'v dyn Backend>,
-    /// See [`lyncpin_admin::Backend::memory_limits`].
+    pub users: Option<&'v Users>,
+    /// See [`lyncpin_admin::feature::status::memory_limits`].
     pub voters: Option<&'v [MemoryLimit]>,
 }
 
@@ -167,7 +161,7 @@ impl Plan {
         if let Some(blocked) = self.blocked.take() {
             list.store_marks(BLOCKED, blocked).await?;
         }
-        list.import_with_ids(mem::take(&mut self.users), self.employee_ids.clone(), self.replaces).await?;
+        list.import(mem::take(&mut self.users), self.employee_ids.clone(), self.replaces).await?;
         list.rebuild().await;
         Ok(())
     }
@@ -200,7 +194,7 @@ impl Plan {
         diff.read_list(list, &mut users);
         diff.compare_all(list, users);
         diff.pass_phones(list, &employee_ids);
-        diff.problems.extend(terms.backend.and_then(|backend| ending_accounts(backend, &diff.leavers)));
+        diff.problems.extend(terms.users.and_then(|feature| ending_accounts(feature, &diff.leavers)));
         let removed = mem::take(&mut diff.leavers);
         let blocked = blocked_after(list, &removed);
         Self { employee_ids: employee_ids.into(), blocked, removed, ..diff.finish(valid, extent) }
@@ -300,10 +294,10 @@ impl Diff<'_> {
             }
             let first = *self.phones.entry(row.user.appearance.phone_hash()).or_insert(at);
             warn_of_sharer(&mut self.sharing, row, &self.rows[first].user);
-            if let (Some(backend), Some(system)) = (self.terms.backend, &row.user.appearance.system)
+            if let (Some(feature), Some(system)) = (self.terms.users, &row.user.appearance.system)
                 && self.problems.len() < REPORTED_MAX
             {
-                self.problems.extend(backend.unlinked_system(system).map(|warning| warning.at(row.line)));
+                self.problems.extend(feature.list.unlinked_system(system).map(|warning| warning.at(row.line)));
             }
         }
         users
@@ -430,7 +424,8 @@ impl Diff<'_> {
             return;
         }
         let place = vec![format!("{} at {}", after.appearance.line, after.appearance.device)];
-        let person = self.terms.backend.and_then(|backend| backend.person_id(&before.appearance.sip));
+        let person =
+            self.terms.users.and_then(|users| users.register().person_id(&Address::of(&before.appearance.sip)));
         let (word, person, details) = match change {
             Change::Removed => ("removed", person, place),
             Change::Changed => ("changed", person, Difference::between(before, after).iter().map(detail).collect()),
@@ -691,13 +686,8 @@ fn warn_of_sharer(warnings: &mut Vec<Problem>, row: &ImportedRow, other: &Listed
 }
 
 /// Warns of the accounts of the people with these hashes of their addresses.
-fn ending_accounts(backend: &dyn Backend, leavers: &BTreeSet<u64>) -> Option<Problem> {
-    let mut names = Vec::new();
-    for account in backend.accounts().ok()?.load().ok()?.accounts() {
-        if account.user.as_deref().and_then(user_hash).is_some_and(|user| leavers.contains(&user)) {
-            names.push(account.name.clone());
-        }
-    }
+fn ending_accounts(users: &Users, leavers: &BTreeSet<u64>) -> Option<Problem> {
+    let names = users.register().account_names(leavers);
     if names.is_empty() {
         return None;
     }

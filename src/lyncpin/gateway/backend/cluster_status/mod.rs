@@ -13,11 +13,10 @@ use std::time::{Duration, Instant};
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, refresh};
 use lyncpin_admin::{
-    Backend, ClusterView, Done, NodeCommand, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert, SeenNode,
-    ServiceView, TakeoverView, missing_links, stop,
+    Backend, ClusterView, Done, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert, SeenNode, ServiceView,
+    TakeoverView, missing_links, stop,
 };
 use lyncpin_node::actor::node::last_takeover::Takeover;
-use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::store::cluster_node::health::StoreProblem;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 use lyncpin_proto::id::Moment;
@@ -268,33 +267,10 @@ pub(super) fn may_have_successor_soon(cluster: &ClusterView, local_name: &str, i
     false
 }
 
-pub(super) async fn backup(pair: &ClusterNode) -> Result<Vec<u8>, NotDone> {
-    pair.backup().await.map_err(NotDone::failed)
-}
-
-pub(super) async fn execute(pair: &ClusterNode, local_view: NodeView, command: AdminCommand) -> Result<Done, NotDone> {
-    match command {
-        AdminCommand::AddVoter { id, address, is_witness } => {
-            pair.add_voter(id, &address, is_witness).await.map_err(NotDone::failed)?;
-            Ok(Done::new(format!("voter {id} has caught up and votes")))
-        }
-        AdminCommand::RemoveVoter { id } => {
-            pair.remove_voter(id).await.map_err(NotDone::refused)?;
-            Ok(Done::new(format!("voter {id} is removed permanently")))
-        }
-        AdminCommand::RaiseFeatureLevel => raise_feature_level(pair, local_view).await,
-        AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover | AdminCommand::Reload => {
-            Err(Refusal::WitnessServesNoUsers.into())
-        }
-        AdminCommand::SaveUser { .. } | AdminCommand::RemoveUser { .. } | AdminCommand::ImportUsers { .. } => {
-            Err(Refusal::WitnessHasNoUserList.into())
-        }
-    }
-}
-
 /// Raises the level to the highest one that all voters support. So each of them must answer.
-async fn raise_feature_level(pair: &ClusterNode, local_view: NodeView) -> Result<Done, NotDone> {
-    let cluster = cluster_view(pair, local_view).await;
+pub(super) async fn raise_feature_level(backend: &dyn Backend) -> Result<Done, NotDone> {
+    let pair = backend.feature::<ClusterNode>()?;
+    let cluster = cluster_view(&pair, backend.node()).await;
     let mut silent = Vec::new();
     let mut supported = Vec::new();
     for node in &cluster.nodes {
@@ -313,11 +289,6 @@ async fn raise_feature_level(pair: &ClusterNode, local_view: NodeView) -> Result
     }
     let level = pair.raise(common).await.map_err(NotDone::failed)?;
     Ok(Done::new(format!("the cluster is at feature level {level}")))
-}
-
-/// The limits of the other voters that report one.
-pub(super) async fn memory_limits(pair: &ClusterNode) -> Vec<MemoryLimit> {
-    NodeStatus::of_others(pair).await.into_iter().filter_map(|status| status.memory_limit).collect()
 }
 
 /// Reports the status of a node to the others while its backend exists.

@@ -1,24 +1,28 @@
-//! Commands for the node that receives them, and for the pair.
+//! Commands for the node that receives them, for the other node, and for the pair.
 
+use axum::Extension;
 use axum::extract::{Path, Query, State};
-use axum::response::Response;
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{Author, Done, Failure, NodeCommand, NotDone, Refusal};
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::TlsClient;
+use lyncpin_users::feature::Users;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::audit::Audit;
-use super::responses::{Executed, Failed, Refused};
-use super::state::{AdminState, Shared};
-use super::table::RouteTable;
-use crate::Failure;
-use crate::backend::{AdminCommand, NotDone};
-use crate::http::json_body::{JsonBody, RequestBody};
-use crate::http::response::answer;
-use crate::view::role::Role;
+use crate::gateway::backend::NodeBackend;
+use crate::gateway::backend::cluster_status::raise_feature_level;
+use crate::gateway::backend::peer_requests::execute_at;
 
-pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(drain), Role::Operator, Audit::Change("drained the node"));
     table.add(routes!(undrain), Role::Operator, Audit::Change("let the node take users again"));
     table.add(routes!(switchover), Role::Operator, Audit::Change("switched over to the other node"));
@@ -26,12 +30,17 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(raise), Role::Administrator, Audit::Change("raised the feature level"));
     table.add(routes!(add_voter), Role::Administrator, Audit::DetailedChange("added a voter"));
     table.add(routes!(remove_voter), Role::Administrator, Audit::DetailedChange("removed the voter"));
+    // The node that executes the command records it.
+    table.add(routes!(drain_node), Role::Operator, Audit::None);
+    table.add(routes!(undrain_node), Role::Operator, Audit::None);
+    table.add(routes!(switch_over_node), Role::Operator, Audit::None);
+    table.add(routes!(reload_node), Role::Operator, Audit::None);
 }
 
 /// Hand all sessions to the other node, accept no new ones, and fail the balancer's health check.
 #[utoipa::path(post, path = "/api/v1/drain", operation_id = "drain", tag = "Act", responses(Executed, Refused, Failed))]
-async fn drain(State(state): Shared) -> Response {
-    answer(state.backend().execute(AdminCommand::Drain).await)
+async fn drain(State(state): Shared) -> Result<Done, NotDone> {
+    state.backend().execute(NodeCommand::Drain).await
 }
 
 /// Accept users again.
@@ -42,8 +51,8 @@ async fn drain(State(state): Shared) -> Response {
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn undrain(State(state): Shared) -> Response {
-    answer(state.backend().execute(AdminCommand::Undrain).await)
+async fn undrain(State(state): Shared) -> Result<Done, NotDone> {
+    state.backend().execute(NodeCommand::Undrain).await
 }
 
 /// Hand all sessions and the leadership to the other node, and keep running.
@@ -54,8 +63,8 @@ async fn undrain(State(state): Shared) -> Response {
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn switchover(State(state): Shared) -> Response {
-    answer(state.backend().execute(AdminCommand::Switchover).await)
+async fn switchover(State(state): Shared) -> Result<Done, NotDone> {
+    state.backend().execute(NodeCommand::Switchover).await
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -76,16 +85,19 @@ struct ReloadOptions {
     params(ReloadOptions),
     responses(Executed, Refused, Failed)
 )]
-async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Response {
+async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Result<Done, NotDone> {
     if let Some(engine) = state.certificate.clone()
         && let Ok(Err(reason)) = spawn_blocking(move || engine.reload()).await
     {
-        return answer(Err(NotDone::failed(Failure::AdminCertificate(reason))));
+        return Err(NotDone::failed(Failure::AdminCertificate(reason)));
     }
-    match how.accept_loss {
-        true => answer(state.backend().reload_with_loss().await),
-        false => answer(state.backend().execute(AdminCommand::Reload).await),
+    let backend = state.backend();
+    if how.accept_loss
+        && let Ok(users) = backend.feature::<Users>()
+    {
+        users.accept_loss().await?;
     }
+    backend.execute(NodeCommand::Reload).await
 }
 
 /// Enable the features that all nodes support (irreversible).
@@ -96,8 +108,8 @@ async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Respo
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn raise(State(state): Shared) -> Response {
-    answer(state.backend().execute(AdminCommand::RaiseFeatureLevel).await)
+async fn raise(State(state): Shared) -> Result<Done, NotDone> {
+    raise_feature_level(&*state.backend()).await
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -121,9 +133,10 @@ impl RequestBody for NewVoter {
     request_body = NewVoter,
     responses(Executed, Refused, Failed),
 )]
-async fn add_voter(State(state): Shared, JsonBody(voter): JsonBody<NewVoter>) -> Response {
+async fn add_voter(State(state): Shared, JsonBody(voter): JsonBody<NewVoter>) -> Result<Done, NotDone> {
     let NewVoter { id, address, is_witness } = voter;
-    answer(state.backend().execute(AdminCommand::AddVoter { id, address, is_witness }).await)
+    state.backend().feature::<ClusterNode>()?.add_voter(id, &address, is_witness).await.map_err(NotDone::failed)?;
+    Ok(Done::new(format!("voter {id} has caught up and votes")))
 }
 
 /// Remove a voter permanently.
@@ -132,21 +145,21 @@ async fn add_voter(State(state): Shared, JsonBody(voter): JsonBody<NewVoter>) ->
     params(("id" = u64, Path)),
     responses(Executed, (status = 400, body = String, description = "The id is not a number."), Refused, Failed),
 )]
-async fn remove_voter(State(state): Shared, Path(id): Path<u64>) -> Response {
-    answer(state.backend().execute(AdminCommand::RemoveVoter { id }).await)
+async fn remove_voter(State(state): Shared, Path(id): Path<u64>) -> Result<Done, NotDone> {
+    state.backend().feature::<ClusterNode>()?.remove_voter(id).await.map_err(NotDone::refused)?;
+    Ok(Done::new(format!("voter {id} is removed permanently")))
 }
 
-pub(super) fn declare(table: &mut RouteTable<AdminState>) {
-    // The node that executes the command records it.
-    table.add(routes!(drain), Role::Operator, Audit::None);
-    table.add(routes!(undrain), Role::Operator, Audit::None);
-    table.add(routes!(switchover), Role::Operator, Audit::None);
-    table.add(routes!(reload), Role::Operator, Audit::None);
-}
-
-async fn execute(state: &AdminState, node: String, command: NodeCommand, by: Identity) -> Response {
+/// Lets a node of the pair carry out a command. That node writes the audit lines.
+async fn execute(state: &AdminState, node: String, command: NodeCommand, by: Identity) -> Result<Done, NotDone> {
     let author = Author { name: by.name, proof: by.proof.name().to_owned() };
-    answer(state.backend().execute_at(node, command, author).await)
+    let backend = state.backend();
+    match (NodeBackend::of(&*backend), backend.feature::<ClusterNode>()) {
+        (Some(own), _) if own.name == node => own.execute_for(command, author, &node).await,
+        (_, Ok(pair)) => execute_at(&pair, &node, command, author).await,
+        (Some(_), Err(no_pair)) => Err(no_pair),
+        (None, Err(_)) => Err(Refusal::NoSuchNode { node }.into()),
+    }
 }
 
 /// Drain this node or the other one.
@@ -155,7 +168,11 @@ async fn execute(state: &AdminState, node: String, command: NodeCommand, by: Ide
     params(("node" = String, Path, description = "The node that executes it and writes the audit lines.")),
     responses(Executed, Refused, Failed),
 )]
-async fn drain(State(state): Shared, Path(node): Path<String>, Extension(by): Extension<Identity>) -> Response {
+async fn drain_node(
+    State(state): Shared,
+    Path(node): Path<String>,
+    Extension(by): Extension<Identity>,
+) -> Result<Done, NotDone> {
     execute(&state, node, NodeCommand::Drain, by).await
 }
 
@@ -165,7 +182,11 @@ async fn drain(State(state): Shared, Path(node): Path<String>, Extension(by): Ex
     params(("node" = String, Path, description = "The node that executes it and writes the audit lines.")),
     responses(Executed, Refused, Failed),
 )]
-async fn undrain(State(state): Shared, Path(node): Path<String>, Extension(by): Extension<Identity>) -> Response {
+async fn undrain_node(
+    State(state): Shared,
+    Path(node): Path<String>,
+    Extension(by): Extension<Identity>,
+) -> Result<Done, NotDone> {
     execute(&state, node, NodeCommand::Undrain, by).await
 }
 
@@ -175,7 +196,11 @@ async fn undrain(State(state): Shared, Path(node): Path<String>, Extension(by): 
     params(("node" = String, Path, description = "The node that executes it and writes the audit lines.")),
     responses(Executed, Refused, Failed),
 )]
-async fn switchover(State(state): Shared, Path(node): Path<String>, Extension(by): Extension<Identity>) -> Response {
+async fn switch_over_node(
+    State(state): Shared,
+    Path(node): Path<String>,
+    Extension(by): Extension<Identity>,
+) -> Result<Done, NotDone> {
     execute(&state, node, NodeCommand::Switchover, by).await
 }
 
@@ -185,6 +210,10 @@ async fn switchover(State(state): Shared, Path(node): Path<String>, Extension(by
     params(("node" = String, Path, description = "The node that executes it and writes the audit lines.")),
     responses(Executed, Refused, Failed),
 )]
-async fn reload(State(state): Shared, Path(node): Path<String>, Extension(by): Extension<Identity>) -> Response {
+async fn reload_node(
+    State(state): Shared,
+    Path(node): Path<String>,
+    Extension(by): Extension<Identity>,
+) -> Result<Done, NotDone> {
     execute(&state, node, NodeCommand::Reload, by).await
 }

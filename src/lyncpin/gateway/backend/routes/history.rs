@@ -4,31 +4,33 @@ use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::backend::Backend;
+use lyncpin_admin::http::masking::Search;
+use lyncpin_admin::http::response::{Problem, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use lyncpin_admin::view::schema::one_of;
 use lyncpin_node::clock::utc;
 use lyncpin_node::history::{self, Kind, Span};
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::text::csv_cell::csv_cell;
 use serde::Deserialize;
 use utoipa::IntoParams;
+use utoipa::openapi::ObjectBuilder;
 use utoipa_axum::routes;
 
-use super::audit::Audit;
-use super::state::{AdminState, Shared};
-use super::table::RouteTable;
-use crate::auth::identity::Identity;
-use crate::backend::Backend;
-use crate::http::masking::Search;
-use crate::http::response::{Problem, problem};
-use crate::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView};
-use crate::view::role::Role;
-use crate::view::schema;
+use super::history_view::{HistoryEntryView, HistoryFiguresView, HistoryView};
+use crate::gateway::backend::history::{collect_entries, collect_figures};
 
 const ENTRIES_USUAL: usize = 200;
 const ENTRIES_MAX: usize = 10_000;
 /// Rows of a table for spreadsheets.
 const ROWS_MAX: usize = 100_000;
 
-pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(list), Role::Viewer, Audit::None);
     table.add(routes!(figures), Role::Viewer, Audit::None);
     table.add(routes!(export), Role::Operator, Audit::Download("downloaded the history, which has call data"));
@@ -110,7 +112,7 @@ async fn list(
     let max = limit.max.unwrap_or(ENTRIES_USUAL).min(ENTRIES_MAX);
     let search = Search::new(&parameters.like, by.role);
     let history = match parameters.query(search.limit(max).min(ENTRIES_MAX)) {
-        Ok(query) => state.backend().history(query).await,
+        Ok(query) => collect_entries(&*state.backend(), query).await,
         Err(error) => return problem(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
     };
     // Many entries must not delay health checks.
@@ -150,7 +152,7 @@ async fn export(
         Ok(query) => query,
         Err(error) => return problem(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
     };
-    let history = state.backend().history(query).await;
+    let history = collect_entries(&*state.backend(), query).await;
     // A long table must not delay health checks.
     let Ok(table) = spawn_blocking(move || csv_of(&history)).await else {
         return problem(StatusCode::INTERNAL_SERVER_ERROR, "the export failed; please report the panic in the log");
@@ -183,7 +185,7 @@ fn csv_of(history: &HistoryView) -> String {
 #[into_params(parameter_in = Query)]
 struct Graph {
     #[serde(default)]
-    #[param(schema_with = schema::span_parameter)]
+    #[param(schema_with = span_parameter)]
     span: Span,
 }
 
@@ -194,13 +196,21 @@ struct Graph {
     responses((status = 200, body = HistoryFiguresView, description = "The same points in time for each node.")),
 )]
 async fn figures(State(state): Shared, Query(Graph { span }): Query<Graph>) -> Response {
-    Json(state.backend().history_figures(span).await).into_response()
+    Json(collect_figures(&*state.backend(), span).await).into_response()
+}
+
+/// `utoipa` would wrap an inline enum with a default in `allOf`.
+fn span_parameter() -> ObjectBuilder {
+    one_of(&["hour", "day", "week", "month"])
+        .description(Some("The time until now."))
+        .examples(["week"])
+        .default(Some(serde_json::Value::from("day")))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::view::history::MissingNodeView;
+    use crate::gateway::routes::history_view::MissingNodeView;
 
     #[test]
     fn no_text_of_a_user_is_a_formula_in_the_table() {

@@ -6,6 +6,15 @@ use axum::extract::ConnectInfo;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::http::Caller;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::problem;
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::Refused;
+use lyncpin_admin::routes::state::AdminState;
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
 use lyncpin_node::logging::{self, AUDIT, Filter};
 use lyncpin_node::runtime::spawn_task;
 use serde::{Deserialize, Serialize};
@@ -13,20 +22,10 @@ use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::audit::Audit;
-use super::responses::Refused;
-use super::state::AdminState;
-use super::table::RouteTable;
-use crate::auth::identity::Identity;
-use crate::http::Caller;
-use crate::http::json_body::{JsonBody, RequestBody};
-use crate::http::response::problem;
-use crate::view::role::Role;
-
 /// The longest time after which the configured filter is restored.
 const FOR_S_MAX: u64 = 7 * 24 * 3600;
 
-pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(show), Role::Viewer, Audit::None);
     table.add(routes!(change), Role::Administrator, Audit::Change("changed the log level"));
 }

@@ -1,67 +1,45 @@
-//! The status of the node and the pair: sessions, links and refused sign-ins.
+//! Sessions, links and refused sign-ins.
 
 use axum::extract::{Query, State};
-use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::backend::Backend;
+use lyncpin_admin::http::masking::Search;
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use lyncpin_admin::view::{LinkView, RefusalView, SessionView};
+use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::machine::sort_order::Order;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::audit::Audit;
-use super::state::{AdminState, Shared};
-use super::table::RouteTable;
-use crate::auth::identity::Identity;
-use crate::backend::Backend;
-use crate::feature::status::{LOCAL_WAIT, refresh};
-use crate::http::masking::Search;
-use crate::http::response::{Problem, problem};
-use crate::view::role::Role;
-use crate::view::{ClusterView, LinkView, NodeView, RefusalView, SessionColumn, SessionView};
+use crate::gateway::backend::{NodeBackend, cluster_status};
 
 /// Sessions in one answer.
 const SESSIONS_MAX: usize = 10_000;
 const SESSIONS_USUAL: usize = 1_000;
 
-pub(super) fn declare(table: &mut RouteTable<AdminState>) {
-    table.add(routes!(node), Role::Viewer, Audit::None);
-    table.add(routes!(cluster), Role::Viewer, Audit::None);
+pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(sessions), Role::Viewer, Audit::None);
     table.add(routes!(links), Role::Viewer, Audit::None);
     table.add(routes!(refusals), Role::Viewer, Audit::None);
 }
 
-/// This node.
-#[utoipa::path(
-    get, path = "/api/v1/node", operation_id = "node", tag = "Look",
-    responses((status = 200, body = NodeView, description = "The node's own status.")),
-)]
-async fn node(State(state): Shared) -> Response {
-    let backend = state.backend();
-    refresh(&*backend, LOCAL_WAIT).await;
-    Json(backend.node()).into_response()
-}
-
-/// The pair and its witness.
-#[utoipa::path(
-    get, path = "/api/v1/cluster", operation_id = "cluster", tag = "Look",
-    responses(
-        (status = 200, body = ClusterView, description = "The status of every voter, and the readiness of the pair."),
-        (
-            status = 404,
-            body = Problem,
-            description = "This node is alone, or starts and has no contact with the others yet.",
-        ),
-    ),
-)]
-async fn cluster(State(state): Shared) -> Response {
-    match state.backend().cluster().await {
-        Some(cluster) => Json(cluster).into_response(),
-        None => {
-            problem(StatusCode::NOT_FOUND, "this node has no peer: it is starting, or [[cluster.voter]] names none")
-        }
-    }
+/// The columns by which sessions can be sorted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SessionColumn {
+    /// The name, or the address of a person without one.
+    User,
+    Device,
+    /// The number of calls.
+    Calls,
+    Node,
+    Link,
 }
 
 /// The filter, order and limit of a request for the list of sessions.
@@ -101,8 +79,9 @@ async fn sessions(
     let max = parameters.max.unwrap_or(SESSIONS_USUAL).min(SESSIONS_MAX);
     let find = move |backend: &dyn Backend| {
         let search = Search::new(&parameters.like, by.role);
-        let found = backend.sessions(&parameters.like, parameters.sort, search.limit(max));
-        search.visible(found, &["user", "device", "line"], max)
+        let found = NodeBackend::of(backend)
+            .map(|own| own.listed_sessions(&parameters.like, parameters.sort, search.limit(max)));
+        search.visible(found.unwrap_or_default(), &["user", "device", "line"], max)
     };
     let found = state.scans.run(state.backend(), find).await;
     match found {
@@ -132,5 +111,13 @@ async fn links(State(state): Shared) -> Response {
     ),
 )]
 async fn refusals(State(state): Shared) -> Response {
-    Json(state.backend().refusals_everywhere().await).into_response()
+    let backend = state.backend();
+    let mut all = backend.refusals();
+    if let Ok(pair) = backend.feature::<ClusterNode>() {
+        all = cluster_status::refusals(&pair, backend.node(), all).await;
+    }
+    if let Some(own) = NodeBackend::of(&*backend) {
+        all = own.with_nearest(all).await;
+    }
+    Json(all).into_response()
 }

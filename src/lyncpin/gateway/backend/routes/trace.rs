@@ -1,35 +1,57 @@
 //! `POST /api/v1/trace`: the messages of one user as they are sent and received, one JSON object per line.
 
-use std::time::Duration;
-
 use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::{ConnectInfo, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::http::Caller;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{AuditTarget, problem};
+use lyncpin_admin::http::stream::SILENCE_MAX;
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::trace::{Tracing, masked};
+use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 use tracing::info;
+use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::audit::Audit;
-use super::responses::{Failed, Refused};
-use super::state::{AdminState, Shared};
-use super::table::RouteTable;
-use crate::auth::identity::Identity;
-use crate::backend::{NotDone, TRACE_S_MAX, TraceRequest};
-use crate::http::Caller;
-use crate::http::json_body::{JsonBody, RequestBody};
-use crate::http::response::{AuditTarget, problem};
-use crate::view::role::Role;
+use crate::gateway::backend::trace_target::follow;
 
-/// After this time without a line, an empty one is sent. This detects whether the client is still connected.
-pub const SILENCE_MAX: Duration = Duration::from_secs(5);
-
-pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(begin), Role::Operator, Audit::Change("followed the messages of a user"));
+}
+
+/// A request to trace a user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = TraceWish)]
+pub struct TraceRequest {
+    /// A user's mail address, SIP address or its part before the `@`, a Line URI, a number or a device.
+    pub who: String,
+    /// Show unmasked numbers instead of their last two digits.
+    #[serde(default)]
+    #[schema(default = false)]
+    pub shows_numbers: bool,
+    /// Duration in seconds, at most four hours.
+    #[serde(default = "trace_s")]
+    #[schema(maximum = 14400, minimum = 1)]
+    pub for_s: u64,
+}
+
+/// The longest trace, in seconds.
+pub const TRACE_S_MAX: u64 = 4 * 3600;
+
+fn trace_s() -> u64 {
+    600
 }
 
 impl RequestBody for TraceRequest {
@@ -62,7 +84,7 @@ async fn begin(
         return problem(StatusCode::BAD_REQUEST, expected);
     }
     let TraceRequest { who, shows_numbers, for_s } = request.clone();
-    let begun = match state.scans.run(state.backend(), |backend| backend.trace(request)).await {
+    let begun = match state.scans.run(state.backend(), |backend| follow(backend, request)).await {
         Ok(begun) => begun,
         Err(unanswered) => return unanswered.into_response(),
     };
@@ -75,8 +97,7 @@ async fn begin(
             let target = AuditTarget { user, name: String::new() };
             (kind, Extension(target), Body::from_stream(stream::unfold(tracing, next))).into_response()
         }
-        Err(NotDone::Refused(reason)) => problem(StatusCode::CONFLICT, reason),
-        Err(NotDone::Failed(reason)) => problem(StatusCode::SERVICE_UNAVAILABLE, reason),
+        Err(error) => error.into_response(),
     }
 }
 

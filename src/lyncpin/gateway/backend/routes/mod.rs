@@ -1,0 +1,8 @@
+//! The routes of the node as a whole. Those of a feature are in its folder.
+
+pub mod commands;
+pub mod history;
+pub mod history_view;
+pub mod log_level;
+pub mod status;
+pub mod trace;
