@@ -9,7 +9,7 @@ use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, Unanswered};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
-use crate::admin::fake_node::PASSWORD;
+use crate::admin::rig::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, answers, until};
 use crate::support::programs::{Program, require, wrong_clock};

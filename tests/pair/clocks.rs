@@ -7,7 +7,7 @@ use lyncpin_node::client::RccUser;
 use rcgen::{CertificateParams, Issuer, KeyPair, date_time_ymd};
 use serde_json::{Value, json};
 
-use crate::admin::fake_node::PASSWORD;
+use crate::admin::rig::PASSWORD;
 use crate::setup::machine::{Machine, POLL, tokens_in};
 use crate::support::http::ask;
 use crate::support::pair::{self, PATIENCE, Pair};

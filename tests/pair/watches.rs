@@ -8,8 +8,8 @@ use lyncpin_lab::ports::free_address;
 use lyncpin_lab::trunk::{Answering, Phase, Sides};
 use serde_json::{Value, json};
 
-use crate::admin::fake_node::PASSWORD;
 use crate::admin::own_phone::Stream;
+use crate::admin::rig::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{Beside, Pair, device, run, until};
 use crate::support::retry::sign_in;

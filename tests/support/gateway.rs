@@ -7,11 +7,13 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin::gateway::{Gateway, Options};
+use lyncpin_admin::Backend;
 use lyncpin_lab::accounts::{account, line_of, users_csv};
 use lyncpin_lab::pbx::{CallSeen, Entry, PbxLab, Reply, Request};
 use lyncpin_node::client::{Call, FrontEnd, RccUser};
 use lyncpin_proto::config::{Config, Lines, check};
 use lyncpin_proto::csta::LocalState;
+use lyncpin_users::feature::Users;
 use lyncpin_users::files::DirectoryWatch;
 
 use super::pbx;
@@ -171,4 +173,8 @@ pub fn alone() -> MutexGuard<'static, ()> {
 
 pub fn line(n: usize) -> String {
     line_of(n)
+}
+
+pub fn users_of(gateway: &Gateway) -> Arc<Users> {
+    (&*gateway.backend() as &dyn Backend).feature().expect("each node has users")
 }

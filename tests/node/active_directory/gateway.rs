@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin::gateway::{self, Gateway, Options};
-use lyncpin_admin::Backend;
 use lyncpin_proto::config::{LastGood, Lines, check};
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::active_directory::LeftOutAccounts;
@@ -14,6 +13,7 @@ use lyncpin_users::view::UserSourceView;
 use super::administrator::Administrator;
 use super::lab::{Lab, WAIT_FOR_DOMAIN};
 use super::reading::users_count;
+use crate::support::gateway::users_of;
 use crate::support::users::FRONT_ENDS;
 
 /// Starts a node that keeps its records in this folder.
@@ -35,7 +35,7 @@ fn entry(gateway: &Gateway, number: usize) -> Option<Appearance> {
 }
 
 fn source(gateway: &Gateway) -> UserSourceView {
-    let sources = gateway.backend().user_sources();
+    let sources = users_of(gateway).sources();
     sources.into_iter().find(|source| source.source == Source::ActiveDirectory).unwrap()
 }
 

@@ -6,17 +6,20 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use lyncpin::gateway::api::API;
 use lyncpin::gateway::{self, Gateway};
-use lyncpin_admin::{AdminServer, Backend, Role, hash_of};
+use lyncpin_admin::{AdminServer, Role, hash_of};
 use lyncpin_node::transport::library_tls;
 use lyncpin_proto::config::{Admin, Secret};
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone, PhoneAccount, PhoneSignIn};
 use lyncpin_site::accounts::account_book::Account;
+use lyncpin_site::accounts::records::SiteAccounts;
+use lyncpin_site::phone_page::PhonePage;
 use lyncpin_users::active_directory::{DomainAccounts, LogOn, NotSignedIn};
 use serde_json::{Value, json};
 
 use super::administrator::Administrator;
 use super::gateway::start;
 use super::lab::{Lab, WAIT_FOR_DOMAIN};
+use crate::support::gateway::users_of;
 use crate::support::http::ask;
 
 const HOUR_MS: u64 = 3_600_000;
@@ -70,10 +73,9 @@ async fn each_refusal_has_its_reason_for_the_log() {
 
 /// That version stores neither whose record it is, nor the time of a password.
 async fn records_of_an_older_version_are_tied_to_their_accounts(gateway: &Gateway, administrator: &mut Administrator) {
-    let backend = gateway.backend();
-    let phones = backend.phone().unwrap();
+    let phones = PhonePage::of(&*gateway.backend()).unwrap();
     let user = |number: usize| format!("sip:user{number}@contoso.test");
-    let (users, _) = backend.users("user", None, None, usize::MAX);
+    let (users, _) = users_of(gateway).listed_users("user", None, None, usize::MAX);
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as u64;
     // Address 11 has a sign-in of its own account, address 12 one of another account, and address 14 has none.
     // User 5 has a new password.
@@ -90,9 +92,9 @@ async fn records_of_an_older_version_are_tied_to_their_accounts(gateway: &Gatewa
             phone.chosen = Some(choice.clone());
             sign_in.iter().for_each(|sign_in| phone.begin(sign_in.clone()));
         };
-        phones.change(user(number), Box::new(write)).await.unwrap();
+        phones.change_record(&user(number), write).await.unwrap();
     }
-    let is_signed_in = |number| phones.load(&user(number)).unwrap().sign_in("old", now_ms).is_some();
+    let is_signed_in = |number| phones.record(&user(number)).sign_in("old", now_ms).is_some();
     WAIT_FOR_DOMAIN
         .until("the sign-ins of a stranger and of a former password end", || !is_signed_in(12) && !is_signed_in(5))
         .await;
@@ -101,7 +103,7 @@ async fn records_of_an_older_version_are_tied_to_their_accounts(gateway: &Gatewa
         let renamed = format!("sip:renamed{number}@contoso.test");
         administrator.set(number, "userPrincipalName", &renamed["sip:".len()..]).await;
         administrator.set(number, "msRTCSIP-PrimaryUserAddress", &renamed).await;
-        let chosen = |user: &str| phones.load(user).unwrap().chosen.map(|choice| choice.device);
+        let chosen = |user: &str| phones.record(user).chosen.map(|choice| choice.device);
         WAIT_FOR_DOMAIN.until("the choice follows", || chosen(&renamed) == Some(number.to_string())).await;
         assert_eq!((chosen(&user(number)), is_signed_in(number)), (None, false));
     }
@@ -123,7 +125,7 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         let backend = gateway.backend();
         let password = hash_of(PASSWORD).unwrap();
         let grace = Account { name: "grace".into(), role: Role::Viewer, password, user: None };
-        backend.accounts().unwrap().change(Box::new(move |book| book.add(grace.clone()))).await.unwrap();
+        SiteAccounts::of(&*backend).unwrap().change(|book| book.add(grace.clone())).await.unwrap();
         let config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
         let server = AdminServer::start(&API, &config, backend, None).await.unwrap();
         let at = server.addresses()[0];

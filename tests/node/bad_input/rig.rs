@@ -137,7 +137,7 @@ impl Rig {
 
     /// As `lyncpin ctl reload`.
     pub async fn reload(&self) -> Result<Done, NotDone> {
-        self.gateway.backend().execute(AdminCommand::Reload).await
+        self.gateway.backend().execute(NodeCommand::Reload).await
     }
 
     /// The record of the session with this tag of the gateway.

@@ -47,7 +47,7 @@ fn rests_until_the_administrator_acts(scheme: &str, keys: &str) {
             assert!(trouble.starts_with("login refused") && trouble.contains("rests until 2"), "{trouble}");
         }
         // The account was corrected at the phone system, or so the administrator believes.
-        gateway.backend().execute(AdminCommand::Reload).await.unwrap();
+        gateway.backend().execute(NodeCommand::Reload).await.unwrap();
         after_attempts(&gateway, 2).await;
         std::fs::write(files.path("password"), "secret\n").unwrap();
         until("the new password is used", || links_are_up(&gateway)).await;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use lyncpin_admin::Role;
 use serde_json::{Value, json};
 
-use super::fake_node::{AdminRig, PASSWORD};
+use super::rig::{AdminRig, PASSWORD};
 use crate::support::http::{Request, TOKEN};
 use crate::support::pair::{Pair, run, until};
 
@@ -37,14 +37,14 @@ async fn each_role_has_its_permissions() {
     }
     assert_eq!(sign_in(at, "user", PASSWORD).0, 401, "only on the phone page");
     let tokens = roles.map(|role| token_of(at, role.name()));
-    // 409: the node was asked and has refused, as this one always does.
+    // 409: the node was asked and has refused, because it is no pair, or because of the request.
     for (method, path, expected) in [
         ("GET", "/api/v1/node", [200, 200, 200]),
         ("GET", "/metrics", [200, 200, 200]),
-        ("POST", "/api/v1/drain", [403, 409, 409]),
-        ("DELETE", "/api/v1/drain", [403, 409, 409]),
+        ("POST", "/api/v1/drain", [403, 200, 200]),
+        ("DELETE", "/api/v1/drain", [403, 200, 200]),
         ("POST", "/api/v1/switchover", [403, 409, 409]),
-        ("POST", "/api/v1/reload", [403, 409, 409]),
+        ("POST", "/api/v1/reload", [403, 200, 200]),
         ("POST", "/api/v1/trace", [403, 400, 400]),
         ("DELETE", "/api/v1/voters/3", [403, 403, 409]),
         ("POST", "/api/v1/restore", [403, 403, 409]),
@@ -147,14 +147,7 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
     let rig = AdminRig::open().await;
     let at = rig.address();
     rig.add_account("help.desk", Role::Viewer).await;
-    let number = "14255550101";
-    let line = format!("tel:+{number};ext=10101");
-    rig.backend.change(|reply| {
-        for session in reply["sessions"].as_array_mut().unwrap() {
-            (session["line"], session["device"]) = (json!(line), json!("10101"));
-        }
-        reply["refusals"][0]["remedy"] = json!(format!("give {line} to a user"));
-    });
+    let number = "14255550103";
     let token = token_of(at, "help.desk");
     let mut numbers = 0;
     for path in
@@ -165,13 +158,13 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
         assert_eq!(whole.0, masked.0, "{path}");
         numbers += whole.1.to_string().matches(number).count();
         assert!(
-            !masked.1.to_string().contains(number) && !masked.1.to_string().contains("10101"),
+            !masked.1.to_string().contains(number) && !masked.1.to_string().contains("10103"),
             "{path}: {}",
             masked.1
         );
     }
-    assert_eq!(numbers, 4, "an operator sees them");
-    let finds = |token: &str| ask(at, token, "GET", "/api/v1/sessions?like=10101", Value::Null).1["total"] != 0;
+    assert_eq!(numbers, 2, "an operator sees it in the session and beside the refusal");
+    let finds = |token: &str| ask(at, token, "GET", "/api/v1/sessions?like=10103", Value::Null).1["total"] != 0;
     assert_eq!([finds(TOKEN), finds(&token)], [true, false], "a search confirms no masked digit");
 
     let mut stream = TcpStream::connect(at).unwrap();

@@ -4,10 +4,10 @@ use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 
-use super::fake_node::PASSWORD;
 use super::own_phone::{LINUS, Stream, ZOE, coded, hang_up};
 use super::people::rows;
 use super::restore::{ctl, lose_all_disks};
+use super::rig::PASSWORD;
 use crate::phone_page::site::Site;
 use crate::support::http::{Request, ask};
 use crate::support::pair::run;

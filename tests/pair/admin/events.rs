@@ -1,5 +1,6 @@
 //! Changes at a node as server-sent events, over a real socket.
 
+use std::any::{Any, TypeId};
 use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,13 +9,11 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
-use lyncpin::gateway::routes::status::SessionColumn;
 use lyncpin_admin::{
-    AdminServer, Backend, CallView, ClusterView, Done, LinkView, NodeCommand, NodeView, NotDone, NotReady, RefusalView,
-    ServiceView, SessionView, TakeoverView,
+    AdminServer, Backend, CallView, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady,
+    Refusal, RefusalView, ServiceView, SessionView, TakeoverView, TroubleSource,
 };
-use lyncpin_node::store::{Change, Claims, Command, FencedStore, Incarnation, MemoryStore, Reply, Watch};
-use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_node::store::{Change, Claims, Command, MemoryStore, Records, Reply};
 use serde_json::Value;
 
 use crate::support::http::{TOKEN, admin_settings};
@@ -24,7 +23,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A node whose views are set by the test.
 struct Set {
-    store: MemoryStore,
+    records: Arc<Records>,
     state: Mutex<State>,
     /// The node reads the refusals last of all views.
     was_read: AtomicBool,
@@ -58,14 +57,8 @@ impl Backend for Set {
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
         Box::pin(async { None })
     }
-    fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
-        (self.state().sessions, 0)
-    }
     fn session(&self, id: &str) -> Option<SessionView> {
         self.state().sessions.into_iter().find(|session| session.id == id)
-    }
-    fn watch(&self) -> Option<Watch> {
-        Some(self.store.watch())
     }
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
         Box::pin(async { vec![self.state().link] })
@@ -75,13 +68,17 @@ impl Backend for Set {
         self.was_read.store(true, Ordering::Release);
         refusals
     }
-    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
-        Vec::new()
+    fn set_admin_troubles(&self, _: TroubleSource) {}
+    fn cluster_name(&self) -> Option<String> {
+        None
     }
-    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
-        Box::pin(async { Ok(Vec::new()) })
+    fn figures(&self) -> Figures {
+        Figures::default()
     }
-    fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        if kind == TypeId::of::<Records>() { Ok(self.records.clone()) } else { Err(Refusal::ServesNoUsers.into()) }
+    }
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move { Ok(Done::new(command.name())) })
     }
 }
@@ -130,16 +127,12 @@ fn refusal(at_ms: u64, user: &str) -> RefusalView {
 struct Rig {
     backend: Arc<Set>,
     server: AdminServer,
-    incarnation: Incarnation,
     _folder: tempfile::TempDir,
 }
 
 impl Rig {
     async fn start() -> Self {
-        let store = MemoryStore::new();
-        let Ok(Reply::Joined { incarnation, .. }) = store.propose(Command::Join { node: "node1".into() }).await else {
-            panic!("it joins")
-        };
+        let records = Arc::new(Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap());
         let service = Some(service());
         let node = NodeView { name: "node1".into(), version: "1".into(), service, ..NodeView::default() };
         let link = LinkView {
@@ -160,20 +153,25 @@ impl Rig {
         };
         let refusals = vec![refusal(5, "old")];
         let state = Mutex::new(State { node, link, sessions: Vec::new(), refusals });
-        let backend = Arc::new(Set { was_read: AtomicBool::new(false), store, state });
+        let backend = Arc::new(Set { was_read: AtomicBool::new(false), records, state });
         let folder = tempfile::tempdir().unwrap();
         let config = admin_settings(folder.path());
         let server = AdminServer::start(&API, &config, backend.clone(), None).await.unwrap();
-        Self { backend, server, incarnation, _folder: folder }
+        Self { backend, server, _folder: folder }
     }
 
     /// Writes the record of a session. Its content does not matter.
     async fn touch(&self, id: &str) {
         let key: Arc<str> = format!("session/{id}").into();
-        let expected = self.backend.store.read(&key).map_or(0, |record| record.version);
-        let change =
-            Change::Put { writer: self.incarnation, key, expected, claims: Claims::default(), body: vec![1].into() };
-        let reply = self.backend.store.propose(Command::Batch { changes: vec![change] }).await.unwrap();
+        let expected = self.backend.records.store().read(&key).map_or(0, |record| record.version);
+        let change = Change::Put {
+            writer: self.backend.records.incarnation(),
+            key,
+            expected,
+            claims: Claims::default(),
+            body: vec![1].into(),
+        };
+        let reply = self.backend.records.store().propose(Command::Batch { changes: vec![change] }).await.unwrap();
         assert!(matches!(reply, Reply::Applied { .. }), "{reply:?}");
     }
 

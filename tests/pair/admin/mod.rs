@@ -5,21 +5,22 @@ mod backups;
 mod connections;
 mod crm;
 mod events;
-pub mod fake_node;
 mod openapi;
 pub mod own_phone;
 mod page_facts;
 mod people;
-mod phone_backend;
 mod promises;
 mod read_tokens;
 mod real;
 pub mod restore;
+pub mod rig;
+mod samples;
 mod settings;
 pub mod single_node;
 mod stranger;
 mod users;
 
+use std::any::{Any, TypeId};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -29,13 +30,12 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
-use lyncpin::gateway::routes::status::SessionColumn;
 use lyncpin_admin::{
-    AdminServer, Backend, ClusterView, Done, LinkView, NodeCommand, NodeView, NotDone, NotReady, RefusalView,
-    SessionView, hash_of,
+    AdminServer, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady, Refusal,
+    RefusalView, SessionView, TroubleSource, hash_of,
 };
 use lyncpin_proto::config::Admin;
-use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_users::feature::Users;
 use tempfile::TempDir;
 
 use crate::support::http::{TOKEN, admin_settings};
@@ -45,10 +45,10 @@ use crate::support::wait::{WAIT_FOR_CTL, accept_if};
 #[derive(Default)]
 struct Counting {
     executed: AtomicUsize,
-    sessions: Slow,
+    users: Slow,
 }
 
-/// A request for all sessions that takes until the test releases it.
+/// A search of all users that takes until the test releases it.
 #[derive(Default)]
 struct Slow {
     /// `None`: it returns at once.
@@ -82,9 +82,8 @@ impl Backend for Counting {
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
         Box::pin(async { None })
     }
-    fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
-        self.sessions.look();
-        (Vec::new(), 0)
+    fn session(&self, _: &str) -> Option<SessionView> {
+        None
     }
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
         Box::pin(async { Vec::new() })
@@ -92,13 +91,20 @@ impl Backend for Counting {
     fn refusals(&self) -> Vec<RefusalView> {
         Vec::new()
     }
-    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
-        Vec::new()
+    fn set_admin_troubles(&self, _: TroubleSource) {}
+    fn cluster_name(&self) -> Option<String> {
+        None
     }
-    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
-        Box::pin(async { Ok(vec![7; 1_000]) })
+    fn figures(&self) -> Figures {
+        Figures::default()
     }
-    fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        if kind == TypeId::of::<Users>() {
+            self.users.look();
+        }
+        Err(Refusal::ServesNoUsers.into())
+    }
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         self.executed.fetch_add(1, Ordering::SeqCst);
         Box::pin(async move { Ok(Done::new(command.name())) })
     }
@@ -166,7 +172,7 @@ async fn health_is_public_and_the_rest_needs_the_token() {
         let rig = AdminRig::with_token(secret).await;
         assert_eq!(rig.ask("GET /livez HTTP/1.1\r\nHost: lb").0, 200);
         assert_eq!(rig.ask("GET /readyz HTTP/1.1\r\nHost: lb").0, 200);
-        for path in ["/metrics", "/api/v1/node", "/api/v1/sessions", "/api/v1/backup"] {
+        for path in ["/metrics", "/api/v1/node", "/api/v1/sessions", "/api/v1/history.csv"] {
             let asked = |more: &str| rig.ask(&format!("GET {path} HTTP/1.1\r\nHost: rccgw.contoso.com{more}")).0;
             assert_eq!(asked(""), 401, "{path}");
             assert_eq!(asked("\r\nAuthorization: Bearer a long enough tokem"), 401, "{path}");
@@ -224,9 +230,8 @@ async fn invalid_requests_are_explained_and_oversized_ones_are_not_read() {
     };
     let (status, body) = voters("{\"id\": 4}");
     assert!(status == 400 && body.contains("host:port") && body.contains("address"), "{status} {body}");
-    assert_eq!(voters("{\"id\": 4, \"address\": \"10.0.0.4:7400\"}").0, 200);
+    assert_eq!(voters("{\"id\": 4, \"address\": \"10.0.0.4:7400\"}").0, 409, "it is valid, but this is no pair");
     assert_eq!(voters(&"x".repeat(70_000)).0, 413);
-    assert_eq!(rig.executed(), 1);
     let (status, body) = rig.ask_with_token("GET /api/v2/node HTTP/1.1\r\nHost: localhost");
     assert!(status == 404 && body.contains("/api/v1"), "{status} {body}");
     assert_eq!(rig.ask_with_token("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
@@ -319,20 +324,20 @@ async fn the_page_is_public_and_contains_no_data() {
 }
 
 #[tokio::test]
-async fn listing_all_sessions_delays_no_health_check() {
+async fn listing_all_users_delays_no_health_check() {
     let rig = AdminRig::open(|_, _| {}).await;
     let (let_go, waits) = channel();
-    *rig.backend.sessions.let_go.lock().unwrap() = Some(waits);
+    *rig.backend.users.let_go.lock().unwrap() = Some(waits);
     let address = rig.address();
     let ask = move || {
         let mut stream = TcpStream::connect(address).unwrap();
-        let head = "GET /api/v1/sessions HTTP/1.1\r\nHost: localhost\r\nConnection: close";
+        let head = "GET /api/v1/directory HTTP/1.1\r\nHost: localhost\r\nConnection: close";
         write!(stream, "{head}\r\nAuthorization: Bearer {TOKEN}\r\n\r\n").unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).map(|_| answer).unwrap()
     };
     let first = std::thread::spawn(ask);
-    while rig.backend.sessions.begun.load(Ordering::SeqCst) == 0 {
+    while rig.backend.users.begun.load(Ordering::SeqCst) == 0 {
         std::thread::yield_now();
     }
     let others: Vec<_> = (0..8).map(|_| std::thread::spawn(ask)).collect();
@@ -346,6 +351,6 @@ async fn listing_all_sessions_delays_no_health_check() {
         let answer = asked.join().unwrap();
         assert!(answer.starts_with("HTTP/1.1 200 ") && answer.contains("\"total\":0"), "{answer}");
     }
-    let looked = &rig.backend.sessions;
+    let looked = &rig.backend.users;
     assert_eq!((looked.begun.load(Ordering::SeqCst), looked.at_once_max.load(Ordering::SeqCst)), (9, 1));
 }

@@ -5,16 +5,24 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
+use lyncpin::gateway::routes::history_view::HistoryView;
 use lyncpin_admin::{
-    BackupView, CallView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent, Readiness, RefusalView, Role,
-    SessionView, TakeoverView, TroubleView, hash_of,
+    BackupView, CallView, ClusterView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent, Readiness,
+    RefusalView, Role, SessionView, TakeoverView, TroubleView,
 };
-use lyncpin_site::accounts::account_book::Account;
 use lyncpin_site::backup::view::{RestoredView, SkippedView};
+use lyncpin_site::phone_check::view::LinkTestView;
+use lyncpin_site::phone_page::phone_view::{MissedCallView, PhoneView};
+use lyncpin_users::phone_book_view::{Availability, DirectoryEntryView, ShownPresenceView};
+use lyncpin_users::view::UserSourceView;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::fake_node::{AdminRig, PASSWORD, well};
+use super::rig::{AdminRig, PASSWORD};
+use super::samples::well;
 use crate::support::http::TOKEN;
+use crate::support::wait::until;
 
 /// The part of JSON Schema that the document uses, but stricter: an object has every required property, and no
 /// unnamed one.
@@ -145,6 +153,22 @@ fn send_with(rig: &AdminRig, token: &str, method: &str, path: &str, body: &str) 
     Answer { status, kind, body }
 }
 
+pub const BOB: &str = "/api/v1/users/bob@contoso.com";
+
+/// The address for a change of Bob's present entry.
+pub fn at_bobs_version(rig: &AdminRig) -> String {
+    format!("{BOB}?version={}", send(rig, "GET", BOB, "").body["version"])
+}
+
+/// A node with the accounts that the examples name.
+async fn rig_for_examples() -> AdminRig {
+    let rig = AdminRig::open().await;
+    for name in ["grace", "linus"] {
+        rig.add_account(name, Role::Viewer).await;
+    }
+    rig
+}
+
 /// The request that the document gives as an example: path with parameters, and body. `None`: it gives none.
 fn example(path: &str, operation: &Value) -> Option<(String, String)> {
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
@@ -168,12 +192,9 @@ async fn document(rig: &AdminRig) -> Document {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_response_matches_the_document() {
-    let rig = AdminRig::open().await;
+    let rig = rig_for_examples().await;
     let document = document(&rig).await;
     let paths = document.0["paths"].as_object().expect("paths").clone();
-    for name in ["grace", "linus"] {
-        rig.add_account(name, Role::Viewer).await;
-    }
     let mut checked = 0;
     for (path, methods) in &paths {
         for method in ["get", "post", "put", "delete", "patch"] {
@@ -184,8 +205,11 @@ async fn every_response_matches_the_document() {
                 .replace("{user}", "zoe");
             let example = example(path, &methods[method]);
             let (real, body) = example.clone().unwrap_or((real, String::new()));
-            rig.backend.change(|views| *views = well());
-            let answer = send(&rig, &method.to_uppercase(), &real, &body);
+            // The examples are about the same people, so each change gets a node of its own.
+            let own = if example.is_some() && method != "get" { Some(rig_for_examples().await) } else { None };
+            let rig = own.as_ref().unwrap_or(&rig);
+            let real = if example.is_some() && path == "/api/v1/users/{id}" { at_bobs_version(rig) } else { real };
+            let answer = send(rig, &method.to_uppercase(), &real, &body);
             // The phone page's routes first ask who it is.
             let is_of_phone = path.starts_with("/api/v1/phone");
             assert!(
@@ -246,31 +270,40 @@ async fn every_route_refuses_the_roles_below_its_own_and_a_viewer_changes_nothin
 async fn every_response_of_the_phone_page_matches_the_document() {
     let rig = AdminRig::open().await;
     let document = document(&rig).await;
-    let user = Some("sip:zoe@contoso.com".to_owned());
-    let zoe = Account { name: "zoe".into(), role: Role::User, password: hash_of(PASSWORD).unwrap(), user };
-    rig.backend.1.change(Box::new(move |book| book.add(zoe.clone()))).await.unwrap();
+    rig.add_phone_account("zoe", Role::User).await;
     let credentials = json!({ "name": "zoe", "password": PASSWORD }).to_string();
     let signed_in = send(&rig, "POST", "/api/v1/phone/sign-in", &credentials);
     let token = signed_in.body["token"].as_str().expect("a token");
+    until("the phone is ready", || send_with(&rig, token, "GET", "/api/v1/phone", "").body["status"] == "ready").await;
 
     let paths = document.0["paths"].as_object().expect("paths").iter();
     let of_phone = paths.filter(|(path, _)| path.starts_with("/api/v1/phone"));
     let methods = of_phone.flat_map(|(path, how)| how.as_object().expect("methods").iter().map(move |one| (path, one)));
     let mut operations: Vec<_> = methods.collect();
     // The example of a sign-in needs the old password. Signing out comes last.
-    operations.sort_by_key(|(path, (method, _))| (*method == "delete", path.ends_with("password")));
+    operations.sort_by_key(|(path, (method, _))| {
+        (*method == "delete", path.ends_with("password"), path.ends_with("command"))
+    });
     let mut checked = 0;
     for (path, (method, operation)) in operations {
         let (real, body) = example(path, operation).unwrap_or((path.replace("{id}", "2"), String::new()));
         let answer = send_with(&rig, token, &method.to_uppercase(), &real, &body);
-        // This node stores no tokens or invitations, and has no provider and no dial plan.
-        let missing = ["/tokens", "/invitation", "/sign-on", "/number"];
-        let is_missing = missing.iter().any(|part| path.contains(part)) && method != "get";
-        // It lacks the sessions, settings and records that these use.
-        let stateful =
-            ["/holder", "/renewal", "/recent", "/call-back", "/done", "/done-all", "/not-reached", "/contact"];
-        let is_missing = is_missing || stateful.iter().any(|end| path.ends_with(end));
-        assert!(answer.status == 200 || is_missing, "{method} {path}: {}", answer.body);
+        // These have no example, or one that names a colleague who cannot be asked. The phone is busy after `/dial`.
+        let refused = [
+            "/tokens",
+            "/tokens/{id}",
+            "/invitation",
+            "/sign-on",
+            "/call-back",
+            "/done",
+            "/done-all",
+            "/not-reached",
+            "/contact",
+            "/command",
+        ];
+        let may_be_refused =
+            refused.iter().any(|end| path.ends_with(end)) && (method != "get" || path.ends_with("/call-back"));
+        assert!(answer.status == 200 || may_be_refused, "{method} {path}: {}", answer.body);
         checked += usize::from(document.has(&format!("{method} {path}"), operation, &answer));
     }
     assert_eq!(checked, 30, "answers were compared with their schema");
@@ -296,6 +329,35 @@ async fn every_command_result_matches_the_document() {
         ("TroubleView", serde_json::to_value(trouble)),
     ] {
         document.fits(&value.unwrap(), &document.0["components"]["schemas"][name], name);
+    }
+}
+
+/// As the node writes this sample.
+fn written<T: Serialize + DeserializeOwned>(sample: &Value) -> Value {
+    json!(serde_json::from_value::<T>(sample.clone()).unwrap())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_views_of_a_busy_pair_match_the_document() {
+    let document = document(&AdminRig::open().await).await;
+    let samples = well();
+    let call = json!({ "id": "7", "state": "talking", "is_outgoing": false, "number": "tel:+14255550102",
+        "name": "Bob Ager", "others": 1, "since_ms": 1 });
+    let missed = MissedCallView { number: String::new(), name: String::new(), at_ms: 1, is_seen: false };
+    let phone =
+        PhoneView { calls: vec![serde_json::from_value(call).unwrap()], missed: vec![missed], ..PhoneView::default() };
+    let presence = Some(ShownPresenceView { availability: Availability::Away, text: "At Lunch".into() });
+    for (name, value) in [
+        ("ClusterView", written::<ClusterView>(&samples["cluster"])),
+        ("SessionView", written::<SessionView>(&samples["sessions"][0])),
+        ("HistoryView", written::<HistoryView>(&samples["history"])),
+        ("LinkTestView", written::<LinkTestView>(&samples["test"])),
+        ("UserSourceView", written::<UserSourceView>(&samples["sources"][1])),
+        ("UserSourceView", written::<UserSourceView>(&samples["sources"][2])),
+        ("PhoneView", json!(phone)),
+        ("DirectoryEntryView", json!(DirectoryEntryView { presence, ..DirectoryEntryView::default() })),
+    ] {
+        document.fits(&value, &document.0["components"]["schemas"][name], name);
     }
 }
 

@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex};
 use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
-use super::fake_node::PASSWORD;
 use super::people::rows;
+use super::rig::PASSWORD;
 use super::single_node::{SingleNode, head_of, send_from, token_of};
 use crate::phone_page::site::Site;
 use crate::support::asterisk::{lab, lab_command};

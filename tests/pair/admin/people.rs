@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::fake_node::PASSWORD;
+use super::rig::PASSWORD;
 use super::single_node::{SingleNode, token_of};
 use crate::support::asterisk::{lab, lab_command};
 use crate::support::http::{Request, ask};

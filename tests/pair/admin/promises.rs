@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::fake_node::PASSWORD;
+use super::rig::PASSWORD;
 use super::single_node::{SingleNode, head_of, send_from, token_of};
 use crate::support::http::{TOKEN, ask};
 use crate::support::pair::run;

@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use serde_json::{Value, json};
 
-use super::fake_node::PASSWORD;
+use super::rig::PASSWORD;
 use super::single_node::token_of;
 use crate::phone_page::site::{SECOND_PHONE, Site, line};
 use crate::support::http::ask;

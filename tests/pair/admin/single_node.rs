@@ -8,7 +8,7 @@ use lyncpin_lab::ports::free_address;
 use serde_json::json;
 use socket2::{Domain, Socket, Type};
 
-use super::fake_node::PASSWORD;
+use super::rig::PASSWORD;
 use crate::support::http::{Request, ask};
 use crate::support::node::Node;
 use crate::support::pair::{PATIENCE, until};

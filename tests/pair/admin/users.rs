@@ -4,11 +4,9 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::fake_node::AdminRig;
-use super::openapi::{Answer, send};
+use super::openapi::{Answer, BOB, at_bobs_version, send};
+use super::rig::AdminRig;
 use crate::support::http::TOKEN;
-
-const BOB: &str = "/api/v1/users/5f0c27d1a3b94e66";
 
 fn names(rig: &AdminRig) -> Vec<String> {
     let answer = send(rig, "GET", "/api/v1/users", "");
@@ -29,7 +27,7 @@ async fn users_are_found_by_part_and_source_and_never_more_than_asked_for() {
     let rig = AdminRig::open().await;
     for (query, total, first) in [
         ("like=AGER&max=2", 4, "sip:alice@contoso.com"),
-        ("like=5103", 1, "sip:carol@contoso.com"),
+        ("like=10103", 1, "sip:carol@contoso.com"),
         ("source=entered", 1, "sip:bob@contoso.com"),
     ] {
         let found = send(&rig, "GET", &format!("/api/v1/users?{query}"), "").body;
@@ -43,15 +41,14 @@ async fn users_are_found_by_part_and_source_and_never_more_than_asked_for() {
 async fn an_entry_that_was_changed_meanwhile_is_not_overwritten() {
     let rig = AdminRig::open().await;
     let bob = |device: &str| json!({ "user": "bob@contoso.com", "line": "tel:5102", "device": device }).to_string();
-    assert_eq!(send(&rig, "PUT", &format!("{BOB}?version=3"), &bob("first")).status, 200);
-    let late = send(&rig, "PUT", &format!("{BOB}?version=3"), &bob("second"));
-    assert_eq!(
-        (late.status, &late.body["current"]["device"], &late.body["current"]["version"]),
-        (409, &json!("first"), &json!(4))
-    );
-    let late = send(&rig, "DELETE", &format!("{BOB}?version=3"), "");
+    let seen = at_bobs_version(&rig);
+    assert_eq!(send(&rig, "PUT", &seen, &bob("first")).status, 200);
+    let late = send(&rig, "PUT", &seen, &bob("second"));
+    assert_eq!((late.status, &late.body["current"]["device"]), (409, &json!("first")));
+    assert_eq!(late.body["current"], send(&rig, "GET", BOB, "").body);
+    let late = send(&rig, "DELETE", &seen, "");
     assert_eq!((late.status, &late.body["current"]["user"]), (409, &json!("sip:bob@contoso.com")));
-    assert_eq!(send(&rig, "DELETE", &format!("{BOB}?version=4"), "").status, 200);
+    assert_eq!(send(&rig, "DELETE", &at_bobs_version(&rig), "").status, 200);
     assert_eq!(send(&rig, "GET", BOB, "").status, 404);
     // Without a version, it is unknown which list the change was made from.
     assert_eq!(send(&rig, "PUT", BOB, &bob("third")).status, 400);
@@ -80,7 +77,10 @@ async fn an_import_is_previewed_then_entered_without_its_faulty_rows() {
     assert_eq!(counts(&preview), [&json!(false), &json!(1), &json!(1), &json!(0), &json!(0), &json!(1)]);
     assert_eq!(
         preview["changes"][0],
-        json!({ "change": "changed", "user": "sip:bob@contoso.com", "name": "Bob Ager", "details": ["device: 5102 → SEP5102"] })
+        json!({
+            "change": "changed", "user": "sip:bob@contoso.com", "name": "Bob Ager", "person": "bob@contoso.com#0",
+            "details": ["device: 5102 → SEP5102"],
+        })
     );
     assert_eq!((&preview["problems"][0]["line"], &preview["problems"][0]["field"]), (&json!(4), &json!("sip")));
     assert_eq!(names(&rig).len(), 4, "a preview changes nothing");
@@ -149,7 +149,9 @@ async fn the_command_line_enters_exports_imports_and_removes() {
     let rig = AdminRig::open().await;
     let (_, listed) = lyncpin(&rig, &["list", "ager"]);
     assert!(
-        listed.contains("carol@contoso.com") && listed.contains("users file") && listed.contains("-> give him"),
+        listed.contains("carol@contoso.com")
+            && listed.contains("users file")
+            && listed.contains("-> if they do not share"),
         "{listed}"
     );
     let erin = ["add", "erin@contoso.com", "tel:5105", "5105", "--name", "=1+1"];
@@ -172,5 +174,5 @@ async fn the_command_line_enters_exports_imports_and_removes() {
     let (is_done, reply) = lyncpin(&rig, &["import", path]);
     assert!(!is_done && reply.contains("line 3, sip") && reply.contains("1 row is faulty"), "{reply}");
     assert_eq!(names(&rig).len(), 5, "the other row was entered");
-    assert!(!lyncpin(&rig, &["remove", "alice@contoso.com"]).0, "the user is from Active Directory");
+    assert!(!lyncpin(&rig, &["remove", "alice@contoso.com"]).0, "the user is from the users file");
 }

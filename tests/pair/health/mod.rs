@@ -8,7 +8,7 @@ use lyncpin_lab::accounts;
 use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
-use crate::admin::fake_node::PASSWORD;
+use crate::admin::rig::PASSWORD;
 use crate::phone_page::site::{Site, line};
 use crate::support::http::ask;
 use crate::support::pair::{Beside, Pair, run};

@@ -8,7 +8,11 @@ use std::sync::Arc;
 use lyncpin_node::store::{Command, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
 use parking_lot::Mutex;
 
+use crate::admin::rig::NODE_THREAD;
+
 /// A node's store. After [`Lagging::miss`] it returns old records, until the node catches up or commits.
+///
+/// The tasks of an `AdminRig`'s node get the committed records, so only a request can end the lag.
 #[derive(Default)]
 struct Lagging {
     committed: MemoryStore,
@@ -28,31 +32,41 @@ impl Lagging {
         result
     }
 
+    fn end_lag(&self) {
+        if !is_node_task() {
+            *self.old_copy.lock() = None;
+        }
+    }
+
     fn is_behind(&self) -> bool {
         self.old_copy.lock().is_some()
     }
 }
 
+fn is_node_task() -> bool {
+    std::thread::current().name() == Some(NODE_THREAD)
+}
+
 impl FencedStore for Lagging {
     fn propose(&self, command: Command) -> Pending<Reply> {
-        *self.old_copy.lock() = None;
+        self.end_lag();
         self.committed.propose(command)
     }
     fn catch_up(&self) -> Pending<()> {
-        *self.old_copy.lock() = None;
+        self.end_lag();
         self.committed.catch_up()
     }
     fn confirm(&self) -> Pending<()> {
         self.committed.confirm()
     }
     fn read(&self, key: &str) -> Option<Record> {
-        self.old_copy.lock().as_ref().unwrap_or(&self.committed).read(key)
+        self.old_copy.lock().as_ref().filter(|_| !is_node_task()).unwrap_or(&self.committed).read(key)
     }
     fn was_removed(&self, key: &str) -> bool {
         self.committed.was_removed(key)
     }
     fn scan(&self, prefix: &str) -> Vec<Record> {
-        self.old_copy.lock().as_ref().unwrap_or(&self.committed).scan(prefix)
+        self.old_copy.lock().as_ref().filter(|_| !is_node_task()).unwrap_or(&self.committed).scan(prefix)
     }
     fn members(&self) -> Vec<Member> {
         self.committed.members()

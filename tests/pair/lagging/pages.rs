@@ -11,7 +11,7 @@ use lyncpin_proto::machine::api_token::{ApiToken, TokenScope, Tokens};
 use serde_json::json;
 
 use super::Lagging;
-use crate::admin::fake_node::{AdminRig, PASSWORD};
+use crate::admin::rig::{AdminRig, PASSWORD};
 use crate::support::http::{Request, ask};
 
 const PAGES: [&str; 2] = ["/api/v1", "/api/v1/phone"];
@@ -19,13 +19,6 @@ const PAGES: [&str; 2] = ["/api/v1", "/api/v1/phone"];
 async fn start() -> (AdminRig, Arc<Lagging>) {
     let store = Lagging::new();
     (AdminRig::with_store(store.clone()).await, store)
-}
-
-/// Adds an account for both pages.
-async fn add_account(node: &AdminRig) {
-    node.add_account("grace", Role::Operator).await;
-    let user = Some("sip:grace@contoso.com".to_owned());
-    node.backend.1.change(Box::new(move |book| book.change_user("grace", user.clone()))).await.unwrap();
 }
 
 /// Returns the token. Err: the status of the refusal.
@@ -44,7 +37,7 @@ async fn a_new_account_signs_in_to_both_pages() {
     let mut refusals = Vec::new();
     for page in PAGES {
         let (node, store) = start().await;
-        store.miss(async || add_account(&node).await).await;
+        store.miss(async || node.add_phone_account("grace", Role::Operator).await).await;
         refusals.push(sign_in(&node, page).await.err());
     }
     assert_eq!(refusals, [None, None]);
@@ -56,7 +49,7 @@ async fn a_new_sign_in_is_accepted_by_both_pages() {
     for page in PAGES {
         let (node, store) = start().await;
         let token = store.miss(async || {
-            add_account(&node).await;
+            node.add_phone_account("grace", Role::Operator).await;
             sign_in(&node, page).await.unwrap()
         });
         statuses.push(status_for(&node, page, &token.await).await);
@@ -84,9 +77,11 @@ async fn a_new_token_for_monitoring_is_accepted() {
 #[tokio::test]
 async fn only_an_unknown_token_makes_the_node_catch_up() {
     let (node, store) = start().await;
-    add_account(&node).await;
+    node.add_phone_account("grace", Role::Operator).await;
     for page in PAGES {
         let token = sign_in(&node, page).await.unwrap();
+        // The first request after a sign-in waits for the register of people.
+        assert_eq!(status_for(&node, page, &token).await, 200);
         for (token, status, is_behind) in
             [(token.as_str(), 200, true), ("", 401, true), (&format!("{token}x"), 401, false)]
         {

@@ -4,7 +4,7 @@ use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
 use super::site::{Site, line};
-use crate::admin::fake_node::PASSWORD;
+use crate::admin::rig::PASSWORD;
 use crate::support::http::{self, ask};
 use crate::support::pair;
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::admin::fake_node::PASSWORD;
+use crate::admin::rig::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{Beside, Pair};
 use crate::support::wait::{WAIT, accept_if};

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
-use crate::admin::fake_node::PASSWORD;
+use crate::admin::rig::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, until};
 use crate::support::programs::{Program, require};

@@ -1,6 +1,6 @@
 //! A contact centre in daily use: agents with its own client, conferences, slow servers and missing rights.
 
-use lyncpin_admin::NodeCommand;
+use lyncpin_admin::{Backend, NodeCommand};
 
 use super::*;
 use crate::support::wait::until;
@@ -192,7 +192,7 @@ fn a_wrong_password_of_a_user_is_tried_once() {
                 assert!(refusal(alice).await.contains("Cs_LogInRefused"));
             }
             assert_eq!(centre.failures_of("5101"), tries);
-            site.gateway.backend().execute(AdminCommand::Reload).await.unwrap();
+            site.gateway.backend().execute(NodeCommand::Reload).await.unwrap();
             // The link has handled the reload when it answers the next request.
             site.gateway.backend().links().await;
         }

@@ -7,13 +7,13 @@ use std::fs;
 use std::time::Duration;
 
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin_admin::Backend;
 use lyncpin_lab::pbx::{DeviceRange, Did, Occurrence, PbxLab, Reply, Request};
 use lyncpin_node::client::{CallView, Phase, RccUser};
 use lyncpin_proto::config::check;
 use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
 
 use super::rig::{PATIENCE, account, is_clean, one_call, talk};
+use crate::support::gateway::users_of;
 use crate::support::users::{FRONT_ENDS, front_end, named_users};
 use crate::support::wait::{WAIT, accept_if, until};
 use crate::support::{gateway, pbx};
@@ -295,7 +295,7 @@ fn a_phone_needs_exactly_one_account() {
 #[test]
 fn the_company_directory_has_the_names_of_all_users() {
     run(&accounts(&[]), async |site| {
-        let directory = |search: &str| site.gateway.backend().directory(search, None, 1);
+        let directory = |search: &str| users_of(&site.gateway).phone_book_entries(search, None, 1);
         until("all people are listed", || directory("Agent").1 == USERS + OTHERS).await;
         // Of a user of Lync it is the name beside their address.
         let names = ["5101", "7250"].map(|number| directory(&format!("Agent {number}")).0.remove(0));
