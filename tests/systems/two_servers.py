@@ -112,8 +112,11 @@ def both_servers_pause(office: Office) -> None:
     office.save({"cti": [first, first | {"name": LINKS[1], "address": system.second_address()}]})
     office.gather()
 
-    def places() -> list[tuple[int, int]]:
-        return [(link["generation"], link["sessions"]) for node in office.nodes for link in links(office, node)]
+    def places() -> tuple[list[int], list[tuple[str, str]]]:
+        generations = [link["generation"] for node in office.nodes for link in links(office, node)]
+        # The new settings have replaced the page's session. A watch bridged that gap, and may end at any time.
+        sessions = [one for one in office.admin("GET", "sessions")["sessions"] if one["client"] != "watch"]
+        return generations, sorted((one["node"], one["link"]) for one in sessions)
 
     until("all links are up", lambda: all(link["state"] == "up" for n in office.nodes for link in links(office, n)))
     office.until_idle()
@@ -126,8 +129,5 @@ def both_servers_pause(office: Office) -> None:
     hang_up()
     shows(office.lync[A])
     after = places()
-    # The new settings have replaced the page's session. A watch bridged that gap, and may end during the pause.
-    for (generation, sessions), (old_generation, old_sessions) in zip(after, before, strict=True):
-        is_unchanged = generation == old_generation and old_sessions - 1 <= sessions <= old_sessions
-        assert is_unchanged, f"the links' generations and sessions were {before}, and are {after}"
+    assert after == before, f"the links' generations and sessions were {before}, and are {after}"
     office.save({"cti": [former]})
