@@ -19,7 +19,7 @@ const FEATURES: [&str; 3] = ["ForwardingEvent", "DoNotDisturbEvent", "MessageWai
 struct OneCall<'a> {
     sent: Vec<(u64, &'a str)>,
     received: Vec<(u64, &'a str)>,
-    /// When the gateway read the phone's forwarding after a fault. It then reports one that is on, even if it is not new.
+    /// When the phone's forwarding was read in a run with the previous release. 0.9.0 then reports one that is not new.
     readings: Vec<u64>,
 }
 
@@ -38,6 +38,7 @@ pub fn check(history: &History) -> Checked {
     let mut agreed_us = None;
     let mut breaches = Vec::new();
     let faults = history.faults();
+    let has_previous_release = faults.iter().any(|fault| fault.kind.replaces_program());
     for entry in &history.entries {
         match &entry.what {
             What::SignedIn { user, .. } => drop(watched.insert(user)),
@@ -61,7 +62,7 @@ pub fn check(history: &History) -> Checked {
                 calls.entry((user, call)).or_default().received.push((entry.at_us, event));
             }
             What::Asked(Asked { user: Some(user), service, .. })
-                if service == "GetForwarding" && faults.iter().any(|fault| fault.began_us <= entry.at_us) =>
+                if service == "GetForwarding" && has_previous_release =>
             {
                 calls.entry((user, "")).or_default().readings.push(entry.at_us);
             }
@@ -144,6 +145,7 @@ fn compare(call: &OneCall, faults: &[FaultSeen], agreed_us: Option<u64>, mut bre
 mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
+    use crate::fault::Kind;
 
     fn sent_and_received(events: &[&str]) -> Golden {
         let begun = Golden::default().signed_in("10001", "a", "t");
@@ -187,18 +189,19 @@ mod tests {
     }
 
     #[test]
-    fn a_reading_after_a_fault_may_report_a_forwarding_once_more() {
+    fn only_the_previous_release_may_report_a_forwarding_once_more() {
         let forward = |golden: Golden| golden.pbx_event("10001", "ForwardingEvent", "");
         let report = |golden: Golden| golden.client_event("10001", "ForwardingEvent", "");
         let forwarded = report(forward(sent_and_received(&[])));
-        let read = forwarded.clone().kill(1).healed(1).wait_ms(20_000).read_forwarding((2, 1), "10001");
+        let read =
+            forwarded.clone().fault(Kind::Upgrade, &[1]).healed(1).wait_ms(20_000).read_forwarding((2, 1), "10001");
         holds(check, &read.clone().compared(&[]));
         holds(check, &report(read.clone()));
         holds(check, &report(forward(read.clone())));
         holds(check, &report(forward(report(read.clone()))));
         broken(check, &report(report(read.clone())), "twice");
         broken(check, &report(read.wait_ms(2_000)), "twice");
-        broken(check, &report(forwarded.read_forwarding((1, 1), "10001")), "twice");
+        broken(check, &report(forwarded.kill(1).healed(1).wait_ms(20_000).read_forwarding((2, 1), "10001")), "twice");
     }
 
     #[test]

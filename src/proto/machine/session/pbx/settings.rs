@@ -5,6 +5,7 @@ use super::super::{Context, Session};
 use super::BUSY_RETRY;
 use crate::csta::{DeviceRef, Event, EventBody, FORWARDING_TYPES, Outcome, Service};
 use crate::id::Moment;
+use crate::machine::dial_plan::Origin;
 use crate::machine::effect::Effect;
 use crate::machine::service_request::ServiceId;
 
@@ -102,7 +103,7 @@ impl Session {
         self.has_unread_settings = false;
     }
 
-    /// The event that the client has missed. A record may lack a forwarding's number, so that is always reported.
+    /// The event that the client has missed, if the answer differs from what it was last sent.
     fn change_in(&self, cx: Context<'_>, answer: &Outcome) -> Option<EventBody> {
         let device = DeviceRef::Device(cx.rules.device_id(&self.appearance));
         match answer {
@@ -113,15 +114,10 @@ impl Session {
             Outcome::GetForwarding { list } => {
                 let forwarding_type = FORWARDING_TYPES[0].to_owned();
                 let active = list.iter().find(|item| item.on && item.forwarding_type == forwarding_type);
-                match active {
-                    Some(item) => {
-                        Some(EventBody::Forwarding { device, forwarding_type, on: true, to: item.to.clone() })
-                    }
-                    None if self.is_forwarded => {
-                        Some(EventBody::Forwarding { device, forwarding_type, on: false, to: None })
-                    }
-                    None => None,
-                }
+                let (on, to) = (active.is_some(), active.and_then(|item| item.to.clone()));
+                let for_client = to.as_deref().map(|to| self.names(cx, &[]).text(to, Origin::Dialled));
+                let has_changed = on != self.is_forwarded || for_client != self.forwarded_to;
+                has_changed.then_some(EventBody::Forwarding { device, forwarding_type, on, to })
             }
             _ => None,
         }
