@@ -338,6 +338,10 @@ impl Session {
         let is_in_flight = matches!(&self.outbox.lane, Lane::InFlight(flight) if flight.cseq == cseq.number);
         if !is_in_flight {
             self.on_late_answer(cx, status, cseq.number, response, effects);
+            // A request in flight outlasts its monitor, and may have been taken back now.
+            let mut returned = std::mem::take(&mut self.outbox.returned_next);
+            returned.retain(|outgoing| self.is_wanted(outgoing));
+            self.outbox.returned_next = returned;
             return self.pump(cx, effects);
         }
 
@@ -438,7 +442,7 @@ impl Session {
                     self.outbox.is_numbered = true;
                     self.rest(cx, outgoing);
                 }
-                _ => {}
+                _ => self.pump(cx, effects),
             },
             lane => {
                 self.outbox.lane = lane;
@@ -454,7 +458,7 @@ impl Session {
     }
 
     /// Whether the event's monitor still exists.
-    fn is_wanted(&self, outgoing: &Outgoing) -> bool {
+    pub(super) fn is_wanted(&self, outgoing: &Outgoing) -> bool {
         match outgoing {
             Outgoing::Event { xref, .. } => self.monitors.iter().any(|monitor| monitor.xref == *xref),
             Outgoing::KeepAlive | Outgoing::RepairRoute => true,

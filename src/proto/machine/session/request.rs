@@ -79,7 +79,7 @@ impl Session {
             let mut response = self.dialog.answer(&open, 420, reason_of(420), cx.rules, None);
             response.headers.push("Unsupported", refused.join(", "));
             self.respond(&open, response, effects);
-            return;
+            return self.pump(cx, effects);
         }
 
         let cseq = open.cseq;
