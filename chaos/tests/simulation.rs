@@ -3,8 +3,10 @@
 
 #![cfg(feature = "sim")]
 
-use lyncpin_chaos::sim::Profile;
 use lyncpin_chaos::sim::batch::run_seed;
+use lyncpin_chaos::sim::{Plan, Profile, Violation, run_beside};
+use lyncpin_cluster::runtime::check_in_simulation;
+use lyncpin_proto::machine::link::LinkViolation;
 
 #[test]
 fn the_same_seed_is_the_same_run_and_another_one_is_another() {
@@ -21,6 +23,15 @@ fn a_run_signs_users_in_makes_calls_and_keeps_its_promises() {
     let outcome = run_seed(1, Profile::Mixed, false);
     assert_eq!(outcome.violations, Vec::new());
     assert!(outcome.did.written > 0 && outcome.did.answered > 0 && outcome.did.calls > 0, "{outcome:?}");
+    assert!(outcome.checked_steps > outcome.did.answered as u64, "{outcome:?}");
+}
+
+#[test]
+fn a_violated_invariant_of_a_state_machine_fails_the_run() {
+    let violate = || check_in_simulation("link", "pbx", || Err(LinkViolation::BackOffWithoutReason));
+    let outcome = run_beside(&Plan::of(1, Profile::Mixed), false, violate);
+    let what = "link pbx violates: a back-off has a reason".to_owned();
+    assert_eq!((outcome.seed, outcome.violations), (1, vec![Violation { invariant: "state".to_owned(), what }]));
 }
 
 #[cfg(feature = "mutants")]

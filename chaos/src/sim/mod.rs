@@ -41,4 +41,4 @@ mod users;
 mod work_done;
 
 pub use plan::{Plan, Profile};
-pub use run::{Outcome, Violation, run};
+pub use run::{Outcome, Violation, run, run_beside};

@@ -40,6 +40,8 @@ const LOOK_MS: u64 = 40;
 pub const CONVERGENCE_MS: u64 = 10_000;
 /// By then the far side of the last call has answered, and its user has received the events.
 const LAST_EVENTS_MS: u64 = 500;
+/// The name under which a violation of `Session::check_invariants` or `Link::check_invariants` is reported.
+const STATE: &str = "state";
 
 /// The result of a run.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -49,6 +51,8 @@ pub struct Outcome {
     pub violations: Vec<Violation>,
     pub did: Did,
     pub packets: u64,
+    /// Steps of sessions and links after which their own invariants were checked.
+    pub checked_steps: u64,
     /// Time from the end of the faults to convergence.
     pub converged_ms: Option<u64>,
     pub simulated_ms: u64,
@@ -72,12 +76,17 @@ pub struct Violation {
 
 /// Runs a plan from beginning to end, on this thread.
 pub fn run(plan: &Plan, keeps_log: bool) -> Outcome {
+    run_beside(plan, keeps_log, || {})
+}
+
+/// Like [`run`], and calls `at_start` before the first node starts. A test of the simulator breaks something there.
+pub fn run_beside(plan: &Plan, keeps_log: bool, at_start: fn()) -> Outcome {
     runtime::seed(plan.seed.wrapping_mul(0x2545_f491_4f6c_dd1d).wrapping_add(1));
     let tokio = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
     let tokio = tokio.expect("a runtime without I/O needs nothing of the system");
     let tasks = LocalSet::new();
     let plan = Rc::new(plan.clone());
-    tasks.block_on(&tokio, World::run(plan, keeps_log))
+    tasks.block_on(&tokio, World::run(plan, keeps_log, at_start))
 }
 
 /// Everything in a run.
@@ -94,6 +103,7 @@ pub(super) struct World {
     pub health_alone: [Cell<[bool; 2]>; 2],
     /// Violations found during the run.
     found: RefCell<Vec<Violation>>,
+    checked_steps: Cell<u64>,
 }
 
 impl Machines for World {
@@ -119,7 +129,7 @@ impl Machines for World {
 }
 
 impl World {
-    async fn run(plan: Rc<Plan>, keeps_log: bool) -> Outcome {
+    async fn run(plan: Rc<Plan>, keeps_log: bool, at_start: fn()) -> Outcome {
         let run_log = RunLog::new(keeps_log);
         let notes = Notes::new();
         node_log::copy_to(&run_log);
@@ -176,7 +186,15 @@ impl World {
             gateways,
             health_alone: Default::default(),
             found: RefCell::default(),
+            checked_steps: Cell::new(0),
         });
+        let weak = Rc::downgrade(&world);
+        runtime::on_check(move |violation| {
+            if let Some(world) = weak.upgrade() {
+                world.count_step(violation);
+            }
+        });
+        at_start();
         world.clone().go(restarts, start_hub).await
     }
 
@@ -291,6 +309,7 @@ impl World {
             seed: plan.seed,
             did: Did::of(&history),
             packets: self.net.packets(),
+            checked_steps: self.checked_steps.get(),
             converged_ms,
             simulated_ms: self.run_log.now_ms(),
             print: self.run_log.fingerprint(),
@@ -322,6 +341,17 @@ impl World {
             if let Some(what) = forgotten {
                 return self.violates("I9", what);
             }
+        }
+    }
+
+    /// Only the first violation is kept, because a broken state is found again after each later step.
+    fn count_step(&self, violation: Option<String>) {
+        self.checked_steps.update(|steps| steps + 1);
+        if let Some(what) = violation
+            && !self.found.borrow().iter().any(|earlier| earlier.invariant == STATE)
+        {
+            log_line!(self.run_log, "{what}");
+            self.violates(STATE, what);
         }
     }
 

@@ -1,6 +1,7 @@
 //! Tasks and randomness: tokio and the operating system. In a simulation (feature `sim`) each thread
 //! has a seed, and each node has a task set that can be stopped and dropped as a whole.
 
+use std::fmt::Display;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use futures_util::future::BoxFuture;
 #[cfg(not(feature = "sim"))]
 pub use openraft_rt_tokio::TokioRuntime as Turns;
 #[cfg(feature = "sim")]
-pub use sim::{Seeded as Turns, chance, is_simulated, seed};
+pub use sim::{Seeded as Turns, chance, is_simulated, on_check, seed};
 use tokio::runtime::Handle;
 use tokio::sync::watch::Sender;
 use tokio::task::JoinError;
@@ -51,6 +52,17 @@ pub fn random() -> Option<u64> {
         return Some(chance());
     }
     getrandom::u64().ok()
+}
+
+/// In a simulation, checks the invariants of a state machine and passes the result to the simulator. Without the
+/// feature `sim`, the check is not compiled in.
+pub fn check_in_simulation<E: Display>(kind: &str, name: impl Display, check: impl FnOnce() -> Result<(), E>) {
+    #[cfg(feature = "sim")]
+    if is_simulated() {
+        sim::report(check().err().map(|invariant| format!("{kind} {name} violates: {invariant}")));
+    }
+    #[cfg(not(feature = "sim"))]
+    let _ = (kind, name, check);
 }
 
 /// Pause before a task that panicked is restarted.

@@ -1,6 +1,6 @@
 //! openraft's runtime with a seed for randomness.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::io;
 use std::time::Duration;
 
@@ -12,7 +12,10 @@ use rand::rngs::SmallRng;
 
 use super::watch::FifoWatch;
 
+type OnCheck = Box<dyn Fn(Option<String>)>;
+
 thread_local! {
+    static ON_CHECK: RefCell<Option<OnCheck>> = const { RefCell::new(None) };
     static STATE: Cell<Option<u64>> = const { Cell::new(None) };
 }
 
@@ -23,6 +26,20 @@ pub fn seed(seed: u64) {
 
 pub fn is_simulated() -> bool {
     STATE.get().is_some()
+}
+
+/// From now on, each [`check_in_simulation`](super::check_in_simulation) on this thread calls this with its violation,
+/// if there is one.
+pub fn on_check(receive: impl Fn(Option<String>) + 'static) {
+    ON_CHECK.set(Some(Box::new(receive)));
+}
+
+pub(super) fn report(violation: Option<String>) {
+    ON_CHECK.with_borrow(|receive| {
+        if let Some(receive) = receive {
+            receive(violation);
+        }
+    });
 }
 
 /// The next number of this thread's seed (splitmix64). Without a seed: from the operating system.

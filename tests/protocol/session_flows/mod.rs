@@ -35,10 +35,12 @@
 //! > profile         the product that the session takes its client for
 //! ```
 //!
-//! After every step the record is converted to JSON and back, and must be unchanged. One of our CSeq numbers must
-//! never be used for two different messages. `LYNCPIN_BLESS=1 cargo test --test protocol session_flows` writes the `< `
-//! lines again: read the difference before you keep it.
+//! After every step the session's invariants must hold, and the record must be unchanged by a conversion to JSON and
+//! back. One of our CSeq numbers must never be used for two different messages.
+//! `LYNCPIN_BLESS=1 cargo test --test protocol session_flows` writes the `< ` lines again: read the difference before
+//! you keep it.
 
+mod invariants;
 mod newer;
 mod notation;
 mod property;

@@ -9,12 +9,11 @@ use lyncpin_proto::csta::{
     PartyInSnapshot, Service,
 };
 use lyncpin_proto::id::{Moment, SessionId};
-use lyncpin_proto::machine::call::CALLS_MAX;
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::{FlowId, Input};
-use lyncpin_proto::machine::outbox::{Lane, WAITING_MAX};
+use lyncpin_proto::machine::outbox::Lane;
 use lyncpin_proto::machine::rules::Rules;
-use lyncpin_proto::machine::session::{Context, MONITORS_MAX, OpenQuestions, Session, UNRECORDED_MAX};
+use lyncpin_proto::machine::session::{Context, OpenQuestions, Session, UNRECORDED_MAX};
 use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
 use lyncpin_proto::machine::transaction::OpenRequest;
 use lyncpin_proto::sip::Message;
@@ -452,6 +451,7 @@ impl World {
     }
 
     fn check(&mut self, effects: Vec<Effect>, is_resume: bool, is_series: bool, blocked: Option<u32>) {
+        assert_eq!(self.session.check_invariants(&effects), Ok(()));
         let mut news = 0;
         for effect in effects {
             match effect {
@@ -508,10 +508,7 @@ impl World {
             assert!(*answers <= *times, "{branch}: {answers} answers to {times} requests");
             assert!(*answers >= 1 || !is_due, "{branch} unanswered");
         }
-        assert!(s.outbox.waiting.len() <= WAITING_MAX + 1);
         assert!(s.asked.len() <= OPEN_MAX && s.waiting.len() <= OPEN_MAX);
-        assert!(s.monitors.len() <= MONITORS_MAX);
-        assert!(s.calls.0.len() <= CALLS_MAX && s.pbx_call_ids.len() <= 4 * CALLS_MAX);
         let is_empty = s.outbox.lane == Lane::Idle && s.outbox.waiting.is_empty() && s.outbox.returned.is_none();
         let is_empty = is_empty && s.outbox.returned_next.is_empty();
         if is_empty && !s.monitors.is_empty() {

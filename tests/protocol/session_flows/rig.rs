@@ -137,6 +137,10 @@ impl Rig {
         }
     }
 
+    pub fn session(&self) -> &Session {
+        self.session.as_ref().expect("signed in")
+    }
+
     pub fn run(&mut self, line: &str) {
         let (verb, rest) = line.split_once(' ').unwrap_or((line, ""));
         let (verb, flow) = match verb.split_once('@') {
@@ -446,6 +450,7 @@ impl Rig {
         let Some(session) = &mut self.session else { return };
         if let Some((batch, commit_ms)) = &mut self.batching {
             batch.step(session, Context { rules: &self.rules, now: self.now }, input, *commit_ms);
+            assert_eq!(session.check_invariants(&batch.effects), Ok(()), "after\n{}", self.transcript);
             if batch.is_closed() {
                 self.commit();
             }
@@ -458,6 +463,7 @@ impl Rig {
             _ => None,
         };
         let effects = session.step(Context { rules: &self.rules, now: self.now }, input);
+        assert_eq!(session.check_invariants(&effects), Ok(()), "after\n{}", self.transcript);
         self.open_questions.update(session, request);
         let record = serde_json::to_value(&*session).expect("a record is JSON");
         let again: Session = serde_json::from_value(record.clone()).expect("and reads back");
@@ -505,6 +511,7 @@ impl Rig {
         self.open_questions = OpenQuestions::default();
         session.begin_as_recorded();
         let effects = session.resume(Context { rules: &self.rules, now: self.now });
+        assert_eq!(session.check_invariants(&effects), Ok(()), "after\n{}", self.transcript);
         self.session = Some(session);
         self.add_effects(effects);
     }

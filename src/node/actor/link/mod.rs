@@ -37,6 +37,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use actix::prelude::*;
+use lyncpin_cluster::runtime::check_in_simulation;
 use lyncpin_cti::centre::{CentreFault, CentreReport};
 use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{Connector, Driver, LinkFailed};
@@ -223,7 +224,9 @@ impl LinkActor {
         while let Some(input) = todo.pop_front() {
             let now = self.clock.now();
             let jitter = self.jitter();
-            for effect in self.machine.step(input, now, jitter) {
+            let effects = self.machine.step(input, now, jitter);
+            check_in_simulation("link", &self.config.name, || self.machine.check_invariants());
+            for effect in effects {
                 todo.extend(self.execute(effect, now, ctx));
             }
         }

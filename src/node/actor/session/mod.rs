@@ -28,6 +28,7 @@ use std::sync::Arc;
 
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, WrapFuture};
 use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_cluster::runtime::check_in_simulation;
 use lyncpin_cti::{LinkFailed, ServiceId};
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Moment;
@@ -207,6 +208,7 @@ impl SessionActor {
         self.session.set_move_expected(is_move_expected || self.is_between_links());
         let cx = lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() };
         self.batch.step(&mut self.session, cx, input, self.commit_ms);
+        check_in_simulation("session", &self.session.id, || self.session.check_invariants(&self.batch.effects));
         if self.batch.is_closed() {
             self.commit(ctx);
         }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use actix::AsyncContext;
+use lyncpin_cluster::runtime::check_in_simulation;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::Retire;
 use lyncpin_proto::machine::routing::SignInResult;
@@ -82,6 +83,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
                 session.resume(Context { rules: &rules, now: node.clock.now() })
             }
         };
+        check_in_simulation("session", &session.id, || session.check_invariants(&first));
         let mut actor = SessionActor::new(node, session, version, last_flows, first, Supervised { child, parked });
         if is_resumed {
             actor.test_front_end_if_wanted();

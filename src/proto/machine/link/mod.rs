@@ -48,18 +48,30 @@ const QUICK_RETRIES_MAX: u32 = 120;
 /// answers late. Nothing is queued: a service is sent at once or refused as `NotSent`.
 #[derive(Debug)]
 pub struct Link {
+    /// The time-outs and limits. They never change.
     timing: LinkTiming,
+    /// The place in the diagram, with its timers. A link that drains logs out as soon as `open` is empty.
     state: State,
+    /// The number of the present or last connection. It only rises, and is 0 before the first.
     generation: u64,
     /// Attempts to connect since the link was last up for `backoff_max_ms`. The back-off grows with them.
     tries: u32,
+    /// The log-in uses a password, so refused attempts may lock an account.
     has_password: bool,
+    /// See [`Link::expect_quick_restarts`].
     has_quick_restarts: bool,
+    /// The refusals of the password since it was last accepted.
     rest: Rest,
+    /// Why the link last went down or waited. It is set during every back-off, and stays when the link is up again.
     last_trouble: Option<Trouble>,
+    /// The round-trip time of the last heartbeat. It is set only while the link is logged in.
     rtt_ms: Option<u64>,
+    /// The services that were sent and have no result yet: at most `outstanding_max`, each with a deadline. It is empty
+    /// unless the link is up or drains.
     open: OpenAsks,
+    /// What earlier connections have shown about the phone system.
     quirks: Quirks,
+    /// Whether the phone system answers SnapshotCall.
     snapshot_support: SnapshotSupport,
 }
 
@@ -109,6 +121,23 @@ enum State {
         until: Moment,
         is_logging_out: bool,
     },
+}
+
+/// An invariant of [`Link`] that does not hold. The text states the invariant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum LinkViolation {
+    #[error("at most `outstanding_max` services are open")]
+    TooManyOpen,
+    #[error("each open service has one deadline, and each deadline an open service")]
+    DeadlinesDiffer,
+    #[error("services are open only while the link is up or drains")]
+    OpenWithoutConnection,
+    #[error("a link that drains logs out exactly when no service is open")]
+    LogoutOutOfTurn,
+    #[error("a back-off has a reason")]
+    BackOffWithoutReason,
+    #[error("only a link that is logged in has a round-trip time")]
+    StaleRoundTrip,
 }
 
 impl Link {
@@ -187,6 +216,25 @@ impl Link {
             State::Draining { keep_alive, until, .. } => Some(keep_alive.deadline().min(*until)),
         };
         [of_state, self.open.deadline()].into_iter().flatten().min()
+    }
+
+    /// Checks the relations between the fields that hold after every step. Returns the first violation.
+    pub fn check_invariants(&self) -> Result<(), LinkViolation> {
+        use LinkViolation as V;
+
+        let is_idle = self.open.is_empty();
+        let is_serving = matches!(self.state, State::Up { .. } | State::Draining { .. });
+        let is_logged_in = is_serving || matches!(self.state, State::Syncing { .. });
+        let is_logout_wrong = matches!(self.state, State::Draining { is_logging_out, .. } if is_logging_out != is_idle);
+        let invariants = [
+            (self.open.len() <= self.timing.outstanding_max, V::TooManyOpen),
+            (self.open.has_all_deadlines(), V::DeadlinesDiffer),
+            (is_serving || is_idle, V::OpenWithoutConnection),
+            (!is_logout_wrong, V::LogoutOutOfTurn),
+            (self.next_try().is_none() || self.last_trouble.is_some(), V::BackOffWithoutReason),
+            (is_logged_in || self.rtt_ms.is_none(), V::StaleRoundTrip),
+        ];
+        invariants.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, violation)| Err(violation))
     }
 
     /// Accepts every input in every state. The effects must be carried out in order.

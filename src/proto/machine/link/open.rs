@@ -50,6 +50,12 @@ impl OpenAsks {
         self.order.first().map(|(deadline, _)| *deadline)
     }
 
+    /// Whether `order` has exactly the open tickets, each with its deadline.
+    pub(super) fn has_all_deadlines(&self) -> bool {
+        self.order.len() == self.open.len()
+            && self.open.iter().all(|(ticket, (deadline, _))| self.order.contains(&(*deadline, *ticket)))
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.open.len()
     }

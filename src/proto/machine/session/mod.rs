@@ -16,6 +16,7 @@
 mod batch;
 mod features;
 mod hops;
+mod invariants;
 mod keepalive;
 mod pbx;
 #[cfg(feature = "mutants")]
@@ -35,6 +36,7 @@ use std::collections::{BTreeMap, VecDeque};
 use serde::{Deserialize, Serialize};
 
 pub use self::batch::Batch;
+pub use self::invariants::SessionViolation;
 pub use self::keepalive::UNRECORDED_MAX;
 pub(crate) use self::pbx::{Names, Parties, keep_names};
 pub use self::pbx::{Pbx, SILENCE_RETRY_MS, SNAPSHOT_RETRY_MS, outdate_message_lamp};
@@ -63,44 +65,59 @@ const CALLS_ENDED_MAX: usize = 2;
 pub const MONITORS_MAX: usize = 8;
 
 /// The record of a session. Members that a newer release has added are preserved when this one writes it.
+///
+/// [`Session::check_invariants`] checks the relations between the fields.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Session {
+    /// The key of the record. It also shows whether this is a watch.
     pub id: SessionId,
+    /// The user, and the phone that this session controls.
     pub appearance: Appearance,
     /// The line URI byte for byte as the client writes it: the client compares strings.
     pub line: String,
+    /// The client's product.
     pub profile: Profile,
     /// Name of the session's CTI link.
     pub link: String,
+    /// The SIP dialog. `local_cseq` covers every request in `outbox` that was sent, and `remote_cseq` every open command.
     pub dialog: Dialog,
     /// When the user signed in: of two sessions of one endpoint the later one stays.
     #[serde(default)]
     pub began: Moment,
+    /// The client's monitors, at most [`MONITORS_MAX`]. They share one monitor at the PBX, which ends with the last of them.
     pub monitors: Vec<Monitor>,
-    /// The calls that the PBX reports, with the client's ids and device names.
+    /// The calls that the PBX reports, with the client's ids and device names. At most `CALLS_MAX`.
     pub calls: Calls,
-    /// When each call began, for the admin API.
+    /// When each call began, for the admin API. It has the same keys as `calls`.
     #[serde(default)]
     pub calls_began: BTreeMap<String, Moment>,
     /// The last calls that have ended, and when. The link of the next owner may not have seen their end yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     calls_ended: Vec<(String, Moment)>,
+    /// What the PBX has reported about the parties of the calls, such as their display names.
     #[serde(default, skip_serializing_if = "Parties::is_empty")]
     parties: Parties,
     /// The calls as the client sees them, from the events that it was sent.
     #[serde(rename = "shown")]
     pub reported_calls: Calls,
-    /// Client call id → PBX call id, where they differ.
+    /// The PBX's id of a call by the client's id, where they differ. At most `PBX_CALL_IDS_MAX`.
     #[serde(rename = "natives")]
     pub pbx_call_ids: BTreeMap<String, String>,
+    /// The client's services that were sent to the PBX and have no outcome yet, each with its own id. If the link is not
+    /// ready, all are unsettled.
     #[serde(serialize_with = "question::recorded")]
     pub asked: Vec<Asked>,
-    /// Requests that wait for the link to be usable.
+    /// Requests that wait for the link, in order. A request is in at most one of `waiting`, `asked` and `answered`.
     #[serde(serialize_with = "question::recorded")]
     pub waiting: Vec<Waiting>,
+    /// The last responses, for retransmitted requests.
     pub answered: AnsweredRing,
+    /// Our requests to the client. Every step leaves it empty, or with a lane that is not idle, so no event waits
+    /// without a reason. Each queued event is for one of `monitors`.
     pub outbox: Outbox,
+    /// The 200 to the INVITE, until a request of the dialog shows that it has arrived.
     pub unconfirmed: Option<Box<Unconfirmed>>,
+    /// When the next keep-alive is due. It is set from the first monitor on, unless keep-alives are switched off.
     pub keepalive_at: Option<Moment>,
     /// The client was sent OutOfService, and not yet BackInService.
     pub is_out_of_service: bool,
@@ -122,20 +139,27 @@ pub struct Session {
     /// Why the phone system has refused the last MonitorStart, for the admin API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub monitor_refusal: Option<Box<Failure>>,
+    /// The id of the next command. It is above the ids of all earlier ones, also after a takeover.
     next_ask: u64,
+    /// The number in the next cross-reference id. It only rises, so no id is used twice.
     next_xref: u32,
-    /// Keep-alives since the record was written.
+    /// Keep-alives since the record was written, at most [`UNRECORDED_MAX`].
     #[serde(skip)]
     unrecorded: u32,
     /// The record has everything that a later owner needs. False after a move to another link, for example.
     #[serde(skip)]
     is_written: bool,
+    /// The effects of the last step must wait for a commit. Always true if the step has sent a command.
     #[serde(skip)]
     is_to_be_recorded: bool,
+    /// The effects of the last step must wait until the cluster has confirmed that this node is the owner.
     #[serde(skip)]
     is_to_be_confirmed: bool,
+    /// The CSeq numbers and the responses of the questions, which the record omits.
     #[serde(skip)]
     questions: Questions,
+    /// The state at the present link. It has a monitor only while that link is ready, and holds events back only while
+    /// `asked` has a command that places a call.
     #[serde(skip)]
     pub pbx: Pbx,
 }

@@ -71,7 +71,7 @@ impl Session {
     }
 
     /// No request of the client is open, and nothing waits to be sent to it.
-    fn is_quiet(&self) -> bool {
+    pub(super) fn is_quiet(&self) -> bool {
         self.asked.is_empty() && self.waiting.is_empty() && self.outbox.is_quiet() && self.outbox.lane == Lane::Idle
     }
 

@@ -28,7 +28,9 @@ impl Rig {
     }
 
     fn step(&mut self, input: Input) -> Vec<Effect> {
-        self.link.step(input, self.now, Jitter::NONE)
+        let effects = self.link.step(input, self.now, Jitter::NONE);
+        assert_eq!(self.link.check_invariants(), Ok(()), "{:?}", self.link);
+        effects
     }
 
     fn received(&mut self, received: Received) -> Vec<Effect> {
@@ -394,4 +396,12 @@ fn a_server_without_its_phone_system_is_left_and_named() {
     assert_eq!(rig.received(Received::Status(SystemStatus::SwitchLost)), [Effect::Disconnect { generation: 1 }, down]);
     let trouble = rig.link.last_trouble().map(ToString::to_string).unwrap_or_default();
     assert_eq!(trouble, "the server answers, but has lost its own connection to the phone system");
+}
+
+#[test]
+fn a_link_that_goes_down_with_an_open_service_violates_an_invariant() {
+    let mut rig = Rig::up();
+    rig.step(ask(1));
+    rig.link.state = State::Down { next_try: None };
+    assert_eq!(rig.link.check_invariants(), Err(LinkViolation::OpenWithoutConnection));
 }

@@ -1,0 +1,30 @@
+//! `Session::check_invariants` names the relation that a damaged session has lost.
+
+use lyncpin_proto::machine::outbox::Lane;
+use lyncpin_proto::machine::session::{Session, SessionViolation};
+
+use super::rig::Rig;
+
+#[test]
+fn a_damaged_session_violates_an_invariant() {
+    type Damage = fn(&mut Session);
+    let cases: [(Damage, SessionViolation); 6] = [
+        (|session| session.asked.push(session.asked[0].clone()), SessionViolation::RequestTwice),
+        (|session| session.asked[0].open.is_question = true, SessionViolation::CommandNotRecorded),
+        (|session| session.monitors.clear(), SessionViolation::StrayMonitor),
+        (|session| session.dialog.local_cseq = 0, SessionViolation::CSeqOutOfOrder),
+        (|session| session.outbox.lane = Lane::Idle, SessionViolation::OutboxStalled),
+        (|session| session.monitors[0].xref.clear(), SessionViolation::EventWithoutMonitor),
+    ];
+    let mut rig = Rig::new();
+    rig.run("signed in");
+    rig.run("event Delivered 4711/5101 5202>5101 alerting newCall");
+    rig.run("event Established 4711/5101 5202>5101 connected");
+    rig.run("info SetDoNotDisturb(device=$line doNotDisturbOn=true)");
+
+    for (damage, violation) in cases {
+        let mut session = rig.session().clone();
+        damage(&mut session);
+        assert_eq!(session.check_invariants(&[]), Err(violation));
+    }
+}
