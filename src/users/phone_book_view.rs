@@ -1,7 +1,7 @@
 //! The phone book, with the state of each phone.
 
 use lyncpin_proto::lync_presence::LyncPresence;
-use lyncpin_proto::lync_presence::document::class_of;
+use lyncpin_proto::lync_presence::class_of;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::phone_book::{Contact, sort_key};
 use lyncpin_proto::machine::sort_order::Order;

@@ -1,7 +1,9 @@
-//! The admin pages and phone pages that follow this process. A failover test expects them at the other node.
+//! The admin pages and phone pages that follow this process, and the addresses that have used the phone page lately.
+//! A failover test expects the pages at the other node, and a change of the settings must not exclude the addresses.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, SocketAddr};
+use std::time::{Duration, Instant};
 
 use axum::http::uri::Authority;
 use axum::http::{Request, header};
@@ -12,6 +14,12 @@ const STREAMS: [&str; 2] = ["/api/v1/events", "/api/v1/phone/events"];
 
 /// With the number of their streams. The listeners outlast a gateway, so there is one table for the process.
 static OPEN: Mutex<BTreeMap<Page, usize>> = Mutex::new(BTreeMap::new());
+
+/// The latest first.
+static VISITORS: Mutex<VecDeque<(IpAddr, Instant)>> = Mutex::new(VecDeque::new());
+const VISITORS_MAX: usize = 64;
+/// An open page sends no request while it is idle, and settings are often changed at night.
+const VISITORS_KEPT: Duration = Duration::from_secs(24 * 3_600);
 
 /// The pages of one computer at one listener.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -60,4 +68,15 @@ impl Drop for OpenPage {
 
 pub fn open_pages() -> BTreeSet<Page> {
     OPEN.lock().keys().cloned().collect()
+}
+
+pub fn note_visitor(address: IpAddr) {
+    let mut all = VISITORS.lock();
+    all.retain(|(known, _)| *known != address);
+    all.truncate(VISITORS_MAX - 1);
+    all.push_front((address, Instant::now()));
+}
+
+pub fn visitors() -> Vec<IpAddr> {
+    VISITORS.lock().iter().filter(|(_, at)| at.elapsed() < VISITORS_KEPT).map(|(address, _)| *address).collect()
 }

@@ -35,6 +35,7 @@ pub static API: Api = Api {
         routes::log_level::declare,
         accounts::routes::declare,
         sign_on::routes::declare,
+        settings::sign_on_test::declare,
         people::routes::declare,
         phone_page::site_tokens::declare,
         setup::routes::declare,

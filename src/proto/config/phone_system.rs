@@ -35,6 +35,11 @@ pub struct Facts {
 }
 
 impl PhoneSystem {
+    /// Avaya's Communication Manager cannot clear a ringing connection.
+    pub fn can_decline(self) -> bool {
+        self != Self::Dmcc
+    }
+
     /// In the order of their schemes.
     pub const ALL: [Self; 4] = [Self::Asterisk, Self::Csta, Self::Dmcc, Self::Icws];
 

@@ -2,6 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+/// The `phone-context` that a driver gives a number whose type is national (ITU-T Q.931, type of number).
+pub const NATIONAL: &str = "national";
+/// The `phone-context` that a driver gives a number whose type is subscriber: it lacks its area code.
+pub const SUBSCRIBER: &str = "subscriber";
+
 /// ConnectionID: a call as one device sees it. Either part may be missing on the wire; then it is empty here.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ConnectionId {

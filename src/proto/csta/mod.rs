@@ -20,7 +20,7 @@ mod xml;
 mod xml_error;
 
 pub use cause::CAUSES;
-pub use connection::{ConnectionId, ConnectionListItem, DeviceRef, LocalState, RedirectionRef};
+pub use connection::{ConnectionId, ConnectionListItem, DeviceRef, LocalState, NATIONAL, RedirectionRef, SUBSCRIBER};
 pub use event::{Event, EventBody};
 pub use failure::Failure;
 pub use features::{Capabilities, EVENTS, Features, SERVICES};

@@ -1,6 +1,8 @@
-//! A person's presence in Lync, and the documents that carry it.
+//! A person's presence in Lync.
 
 pub mod document;
+
+use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
@@ -14,4 +16,23 @@ pub struct LyncPresence {
     pub text: String,
     /// Activity token, such as `on-the-phone`. Lync ignores the custom text if there is one.
     pub token: String,
+}
+
+/// The availability that stands for all with the same meaning: 6500, 6900 and 7500 are all 6000, busy. Idle devices
+/// count as what they were before. 0: not known.
+pub fn class_of(availability: u32) -> u32 {
+    *class_range(availability).start()
+}
+
+/// All availabilities with the same meaning.
+pub fn class_range(availability: u32) -> RangeInclusive<u32> {
+    match availability {
+        0..3_000 => 0..=2_999,
+        3_000..6_000 => 3_000..=5_999,
+        6_000..9_000 => 6_000..=8_999,
+        9_000..12_000 => 9_000..=11_999,
+        12_000..15_000 => 12_000..=14_999,
+        15_000..18_000 => 15_000..=17_999,
+        18_000.. => 18_000..=u32::MAX,
+    }
 }

@@ -1,12 +1,13 @@
 //! Number translation in both directions: the number to dial, and the number to show to a client.
 
 use super::device::plain;
-use super::dial_plan::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER, Writer, region_of};
+use super::dial_plan::{By, DialPlan, Origin, Writer, region_of};
 use super::directory::Directory;
 use super::party::{Party, UNCERTAIN, split_external_host, uncertain};
 pub use super::tel::NumberError;
 use super::tel::Tel;
 use crate::config::ProgramNumbers;
+use crate::csta::{NATIONAL, SUBSCRIBER};
 
 /// The `phone-context` of digits that the phone system gets as they are.
 const VERBATIM: &str = "verbatim.invalid";

@@ -21,7 +21,7 @@ use super::review::phone_records;
 use crate::accounts::account_book::{AccountBook, SignIn};
 use crate::accounts::phone_access::PhoneAccess;
 use crate::accounts::records::SiteAccounts;
-use crate::phone_page::PhonePage;
+use crate::sign_on::SignOn;
 
 /// People in the list of all. The others have their cards.
 const LISTED_MAX: usize = 500;
@@ -123,8 +123,8 @@ impl People {
         Ok(self.register.own_record(address, stored.map(|stored| stored.value).unwrap_or_default()))
     }
 
-    /// `page`: `None` if the phone page is off, so that its sign-ins and tokens give no access.
-    pub(super) async fn all_access(&self, page: Option<Arc<PhonePage>>) -> Result<AllAccessView, NotDone> {
+    /// While the phone page is off, its sign-ins and tokens give no access.
+    pub(super) async fn all_access(&self, sign_on: Option<Arc<SignOn>>) -> Result<AllAccessView, NotDone> {
         let book = self.accounts.load()?;
         let mut admin_page = BTreeMap::new();
         for (sign_in, role) in book.sign_ins(now_ms()).filter(|(one, role)| self.admits(&book, one, *role).is_ok()) {
@@ -132,15 +132,18 @@ impl People {
             let first = AdminAccessView { name: name.clone(), role, proof, sign_ins: 0 };
             admin_page.entry((name, proof, role)).or_insert(first).sign_ins += 1;
         }
-        let (register, list) = (self.register.clone(), self.list.clone());
+        let (register, list, has_page) = (self.register.clone(), self.list.clone(), self.page_url.is_some());
         let mut phone_page: Vec<PhoneAccessView> = run_blocking(move || {
-            let Some(page) = page else { return Vec::new() };
-            let names = list.phone_book();
+            if !has_page {
+                return Vec::new();
+            }
+            let (names, in_use, sign_on) = (list.phone_book(), list.in_use(), sign_on.as_deref());
             let mut views = Vec::new();
             for (address, phone) in phone_records(&register) {
                 let user = address.sip();
                 let phone = register.own_record(&address, phone);
-                let access = page.access(&book, &user, &phone);
+                let person = register.status(&in_use.directory, &address);
+                let access = PhoneAccess { users: &list, sign_on, person, book: &book, user: &user, phone: &phone };
                 let (sign_ins, tokens) = (access.sign_ins(now_ms()).count(), access.tokens().count());
                 if sign_ins + tokens > 0 {
                     let name = names.name_of(&user).unwrap_or_default().to_owned();
@@ -183,14 +186,16 @@ impl People {
         self.list.has_account(account) && self.list.may_be_address_of(address.as_str(), account)
     }
 
-    pub(super) fn access(&self, page: Option<&PhonePage>, address: &Address) -> Result<AccessView, NotDone> {
+    pub(super) fn access(&self, sign_on: Option<&SignOn>, address: &Address) -> Result<AccessView, NotDone> {
         let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(address);
         let phone = self.record_at(address)?;
         let book = self.accounts.load()?;
         let is_own = self.is_own_sign_in(address)?;
 
         let user = address.sip();
-        let access = page.map(|page| page.access(&book, &user, &phone));
+        let person = self.register.status(&self.list.in_use().directory, address);
+        let access = PhoneAccess { users: &self.list, sign_on, person, book: &book, user: &user, phone: &phone };
+        let access = self.page_url.is_some().then_some(access);
 
         let mut sign_ins = Vec::new();
         for sign_in in access.iter().flat_map(|access| access.sign_ins(now_ms())) {

@@ -28,7 +28,7 @@ use super::rights::FrontDeskMemberView;
 use crate::accounts::account_book::AccountRefusal;
 use crate::accounts::names::to_sip;
 use crate::accounts::records::SiteAccounts;
-use crate::phone_page::PhonePage;
+use crate::sign_on::SignOn;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(all_access), Role::Administrator, Audit::None);
@@ -43,8 +43,8 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
 }
 
 /// `None`: it is off.
-fn phone_page(state: &AdminState) -> Option<Arc<PhonePage>> {
-    PhonePage::of(&*state.backend()).ok()
+fn sign_on(state: &AdminState) -> Option<Arc<SignOn>> {
+    state.backend().feature::<SignOn>().ok()
 }
 
 /// The people whom `callers_shown_to` names.
@@ -84,7 +84,7 @@ async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answ
     responses((status = 200, body = AllAccessView, description = "Sorted by name."), Refused, Failed),
 )]
 async fn all_access(State(state): Shared) -> Result<Json<AllAccessView>, NotDone> {
-    state.backend().feature::<People>()?.all_access(phone_page(&state)).await.map(Json)
+    state.backend().feature::<People>()?.all_access(sign_on(&state)).await.map(Json)
 }
 
 /// End all sign-ins of an account to the admin page, whatever their kind.
@@ -110,7 +110,7 @@ async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Result<Done
 )]
 async fn access(State(state): Shared, Path(user): Path<String>) -> Result<Json<AccessView>, NotDone> {
     let user = to_sip(&*state.backend(), &user).await;
-    state.backend().feature::<People>()?.access(phone_page(&state).as_deref(), &Address::of(&user)).map(Json)
+    state.backend().feature::<People>()?.access(sign_on(&state).as_deref(), &Address::of(&user)).map(Json)
 }
 
 /// End all sign-ins of a person to both pages, and revoke the person's tokens and invitation.

@@ -25,7 +25,7 @@ use lyncpin_node::actor::node::recent_callers::RecentCallers;
 use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::supervision::spec::ChildSpec;
-use lyncpin_proto::config::{Config, Cti, PhoneSystem};
+use lyncpin_proto::config::{Config, Cti};
 use lyncpin_proto::machine::number::NumberError;
 use lyncpin_users::UserList;
 use tokio::sync::{Semaphore, oneshot};
@@ -70,11 +70,6 @@ impl PhoneCheck {
             pair: context.voter.cloned(),
         }
     }
-}
-
-/// Avaya's Communication Manager cannot clear a ringing connection.
-pub(crate) fn can_decline(link: &Cti) -> bool {
-    link.address.system != PhoneSystem::Dmcc
 }
 
 /// Logs in, and lists what users can do with each phone. `ring_from`: also calls the phones from this one.

@@ -22,7 +22,6 @@ use lyncpin_proto::machine::whole_call::{Queue, QueueMember, WaitingCaller};
 use super::PhonePage;
 use super::phone_view::{FrontDeskView, ParkedCallView, PhoneCommand, QueueView, WaitingCallerView};
 use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
-use crate::phone_check::can_decline;
 
 /// The rights to see the callers of other people that need no name in the settings.
 pub(super) struct CallerRights {
@@ -63,7 +62,7 @@ impl PhonePage {
         if link.mailbox_code.is_some() && can("singleStepTransfer") {
             commands.push("to_mailbox".to_owned());
         }
-        if can("clearConnection") && can_decline(link) {
+        if can("clearConnection") && link.address.system.can_decline() {
             commands.push("decline".to_owned());
         }
         if accepts_call_backs(&self.node.call_feed) {

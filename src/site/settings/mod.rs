@@ -19,9 +19,9 @@ mod number_trial;
 mod peers;
 mod rollout;
 pub mod routes;
+pub mod sign_on_test;
 pub(super) mod versions;
 pub mod view;
-mod visitors;
 
 use std::sync::Arc;
 
@@ -201,13 +201,6 @@ impl Settings {
         // It reads the file of the address-book rules.
         let trial = spawn_blocking(move || number_trial::run(merged.config(), &in_use, number.trim()));
         trial.await.map_err(NotDone::failed)?
-    }
-
-    /// A person has used the phone page from this address. A change must not exclude it by mistake.
-    pub(crate) fn note_page_visitor(&self, address: std::net::IpAddr) {
-        if let Some(settings) = &self.process {
-            settings.visitors.add(address);
-        }
     }
 
     /// The configuration that this change would give. Nothing is stored.

@@ -14,7 +14,6 @@ use tracing::{error, info, warn};
 
 use super::versions;
 use super::view::DifferenceView;
-use super::visitors::Visitors;
 
 /// Keys that the alert names. `ctl config diff` lists all.
 const NAMED_MAX: usize = 6;
@@ -30,7 +29,6 @@ pub struct NodeSettings {
     pub(super) is_file_changed: AtomicBool,
     pub(super) failure: Mutex<Option<Failure>>,
     pub(super) differences: Mutex<Vec<DifferenceView>>,
-    pub(super) visitors: Visitors,
 }
 
 /// Why a version is not in use.
@@ -52,7 +50,6 @@ impl NodeSettings {
             is_file_changed: AtomicBool::new(false),
             failure: Mutex::default(),
             differences: Mutex::default(),
-            visitors: Visitors::default(),
         }
     }
 

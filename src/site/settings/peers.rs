@@ -82,7 +82,7 @@ impl Settings {
             keys: KeyRing::default(),
             in_file,
             front_ends: self.node.flows.accepted_from().into_iter().take(FRONT_ENDS_MAX).collect(),
-            page_visitors: settings.visitors.addresses(),
+            page_visitors: lyncpin_admin::server::open_pages::visitors(),
             links_up: self.node.links.iter().filter(|link| link.is_up()).map(|link| link.name.clone()).collect(),
         }
     }

@@ -17,7 +17,7 @@ mod pending;
 pub mod routes;
 mod signatures;
 mod subjects;
-mod trial;
+pub(crate) mod trial;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,7 +1,7 @@
-//! `/api/v1/sign-on`: signing in to the admin page through the provider, and the test of its settings.
+//! `/api/v1/sign-on`: signing in to the admin page through the provider.
 
 use axum::Json;
-use axum::extract::{ConnectInfo, Query, State};
+use axum::extract::{ConnectInfo, State};
 use lyncpin_admin::auth::identity::new_token;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::JsonBody;
@@ -9,17 +9,13 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::{Backend, Failure, NotDone, Trouble};
+use lyncpin_admin::{Backend, Failure, NotDone};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
-use serde::{Deserialize, Serialize};
 use tracing::info;
-use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::client::Client;
-use super::pending::Pending;
-use super::{SignOn, SignOnRequest, SignOnReturn, SignOnView, WaysView, trial};
+use super::{SignOn, SignOnRequest, SignOnReturn, SignOnView, WaysView};
 use crate::accounts::Accounts;
 use crate::accounts::account_book::{AccountBook, ProvidedAccount, SignIn};
 use crate::accounts::page_refusal::PageRefusal;
@@ -28,16 +24,11 @@ use crate::accounts::provider::terms;
 use crate::accounts::records::SiteAccounts;
 use crate::accounts::routes::sign_in::{SignedInView, run_detached};
 use crate::people::access::end_admin_sign_ins;
-use crate::settings::Settings;
-use crate::settings::error::SettingsError;
-use crate::settings::routes::Invalid;
-use crate::settings::view::SettingsChange;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(ways), Access::SignIn, Audit::None);
     table.add(routes!(begin), Access::SignIn, Audit::None);
     table.add(routes!(finish), Access::SignIn, Audit::None);
-    table.add(routes!(test), Access::Secrets, Audit::None);
 }
 
 /// How people can sign in to this page.
@@ -131,47 +122,4 @@ async fn bound_domain_account(sign_on: &SignOn, book: &AccountBook, subject: &st
         let own = record.holder.binding.as_ref().filter(|_| record.is_bound_to(subject));
         own.or_else(|| record.barred_bindings.get(subject))?.domain.clone()
     })
-}
-
-#[derive(Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-struct TestOptions {
-    /// The address of the admin page, which must be registered at the provider as a redirect address.
-    #[serde(default)]
-    page: String,
-    /// The same for the phone page.
-    #[serde(default)]
-    phone_page: String,
-}
-
-#[derive(Serialize, ToSchema)]
-struct SignOnTestView {
-    /// `None`: the provider answers, and has not refused the client id, its secret or a redirect address.
-    #[schema(required)]
-    trouble: Option<Trouble>,
-}
-
-/// Contact the provider of single sign-on with settings that are not stored yet.
-#[utoipa::path(
-    post, path = "/api/v1/settings/test-sign-on", operation_id = "testSignOnSettings", tag = "Look",
-    params(TestOptions),
-    request_body = SettingsChange,
-    responses((status = 200, body = SignOnTestView, description = "The result."), Invalid, Refused, Failed),
-)]
-async fn test(
-    State(state): Shared,
-    Query(TestOptions { page, phone_page }): Query<TestOptions>,
-    JsonBody(change): JsonBody<SettingsChange>,
-) -> Result<Json<SignOnTestView>, SettingsError> {
-    // The stored files of these settings are open until it is dropped.
-    let merged = Settings::running(&*state.backend())?.trial(&change).await?;
-    let pages: Vec<&str> = [page.as_str(), phone_page.as_str()].into_iter().filter(|page| !page.is_empty()).collect();
-    let trouble = match Client::new(&merged.config().sign_on) {
-        Some(client) => trial::run(&client, &Pending::new()?, &pages)
-            .await
-            .err()
-            .map(|error| Trouble::new(error.to_string(), error.remedy())),
-        None => Some(Trouble::new("no issuer is named", "enter that of your provider")),
-    };
-    Ok(Json(SignOnTestView { trouble }))
 }

@@ -2,9 +2,10 @@
 
 use axum::extract::Query;
 use hyper::{Method, Uri};
+use lyncpin_admin::{NotDone, Trouble};
 use lyncpin_node::entra::{self, encoded};
 use lyncpin_proto::config::Secret;
-use lyncpin_proto::config::sign_on::Provider;
+use lyncpin_proto::config::sign_on::{Provider, SignOn};
 use serde_json::Value;
 
 use super::client::{Client, Discovery, FORM, code_form, described};
@@ -12,8 +13,16 @@ use super::error::SignOnError;
 use super::id_token::CLOCK_SKEW_S;
 use super::pending::Pending;
 
-/// `pages`: the redirect addresses that must be registered. There may be none.
-pub(super) async fn run(client: &Client, pending: &Pending, pages: &[&str]) -> Result<(), SignOnError> {
+/// Returns what would make a sign-in fail. `pages`: the redirect addresses that must be registered, if any.
+pub(crate) async fn run(settings: &SignOn, pages: &[&str]) -> Result<Option<Trouble>, NotDone> {
+    let Some(client) = Client::new(settings) else {
+        return Ok(Some(Trouble::new("no issuer is named", "enter that of your provider")));
+    };
+    let error = check(&client, &Pending::new()?, pages).await.err();
+    Ok(error.map(|error| Trouble::new(error.to_string(), error.remedy())))
+}
+
+async fn check(client: &Client, pending: &Pending, pages: &[&str]) -> Result<(), SignOnError> {
     let discovery = client.discover().await?;
     if !discovery.has_known_algorithm {
         return Err(SignOnError::Algorithm);

@@ -9,11 +9,10 @@
 
 use super::io::Choice;
 use super::table::{SELF, Table};
-use crate::machine::document::{
-    CONTAINERS, DND_STATE, ExpireType, Publication, State, StateKind, USER_STATE, class_of,
-};
+use crate::machine::document::{CONTAINERS, DND_STATE, ExpireType, Publication, State, StateKind, USER_STATE};
 use crate::machine::rules::CALL_TOKEN;
 use crate::machine::{EndpointStates, LyncPresence};
+use lyncpin_proto::lync_presence::class_of;
 
 /// Clients cut longer texts.
 const TEXT_CHARS_MAX: usize = 64;

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use lyncpin_proto::id::Moment;
+use lyncpin_proto::lync_presence::class_of;
 
 use super::changes::{Changes, is_shown_as};
 use super::io::{Choice, PoolEvent, PoolMemory};
 use super::table::{SELF, Table};
-use crate::machine::document::{Categories, Fault, Publication, Publish, USER_STATE, WRONG_VERSION, class_of};
+use crate::machine::document::{Categories, Fault, Publication, Publish, USER_STATE, WRONG_VERSION};
 use crate::machine::rules::CALL_TOKEN;
 use crate::machine::{EndpointStates, LyncPresence, Origin};
 

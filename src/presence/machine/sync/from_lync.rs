@@ -1,9 +1,9 @@
 //! The direction from Lync to the contact centre: which presence is a change, and which status follows from it.
 
+use lyncpin_proto::lync_presence::class_of;
 use serde::{Deserialize, Serialize};
 
 use super::{Context, Effect, Side, Sync};
-use crate::machine::document::class_of;
 use crate::machine::rules::{CALL_TOKEN, UserState, is_same};
 use crate::machine::{LyncPresence, Origin};
 

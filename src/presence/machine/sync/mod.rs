@@ -21,11 +21,11 @@ mod from_lync;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_proto::id::Moment;
+use lyncpin_proto::lync_presence::class_of;
 use lyncpin_proto::machine::centre::CentreStatus;
 use serde::{Deserialize, Serialize};
 
 use self::from_lync::Interruption;
-use super::document::class_of;
 use super::rules::{CALL_TOKEN, Person, Rules, UserState, is_same};
 use super::{EndpointStates, LyncPresence, Origin};
 

@@ -7,7 +7,7 @@ use crate::csta::namespace::{LCS, Namespace};
 use crate::csta::tree::Element;
 use crate::csta::writer::Writer;
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, LocalState, RedirectionRef};
-use crate::machine::dial_plan::{NATIONAL, SUBSCRIBER};
+use crate::csta::{NATIONAL, SUBSCRIBER};
 
 /// An element whose children are read by name. Errors contain the document's root and namespace.
 #[derive(Clone, Copy)]

@@ -19,7 +19,7 @@ pub use multipart::{Part, parts, related};
 pub use notification::Notification;
 pub use publish::{ExpireType, Publication, Publish};
 pub use roaming::{RoamingData, roaming_list, roaming_list_types};
-pub use state::{State, StateKind, class_of};
+pub use state::{State, StateKind};
 
 use crate::csta::XmlError;
 use crate::csta::tree::{Element, Tree};

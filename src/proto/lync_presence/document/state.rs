@@ -1,10 +1,9 @@
 //! `state`: availability and activity of a person or device.
 
-use std::ops::RangeInclusive;
-
 use crate::csta::tree::Element;
 use crate::csta::writer::Writer;
 use crate::lync_presence::LyncPresence;
+use crate::lync_presence::class_range;
 
 const STATE: &str = "http://schemas.microsoft.com/2006/09/sip/state";
 const XSI: &str = "http://www.w3.org/2001/XMLSchema-instance";
@@ -110,23 +109,4 @@ fn custom_text(activity: Element<'_, '_>) -> Option<String> {
     let texts = || activity.children().filter(|child| child.name() == "custom");
     let english = texts().find(|text| text.attribute("LCID").as_deref() == Some(ENGLISH));
     english.or_else(|| texts().next()).map(|text| text.token().into_owned())
-}
-
-/// The availability that stands for all with the same meaning: 6500, 6900 and 7500 are all 6000, busy. Idle devices
-/// count as what they were before. 0: not known.
-pub fn class_of(availability: u32) -> u32 {
-    *class_range(availability).start()
-}
-
-/// All availabilities with the same meaning.
-fn class_range(availability: u32) -> RangeInclusive<u32> {
-    match availability {
-        0..3_000 => 0..=2_999,
-        3_000..6_000 => 3_000..=5_999,
-        6_000..9_000 => 6_000..=8_999,
-        9_000..12_000 => 9_000..=11_999,
-        12_000..15_000 => 12_000..=14_999,
-        15_000..18_000 => 15_000..=17_999,
-        18_000.. => 18_000..=u32::MAX,
-    }
 }

@@ -2,6 +2,7 @@ use bytes::Bytes;
 
 use super::*;
 use crate::lync_presence::LyncPresence;
+use crate::lync_presence::class_of;
 use crate::sip::Message;
 
 fn presence(availability: u32, text: &str, token: &str) -> LyncPresence {

@@ -19,8 +19,9 @@ use std::collections::BTreeSet;
 use super::country::without_stray_prefix;
 use super::network::{Reading, SHORT_DIGITS_MAX, Site, after};
 use super::reading::CALLER_FORMS;
-use super::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER};
+use super::{By, DialPlan, Origin};
 use crate::config::{CalledNumbers, CallerNumbers, Direction};
+use crate::csta::{NATIONAL, SUBSCRIBER};
 use crate::machine::party::uncertain;
 use crate::machine::tel::Tel;
 

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use super::network::SHORT_DIGITS_MAX;
 use super::reading::CALLER_FORMS;
-use super::{DialPlan, NATIONAL, Origin, Rule, SUBSCRIBER};
+use super::{DialPlan, Origin, Rule};
 use crate::config::{CallerNumbers, Config, Direction, ProgramNumbers};
+use crate::csta::{NATIONAL, SUBSCRIBER};
 use crate::machine::tel::Tel;
 use crate::sip::transaction::fingerprint;
 

@@ -40,11 +40,6 @@ const BACKTRACK_MAX: usize = 10_000;
 /// The emergency numbers of a site without a country (3GPP TS 22.101 §10.1.1).
 const EMERGENCY_ANYWHERE: [&str; 2] = ["112", "911"];
 
-/// The `phone-context` that a driver gives a number whose type is national (ITU-T Q.931, type of number).
-pub(crate) const NATIONAL: &str = "national";
-/// The `phone-context` that a driver gives a number whose type is subscriber: it lacks its area code.
-pub(crate) const SUBSCRIBER: &str = "subscriber";
-
 /// Where the digits of a number come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {

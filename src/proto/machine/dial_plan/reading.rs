@@ -30,8 +30,9 @@
 //! | `442079460123`, longer than most German numbers | a German number without the national prefix |
 
 use super::network::{Reading, SHORT_DIGITS_MAX, Site, after};
-use super::{By, NATIONAL, Origin, SUBSCRIBER};
+use super::{By, Origin};
 use crate::config::CallerNumbers;
+use crate::csta::{NATIONAL, SUBSCRIBER};
 use crate::machine::tel::Tel;
 
 /// Few numbers with a country code or an area code are shorter, but many local numbers are.

@@ -10,7 +10,6 @@ use super::StepResult;
 use super::phone::Phone;
 use super::settings::Setting;
 use super::trial::{Break, Trial};
-use crate::phone_check::can_decline;
 use crate::phone_check::function::{
     ANSWER, CONFERENCE, CONSULT, DIGITS, DO_NOT_DISTURB, END, FORWARD, HOLD, MAKE, REDIRECT, RESUME, SEE, SWITCH,
     TRANSFER, TRANSFER_AT_ONCE,
@@ -64,7 +63,7 @@ impl Trial<'_> {
     pub(super) async fn play(&self, (scene, name, leaf): (Scene, &str, &str)) -> Result<(), Break> {
         let [first, second, third] = &self.phones;
         let client = &first.client;
-        self.needs(name, first.offers(leaf) && (scene != Scene::Decline || can_decline(&first.link)))?;
+        self.needs(name, first.offers(leaf) && (scene != Scene::Decline || first.link.address.system.can_decline()))?;
         let has_left = async || first.has("has left the call", []).await.map(drop);
         let is_back = async || first.has("talks again", [Talking]).await.map(drop);
         let is_passed_on = async || {

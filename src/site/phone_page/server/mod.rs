@@ -28,7 +28,6 @@ use self::page_check::PageCheck;
 use self::page_health::PageHealth;
 use super::routes::state::Shared;
 use super::routes::{PhoneState, router};
-use crate::settings::Settings;
 
 async fn livez(State(state): Shared, uri: Uri) -> String {
     health_checks::livez_answer(&*state.backend(), uri.query())
@@ -44,17 +43,10 @@ async fn readyz(State(state): Shared, uri: Uri) -> (StatusCode, &'static str) {
 }
 
 /// A request of the API succeeds only for a person who has signed in, so health checks and scanners are not noted.
-async fn note_visitor(
-    State(state): Shared,
-    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
-    request: Request,
-    next: Next,
-) -> Response {
+async fn note_visitor(ConnectInfo(Caller(from)): ConnectInfo<Caller>, request: Request, next: Next) -> Response {
     let response = next.run(request).await;
-    if response.status().is_success()
-        && let Ok(settings) = state.backend().feature::<Settings>()
-    {
-        settings.note_page_visitor(from.ip().to_canonical());
+    if response.status().is_success() {
+        lyncpin_admin::server::open_pages::note_visitor(from.ip().to_canonical());
     }
     response
 }
@@ -85,7 +77,7 @@ pub async fn serve_phone_page(
     let state = PhoneState::new(server.slot.clone());
     let app = Router::new().route("/livez", get(livez)).route("/readyz", get(readyz));
     let app = app.with_state(state.clone());
-    let api = router(state.clone()).route_layer(middleware::from_fn_with_state(state.clone(), note_visitor));
+    let api = router(state.clone()).route_layer(middleware::from_fn(note_visitor));
     let app = other_nodes::permit(app.merge(page::phone_routes(server.api)).merge(api), &config.nodes);
     let redirect = redirect::from_config(config);
     let config = config.listeners();
