@@ -9,6 +9,7 @@ use lyncpin_admin::Role;
 use serde_json::{Value, json};
 
 use super::rig::{AdminRig, PASSWORD};
+use super::single_node::get_from;
 use crate::support::http::{Request, TOKEN};
 use crate::support::pair::{Pair, run, until};
 
@@ -48,13 +49,14 @@ async fn each_role_has_its_permissions() {
         ("POST", "/api/v1/trace", [403, 400, 400]),
         ("DELETE", "/api/v1/voters/3", [403, 403, 409]),
         ("POST", "/api/v1/restore", [403, 403, 409]),
-        ("GET", "/api/v1/backup", [403, 403, 200]),
         ("GET", "/api/v1/accounts", [403, 403, 200]),
         ("DELETE", "/api/v1/accounts/nobody", [403, 403, 409]),
     ] {
         let answers = tokens.each_ref().map(|token| ask(at, token, method, path, json!({})).0);
         assert_eq!(answers, expected, "{method} {path}");
     }
+    // A backup is no text.
+    assert_eq!(tokens.each_ref().map(|token| get_from(1, at, token, "/api/v1/backup").0), [403, 403, 200]);
 }
 
 #[tokio::test]
