@@ -8,16 +8,18 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use lyncpin_node::actor::failover::successor;
+use lyncpin_node::actor::node::call_service::CallService;
 use lyncpin_node::actor::node::flows::FlowHandle;
-use lyncpin_node::actor::router::relay::{self, Offer, PeerReply};
+use lyncpin_node::actor::peer_request::{Offer, PeerReply, PeerRequest, TrunkRequest};
+use lyncpin_node::actor::router::relay;
 use lyncpin_node::actor::{record, router, tasks};
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::sip::Message;
 
+use super::Trunk;
 use super::machine::{Key, begins_call, key_of};
 use super::mode_change::UNANSWERED_FOR_MAX;
 use super::routing::call_id;
-use super::{Answer, PeerMessage, Trunk};
 
 /// New calls that are being offered to other nodes, and messages for each. Further ones are refused.
 const REDIRECTED_MAX: usize = 4_096;
@@ -29,25 +31,22 @@ const LEASE_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) type Redirected = BTreeMap<Key, VecDeque<(FlowId, Box<Message>)>>;
 
 impl Trunk {
-    /// Answers a message of another node's trunk.
-    pub(super) async fn handle(self: Arc<Self>, peer_message: PeerMessage, text: Bytes) -> Answer {
-        let is_taken = match peer_message {
-            PeerMessage::Take { call, version } => {
-                let Some(session) = call_id(&call) else { return Answer::NotMine };
-                match successor::take(&self.node, &[Offer { session, version }]).await {
-                    PeerReply::NotNow => return Answer::NotNow,
-                    reply => reply == PeerReply::Taken,
-                }
+    /// Answers a request of another node's trunk.
+    pub(super) async fn handle(self: Arc<Self>, request: TrunkRequest, text: Bytes) -> PeerReply {
+        let is_taken = match request {
+            TrunkRequest::Take { call, version } => {
+                let Some(session) = call_id(&call) else { return PeerReply::NotMine };
+                return successor::take(&self.node, &[Offer { session, version }]).await;
             }
-            PeerMessage::Sent { flow } => Message::parse(&text).is_ok_and(|sent| {
+            TrunkRequest::Sent { flow } => Message::parse(&text).is_ok_and(|sent| {
                 self.mode_change.answered(&sent);
                 self.respond_over(FlowId(flow), &sent)
             }),
-            PeerMessage::Begins { .. } if !self.is_serving() => return Answer::NotNow,
-            PeerMessage::Begins { flow, peer } => self.take_relayed(FlowId(flow), &peer, &text, true),
-            PeerMessage::Received { flow, peer, .. } => self.take_relayed(FlowId(flow), &peer, &text, false),
+            TrunkRequest::Begins { .. } if !self.is_serving() => return PeerReply::NotNow,
+            TrunkRequest::Begins { flow, peer } => self.take_relayed(FlowId(flow), &peer, &text, true),
+            TrunkRequest::Received { flow, peer, .. } => self.take_relayed(FlowId(flow), &peer, &text, false),
         };
-        if is_taken { Answer::Taken } else { Answer::NotMine }
+        if is_taken { PeerReply::Taken } else { PeerReply::NotMine }
     }
 
     /// False: it is not for a call of this node, and must not begin one.
@@ -110,15 +109,15 @@ impl Trunk {
     }
 
     async fn offer(&self, flow: FlowId, message: &Message) -> bool {
-        let (flow, peer) = (flow.0, self.connections.peer_of(flow).unwrap_or_default().to_string());
-        let peer_message = match begins_call(message) {
-            true => PeerMessage::Begins { flow, peer },
-            false => PeerMessage::Received { call: None, flow, peer },
-        };
-        let bytes = peer_message.with(&message.to_bytes());
+        let (flow, peer) = (flow.0, self.peer_name(flow));
+        let request = PeerRequest::Trunk(match begins_call(message) {
+            true => TrunkRequest::Begins { flow, peer },
+            false => TrunkRequest::Received { call: None, flow, peer },
+        });
+        let text = message.to_bytes();
         self.count("relayed");
         for node in self.node.peers.as_ref().map(|peers| peers.other_data_nodes()).unwrap_or_default() {
-            if relay::is_taken(&self.node, &node, bytes.clone()).await {
+            if relay::is_taken(&self.node, &node, &request, &text).await {
                 return true;
             }
         }
@@ -146,8 +145,8 @@ impl Trunk {
     }
 
     async fn forward_queue(self: Arc<Self>, node: Arc<str>, peer: Arc<str>, flow: FlowId, queue: FlowHandle) {
-        let encode = |bytes: &Bytes| Some(PeerMessage::Sent { flow: flow.0 }.with(bytes));
-        let mut refused = relay::forward_queue(&self.node, &node, &queue, encode).await;
+        let request_for = |_: &Bytes| PeerRequest::Trunk(TrunkRequest::Sent { flow: flow.0 });
+        let mut refused = relay::forward_queue(&self.node, &node, &queue, request_for).await;
         self.connections.closed(queue.id);
         while let Some(response) = refused {
             self.respond_here(&peer, &response);

@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use lyncpin_node::actor::node::call_service::{CallReader, CallService};
+use lyncpin_node::actor::peer_request::{PeerReply, TrunkRequest};
 use lyncpin_node::actor::{record, router};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::FlowId;
@@ -11,9 +13,9 @@ use lyncpin_proto::machine::routing::{Input, NotRouted, Sequence};
 use lyncpin_proto::sip::Message;
 use tokio::time::Instant;
 
+use super::Trunk;
 use super::machine::{Call, Side, begins_call, id_of, key_of, key_replaced, refusal, stray};
 use super::records::CALL_READER;
-use super::{PeerMessage, Trunk};
 
 /// The peer repeats a refused request within a call after this time (RFC 3261 §21.5.1).
 pub(super) const RETRY_AFTER_S: u32 = 2;
@@ -136,19 +138,11 @@ impl CallService for Trunk {
         }
     }
 
-    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, serde_json::Error>> {
-        Box::pin(async move {
-            let (peer_message, text) = PeerMessage::parse(&peer_message)?;
-            serde_json::to_vec(&self.handle(peer_message, text).await)
-        })
+    fn answer(self: Arc<Self>, request: TrunkRequest, text: Bytes) -> BoxFuture<'static, PeerReply> {
+        Box::pin(self.handle(request, text))
     }
 
-    fn relay_message(&self, call: &SessionId, flow: FlowId, text: &[u8]) -> Vec<u8> {
-        let peer = self.connections.peer_of(flow).unwrap_or_default().to_string();
-        PeerMessage::Received { call: call.call().map(str::to_owned), flow: flow.0, peer }.with(text)
-    }
-
-    fn offer_message(&self, call: &SessionId, version: u64) -> Vec<u8> {
-        PeerMessage::Take { call: call.call().unwrap_or_default().to_owned(), version }.with(&[])
+    fn peer_name(&self, flow: FlowId) -> String {
+        self.connections.peer_of(flow).unwrap_or_default().to_string()
     }
 }

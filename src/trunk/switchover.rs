@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use lyncpin_node::actor::failover::{successor, switchover};
+use lyncpin_node::actor::peer_request::Offer;
 use lyncpin_node::actor::record;
-use lyncpin_node::actor::router::relay::Offer;
 use lyncpin_node::store::{Loaded, Records};
 use tokio::time::sleep;
 use tracing::info;

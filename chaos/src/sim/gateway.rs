@@ -16,7 +16,6 @@ use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::actor::node::{Connect, Node};
 use lyncpin_node::actor::peers::PeerReceiver;
 use lyncpin_node::actor::session;
-use lyncpin_node::store::cluster_node::SEND_TIMEOUT_MS;
 use lyncpin_node::store::peers::{PeerHandler, Peers};
 use lyncpin_node::store::{Incarnation, Records, Watch};
 use lyncpin_node::supervision::child::StopSignal;
@@ -184,14 +183,13 @@ impl Peers for SimulatedPeers {
         DATA.into_iter().map(|machine| voter(machine).name).filter(|name| name != self.local.name()).collect()
     }
 
-    fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    fn send(&self, to: &str, message: Vec<u8>, timeout: Duration) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let net = self.net.clone();
         let own = self.local.replica().id();
         let to = self.local.named(to);
         Box::pin(async move {
             let to = to.ok_or("no such voter")?;
-            let within = Duration::from_millis(SEND_TIMEOUT_MS);
-            match net.ask(own, to, Question::PeerMessage(message), within).await {
+            match net.ask(own, to, Question::PeerMessage(message), timeout).await {
                 Ok(Answer::PeerMessage(reply)) => Ok(reply),
                 _ => Err("no reply".to_owned()),
             }

@@ -3,18 +3,19 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_node::actor::peer_request::{PeerRequest, RequestError, call};
 use lyncpin_node::countdown::Countdown;
 use lyncpin_node::history::{Query, Span};
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::store::peers::{Peers, is_unknown_request};
+use lyncpin_node::store::peers::Peers;
 use lyncpin_proto::config::site::KeyRing;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
+use serde_json::value::to_raw_value;
 
 use crate::{Author, NodeCommand, NodeView};
 
-/// Begins every request. The messages of sessions begin differently.
-pub const BEGIN: &[u8] = b"{\"admin\":";
 /// Time-out for a part of the history. The page waits a little longer.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time-out for a command. It begins again whenever the node has handed further users over.
@@ -26,7 +27,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// A query or command that one node's admin API sends to the other node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum PeerRequest {
+pub enum AdminRequest {
     /// Answered with a list of [`lyncpin_node::history::Entry`].
     History(Query),
     /// Renews the sender's certificate. Answered with a `Result` of its PEM text or `NotDone`.
@@ -71,54 +72,29 @@ pub enum RehearsalStep {
     MoveUsers { is_return: bool },
 }
 
-/// A [`PeerRequest`] on the wire. The member's name distinguishes it from the other messages between nodes.
-#[derive(Deserialize)]
-pub struct Envelope {
-    pub admin: PeerRequest,
-}
-
-/// Why a node has provided no result. A command may have been executed all the same.
-#[derive(Debug, thiserror::Error)]
-pub enum RequestError {
-    #[error("{node} runs an older version that does not support this; upgrade it")]
-    Unsupported { node: String },
-    #[error("the answer of {node} is not understood: {source}")]
-    Malformed { node: String, source: serde_json::Error },
-    /// The link has failed, or the node has reported an error.
-    #[error(transparent)]
-    Failed(Box<dyn std::error::Error + Send + Sync>),
-}
-
-/// Sends a request to one node.
+/// Sends a request to one node. After an error, a command may have been executed all the same.
 pub async fn request_one<T: DeserializeOwned>(
     pair: &ClusterNode,
     to: &str,
-    request: &PeerRequest,
+    request: &AdminRequest,
 ) -> Result<T, RequestError> {
     let is_command = matches!(
         request,
-        PeerRequest::Execute { .. }
-            | PeerRequest::Rehearsal(RehearsalStep::ReachFrontEnds | RehearsalStep::MoveUsers { .. })
+        AdminRequest::Execute { .. }
+            | AdminRequest::Rehearsal(RehearsalStep::ReachFrontEnds | RehearsalStep::MoveUsers { .. })
     );
     let time_max = if is_command { COMMAND_TIME_MAX } else { READ_TIMEOUT };
-    // Without the line break, a node does not report that a request is unknown.
-    let message = format!("{}\n", serde_json::json!({ "admin": request })).into_bytes();
-    let answer = tokio::select! {
-        answer = pair.send_within(to, message, time_max) => answer,
-        () = until_stalled(pair, to) => Err(format!("{to} has not answered in time")),
-    };
-    let answer = match answer {
-        Ok(answer) => answer,
-        Err(error) if is_unknown_request(&error) => return Err(RequestError::Unsupported { node: to.to_owned() }),
-        Err(error) => return Err(RequestError::Failed(error.into())),
-    };
-    serde_json::from_slice(&answer).map_err(|source| RequestError::Malformed { node: to.to_owned(), source })
+    let request = PeerRequest::Admin(to_raw_value(&json!(request))?);
+    tokio::select! {
+        answer = call(pair, to, &request, &[], time_max) => answer,
+        () = until_stalled(pair, to) => Err(RequestError::Failed(format!("{to} has not answered in time").into())),
+    }
 }
 
 /// Sends a request to every other node that serves users. Returns each name with its answer.
 pub async fn request_all<T: DeserializeOwned>(
     pair: &ClusterNode,
-    request: &PeerRequest,
+    request: &AdminRequest,
 ) -> Vec<(String, Result<T, RequestError>)> {
     let pending = pair.other_data_nodes().into_iter().map(|name| async move {
         let answer = request_one(pair, &name, request).await;
@@ -138,6 +114,33 @@ async fn until_stalled(pair: &ClusterNode, node: &str) {
             {
                 countdown.observe(service.sessions);
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The forms of 0.9.0, which runs beside this version during an upgrade.
+    #[test]
+    fn each_request_keeps_its_bytes_in_both_directions() {
+        for released in [
+            r#"{"history":{"kinds":["call"],"like":"anna","max":3,"since_ms":1,"until_ms":2}}"#,
+            r#"{"certify":{"public_key":"PEM"}}"#,
+            r#"{"points":{"now_ms":1,"span":"day"}}"#,
+            r#"{"settings":{"keys":[]}}"#,
+            r#"{"execute":{"author":{"name":"anna","proof":"token"},"command":"switchover"}}"#,
+            r#"{"rehearsal":"reach_front_ends"}"#,
+            r#"{"rehearsal":"list_clients"}"#,
+            r#"{"rehearsal":{"move_users":{"is_return":true}}}"#,
+            r#""services""#,
+            r#"{"turn":{"take":{"drain_s":null,"hold_s":2,"process":1}}}"#,
+            r#"{"turn":{"end":{"process":1}}}"#,
+            r#""silent_machines""#,
+        ] {
+            let request: AdminRequest = serde_json::from_str(released).unwrap();
+            assert_eq!(json!(request).to_string(), released);
         }
     }
 }

@@ -38,7 +38,7 @@ use lyncpin_node::actor::failover::takeover::{take_over, take_over_soon};
 pub use lyncpin_node::actor::link::connector::link_tls;
 use lyncpin_node::actor::node::links::Links;
 use lyncpin_node::actor::node::{Connect, Node};
-use lyncpin_node::actor::peers::PeerReceiver;
+use lyncpin_node::actor::peers::{FeatureService, PeerReceiver};
 use lyncpin_node::actor::session;
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 pub use lyncpin_node::actor::worker_threads::block_on;
@@ -66,7 +66,6 @@ pub(crate) use self::alerts::client_purpose_alert;
 use self::alerts::{MachineAlerts, address_book_alert};
 pub use self::backend::NodeBackend;
 use self::backend::cluster_status::NodeStatusSource;
-use self::backend::peer_requests::PeerRequests;
 pub use self::backend::routes;
 pub use self::backend::starting::StartingBackend;
 pub(crate) use self::backend::store_troubles::distance_remedy;
@@ -275,8 +274,8 @@ impl Gateway {
         if let Some(pair) = &node.pair
             && !serves_alone
         {
-            let receiver = PeerReceiver(Arc::downgrade(&node));
-            pair.set_peer_handler(Arc::new(PeerRequests { receiver, backend: Arc::downgrade(&backend) }));
+            node.features.get_or_init(|| Arc::downgrade(&(backend.clone() as Arc<dyn FeatureService>)));
+            pair.set_peer_handler(Arc::new(PeerReceiver(Arc::downgrade(&node))));
             take_over_soon(&node);
         }
         if node.pair.is_none() && membership.settings.is_some() {

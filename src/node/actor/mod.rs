@@ -29,4 +29,5 @@ pub mod session;
 pub mod worker_threads;
 // layer 7
 pub mod alone;
+pub mod peer_request;
 pub mod peers;

@@ -1,5 +1,6 @@
-//! Handles the messages of the other nodes: SIP for sessions and calls here, sign-ins, and what is handed over.
+//! Answers each [`PeerRequest`] of the other nodes.
 
+use std::error::Error;
 use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 
@@ -11,68 +12,84 @@ use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::input::{FlowId, Retire};
 use lyncpin_proto::machine::routing::is_out_of_dialog;
 use lyncpin_proto::sip::Message;
+use serde::Serialize;
+use serde_json::value::RawValue;
 
 use crate::actor::failover::kept_flows::KeptFlow;
 use crate::actor::failover::{following, reports, successor};
 use crate::actor::messages::SessionNotice;
+use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
-use crate::actor::node::{Node, call_service};
+use crate::actor::peer_request::{Offer, PeerReply, PeerRequest};
 use crate::actor::record;
-use crate::actor::router::relay::{self, Offer, PeerMessage, PeerReply};
-use crate::actor::router::{self, sign_in};
+use crate::actor::router::{self, relay, sign_in};
 use crate::actor::tasks::{self, has_panicked};
 use crate::store::peers::PeerHandler;
 
 /// Flows of other nodes that sessions here can use.
 const REMOTE_FLOWS_MAX: usize = 50_000;
+const STOPPED: &str = "this node has stopped";
 
-/// Handles the messages of the other nodes.
+/// A reply as JSON. The sender receives an error as its text.
+pub type EncodedReply = Result<Vec<u8>, Box<dyn Error + Send + Sync>>;
+
+pub fn encode_reply(reply: &impl Serialize) -> EncodedReply {
+    Ok(serde_json::to_vec(reply)?)
+}
+
+/// Answers the requests whose types are defined above this crate.
+pub trait FeatureService: Send + Sync {
+    fn answer_admin(self: Arc<Self>, from: String, request: Box<RawValue>) -> BoxFuture<'static, EncodedReply>;
+    fn answer_phone_page(self: Arc<Self>, request: Box<RawValue>) -> BoxFuture<'static, EncodedReply>;
+}
+
+/// Receives the requests of the other nodes.
 pub struct PeerReceiver(pub Weak<Node>);
 
 impl PeerHandler for PeerReceiver {
-    fn handle(&self, from: String, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let node = self.0.upgrade();
         Box::pin(async move {
-            let node = node.ok_or("this node has stopped")?;
-            if peer_message.starts_with(reports::BEGIN) {
-                return reports::answer(&node, &peer_message).map_err(|reason| reason.to_string());
-            }
-            if peer_message.starts_with(following::BEGIN) {
-                return following::answer(&node, &peer_message).await.map_err(|reason| reason.to_string());
-            }
-            if peer_message.starts_with(call_service::BEGIN) {
-                let trunk = node.trunk().ok_or("this node has no trunk")?;
-                if !node.is_member(&from) {
-                    return Err("the sender was fenced".into());
-                }
-                return trunk.answer(peer_message).await.map_err(|error| error.to_string());
-            }
-            let (peer_message, text) = PeerMessage::read(&peer_message)?;
-            let answer = execute(&node, from, peer_message, text).await;
-            serde_json::to_vec(&answer).map_err(|reason| reason.to_string())
+            let node = node.ok_or(STOPPED)?;
+            dispatch(&node, from, &message).await.map_err(|error| error.to_string())
         })
     }
 }
 
-/// Executes a message of the node `from`, unless that node was fenced. `text` is the message's payload.
-async fn execute(node: &Arc<Node>, from: String, peer_message: PeerMessage, text: Bytes) -> PeerReply {
-    if !node.is_member(&from) {
+/// Executes a request of the node `from`. Requests about sessions and calls are rejected if that node was fenced.
+async fn dispatch(node: &Arc<Node>, from: String, message: &[u8]) -> EncodedReply {
+    let (request, text) = PeerRequest::decode(message)?;
+    let features = || node.features.get().and_then(Weak::upgrade).ok_or(STOPPED);
+    let reply = match request {
+        PeerRequest::Reach(report) => return encode_reply(&reports::answer(node, &report)),
+        PeerRequest::Follow(question) => return encode_reply(&following::answer(node, question).await),
+        PeerRequest::Admin(request) => return features()?.answer_admin(from, request).await,
+        PeerRequest::PhonePage(request) => return features()?.answer_phone_page(request).await,
+        PeerRequest::Trunk(request) => {
+            let trunk = node.trunk().ok_or("this node has no trunk")?;
+            if !node.is_member(&from) {
+                return Err("the sender was fenced".into());
+            }
+            return encode_reply(&match trunk.answer(request, text).await {
+                PeerReply::Taken => "taken",
+                PeerReply::NotMine => "not_mine",
+                PeerReply::NotNow => "not_now",
+            });
+        }
         // It was sent before the fence, or after a freeze between the check of the lease and the write.
-        return PeerReply::NotNow;
-    }
-    match peer_message {
-        PeerMessage::Message { flow, peer, secure } => take(node, from, flow, peer, secure, &text),
-        PeerMessage::Outgoing { flow } => send_outgoing(node, FlowId(flow), text),
-        PeerMessage::ToHop { host, port, secure } => match node.flows.to_hop(&NextHop { host, port, secure }) {
+        _ if !node.is_member(&from) => PeerReply::NotNow,
+        PeerRequest::Message { flow, peer, secure } => take(node, from, flow, peer, secure, &text),
+        PeerRequest::Outgoing { flow } => send_outgoing(node, FlowId(flow), text),
+        PeerRequest::ToHop { host, port, secure } => match node.flows.to_hop(&NextHop { host, port, secure }) {
             Some(flow) => send(node, flow, text),
             None => PeerReply::NotMine,
         },
-        PeerMessage::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => PeerReply::NotNow,
-        PeerMessage::SignIn { flow, peer, secure } => match remote_flow(node, from, flow, peer, secure) {
+        PeerRequest::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => PeerReply::NotNow,
+        PeerRequest::SignIn { flow, peer, secure } => match remote_flow(node, from, flow, peer, secure) {
             Some(local_flow) => sign_in::take_sign_in(node, &local_flow, &text),
             None => PeerReply::NotNow,
         },
-        PeerMessage::Closed { flow, is_broken } => {
+        PeerRequest::Closed { flow, is_broken } => {
             let remote = node.far_flows.lock().remove(&(from, flow));
             if let Some(handle) = remote
                 && node.flows.closed(handle.id)
@@ -81,15 +98,16 @@ async fn execute(node: &Arc<Node>, from: String, peer_message: PeerMessage, text
             }
             PeerReply::Taken
         }
-        PeerMessage::Take { session, version } => successor::take(node, &[Offer { session, version }]).await,
-        PeerMessage::TakeAll { offers } => take_with_flows(node, &from, &offers, &text).await,
-        PeerMessage::Supersede { endpoint, by, began: started_at } => {
+        PeerRequest::Take { session, version } => successor::take(node, &[Offer { session, version }]).await,
+        PeerRequest::TakeAll { offers } => take_with_flows(node, &from, &offers, &text).await,
+        PeerRequest::Supersede { endpoint, by, began: started_at } => {
             if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, started_at) {
                 older.notify(SessionNotice::End(Retire::Superseded));
             }
             PeerReply::Taken
         }
-    }
+    };
+    encode_reply(&reply)
 }
 
 /// Sends another node's SIP message over a flow of this node. A malformed or unwanted one is accepted and dropped.
@@ -167,11 +185,11 @@ pub(super) fn remote_flow(
 
 /// Sends the messages of `handle` to the node `from`, which has their connection as `flow`. Then closes the handle.
 async fn run_remote_flow(node: Arc<Node>, from: String, flow: u64, handle: FlowHandle) {
-    let encode = |bytes: &Bytes| {
+    let request_for = |bytes: &Bytes| {
         node.tap.sent(|| handle.ends(), bytes);
-        PeerMessage::Outgoing { flow }.with(bytes)
+        PeerRequest::Outgoing { flow }
     };
-    has_panicked("flow of another node", relay::forward_queue(&node, &from, &handle, encode).map(drop)).await;
+    has_panicked("flow of another node", relay::forward_queue(&node, &from, &handle, request_for).map(drop)).await;
     if handle.outgoing.is_cut() {
         tracing::warn!(peer = %handle.peer, node = from, "messages dropped: the node with this connection is too slow");
     }

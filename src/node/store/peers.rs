@@ -17,7 +17,7 @@ pub trait Peers: Send + Sync + 'static {
     /// Names of the other nodes whose role is to serve users.
     fn other_data_nodes(&self) -> Vec<String>;
     /// Sends a message to the node of this name and returns its reply. `Err`: delivery is unknown.
-    fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>;
+    fn send(&self, to: &str, message: Vec<u8>, timeout: Duration) -> BoxFuture<'static, Result<Vec<u8>, String>>;
     /// When this incarnation last answered. `None`: another node fenced it.
     fn last_contact(&self, lost: Incarnation) -> Option<Instant>;
 }
@@ -26,10 +26,4 @@ pub trait Peers: Send + Sync + 'static {
 pub trait PeerHandler: Send + Sync + 'static {
     /// `from`: the node's name.
     fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>;
-}
-
-/// Whether this error of another node means that its version does not know the request. A node reports that only
-/// by the text of its JSON library.
-pub fn is_unknown_request(error: &str) -> bool {
-    error.contains("unknown variant")
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_admin::NotDone;
-use lyncpin_admin::feature::peers::{PeerRequest, request_all};
+use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::history::{Entry, Kind, Query};
 use lyncpin_node::runtime::run_blocking;
@@ -36,7 +36,7 @@ async fn changes(node: &Arc<Node>, until_ms: u64) -> Vec<Entry> {
     let query = Query { kinds: vec![Kind::Change], until_ms, max: CHANGES_MAX, ..Query::default() };
     let mut all = Vec::new();
     if let Some(pair) = &node.pair {
-        for (name, answer) in request_all::<Vec<Entry>>(pair, &PeerRequest::History(query.clone())).await {
+        for (name, answer) in request_all::<Vec<Entry>>(pair, &AdminRequest::History(query.clone())).await {
             match answer {
                 Ok(entries) => all.extend(entries),
                 Err(error) => warn!(node = name, reason = %error, "the changes in that node's history are left out"),

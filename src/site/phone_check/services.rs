@@ -1,6 +1,6 @@
 //! The results of users' services at each link of the pair.
 
-use lyncpin_admin::feature::peers::{PeerRequest, request_all};
+use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::actor::node::service_results::Results;
 
 use super::PhoneCheck;
@@ -32,7 +32,7 @@ impl PhoneCheck {
     pub(super) async fn services(&self) -> Vec<ServiceResultsView> {
         let mut views = self.own_services();
         if let Some(pair) = &self.pair {
-            let answers = request_all::<Vec<ServiceResultsView>>(pair, &PeerRequest::Services).await;
+            let answers = request_all::<Vec<ServiceResultsView>>(pair, &AdminRequest::Services).await;
             views.extend(answers.into_iter().flat_map(|(_, answer)| answer.unwrap_or_default()));
         }
         views.sort_by_cached_key(|view| (view.link.clone(), view.service.clone(), view.node.clone()));

@@ -3,18 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
-use lyncpin_node::store::peers::is_unknown_request;
+use lyncpin_node::actor::peer_request::{PeerRequest, call};
+use lyncpin_node::actor::peers::{EncodedReply, encode_reply};
 use lyncpin_proto::machine::directory::Appearance;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::value::{RawValue, to_raw_value};
 
 use super::mirror::Cursor;
 use super::phone_order::PhoneOrder;
 use super::{PhonePage, shared_phone};
 
-/// Begins every request. The messages of sessions begin differently.
-pub const BEGIN: &[u8] = b"{\"phone_page\":";
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// An order is answered by its deadline.
 const ORDER_TIMEOUT: Duration = Duration::from_secs(12);
@@ -38,12 +37,6 @@ pub(super) enum Request {
     TakeForLync { phone: Appearance },
 }
 
-/// Marks a request between the nodes as one for the phone page.
-#[derive(Serialize, Deserialize)]
-struct Envelope {
-    phone_page: Request,
-}
-
 /// Why a request to the other node has no result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum PeerError {
@@ -55,29 +48,28 @@ pub(super) enum PeerError {
     Unanswered,
 }
 
-fn encoded<T: Serialize>(reply: Result<T, PeerError>) -> Vec<u8> {
-    // Err: never, these types are JSON. An empty answer counts as none.
-    serde_json::to_vec(&reply).unwrap_or_default()
+fn encoded<T: Serialize>(reply: Result<T, PeerError>) -> EncodedReply {
+    encode_reply(&reply)
 }
 
 /// Answers a request of the other node. `phones`: `None` if the phone page is off.
-pub fn answer(phones: Option<Arc<PhonePage>>, message: &[u8]) -> BoxFuture<'static, Vec<u8>> {
-    let (Some(phones), Ok(Envelope { phone_page })) = (phones, serde_json::from_slice(message)) else {
-        return Box::pin(async { encoded::<()>(Err(PeerError::NotSupported)) });
+pub async fn answer(phones: Option<Arc<PhonePage>>, request: Box<RawValue>) -> EncodedReply {
+    let (Some(phones), Ok(request)) = (phones, serde_json::from_str::<Request>(request.get())) else {
+        return encoded::<()>(Err(PeerError::NotSupported));
     };
     // In a task of its own: a command must not stop half-way, and no client may run on the threads of the consensus.
     let answering = phones.runtime.clone().spawn(async move {
         if !phones.home.is_here() {
             return encoded::<()>(Err(PeerError::NotNow));
         }
-        match phone_page {
+        match request {
             Request::Changes { since, may_wait } => encoded(phones.changes(since, may_wait).await),
             Request::Views { users } => encoded(Ok(phones.views(&users))),
             Request::TakeForLync { phone } => encoded(Ok(shared_phone::take_for_lync(&phones, phone).await)),
             Request::Order { user, order, .. } => encoded(Ok(phones.order_here(&user, order).await)),
         }
     });
-    Box::pin(async { answering.await.unwrap_or_default() })
+    answering.await?
 }
 
 impl PhonePage {
@@ -87,13 +79,26 @@ impl PhonePage {
             Request::Order { .. } | Request::TakeForLync { .. } => ORDER_TIMEOUT,
             Request::Changes { .. } | Request::Views { .. } => READ_TIMEOUT,
         };
-        let mut message = serde_json::to_vec(&Envelope { phone_page: request }).map_err(|_| PeerError::NotNow)?;
-        // Without the line break, a node does not report that a request is unknown.
-        message.push(b'\n');
-        match pair.send_within(node, message, time_max).await {
-            Ok(reply) => serde_json::from_slice(&reply).unwrap_or(Err(PeerError::Unanswered)),
-            Err(error) if is_unknown_request(&error) => Err(PeerError::NotSupported),
-            Err(_) => Err(PeerError::Unanswered),
+        let request = PeerRequest::PhonePage(to_raw_value(&request).map_err(|_| PeerError::NotNow)?);
+        call(pair, node, &request, &[], time_max).await.unwrap_or(Err(PeerError::Unanswered))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The forms of 0.9.0, which runs beside this version during an upgrade.
+    #[test]
+    fn each_request_keeps_its_bytes_in_both_directions() {
+        for released in [
+            r#"{"changes":{"since":{"clock":1,"count":2},"may_wait":true}}"#,
+            r#"{"views":{"users":["sip:a@b"]}}"#,
+            r#"{"order":{"user":"sip:a@b","order":{"action":"Poll","id":"x","deadline":{"clock":1,"at":2}},"knows_codes":true}}"#,
+            r#"{"take_for_lync":{"phone":{"sip":"sip:a@b","line":"1","device":"1","partition":null,"licensed":true}}}"#,
+        ] {
+            let request: Request = serde_json::from_str(released).unwrap();
+            assert_eq!(serde_json::to_string(&request).unwrap(), released);
         }
     }
 }

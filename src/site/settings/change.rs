@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::feature::peers::RequestError;
 use lyncpin_admin::{NotDone, Refusal};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
@@ -98,16 +97,12 @@ impl Settings {
             let mut reports: Vec<Report> = vec![self.settings_report(settings).await];
             // This also sends a new key to the other node, before a version needs it.
             for (node, answer) in self.settings_of_peers(settings).await {
-                match answer {
-                    Err(error @ RequestError::Unsupported { .. }) => {
-                        return Err(NotDone::refused(error).into());
-                    }
-                    Ok(report) if !change.is_adoption => {
-                        draft.check_against_file(&node, &report.in_file)?;
-                        reports.push(report);
-                    }
-                    // A node that is down applies the change when it returns.
-                    _ => {}
+                // A node that is down applies the change when it returns.
+                if let Ok(report) = answer
+                    && !change.is_adoption
+                {
+                    draft.check_against_file(&node, &report.in_file)?;
+                    reports.push(report);
                 }
             }
             if !change.force {

@@ -4,7 +4,8 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use lyncpin_admin::NotDone;
-use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
+use lyncpin_admin::feature::peers::{AdminRequest, request_all};
+use lyncpin_node::actor::peer_request::RequestError;
 use lyncpin_node::countdown::Countdown;
 use lyncpin_node::runtime::{run_blocking, spawn_blocking};
 use lyncpin_node::store::peers::Peers;
@@ -24,7 +25,7 @@ const COMPARE_EVERY: Duration = Duration::from_secs(2);
 const ROLLOUT_MAX: Duration = Duration::from_secs(120);
 const FRONT_ENDS_MAX: usize = 64;
 
-/// The answer to [`PeerRequest::Settings`].
+/// The answer to [`AdminRequest::Settings`].
 #[derive(Serialize, Deserialize)]
 pub struct Report {
     version: u64,
@@ -50,10 +51,7 @@ pub(super) fn node_view((name, answer): Answer) -> NodeSettingsView {
         Ok(Report { version, error, sessions_to_move, .. }) => {
             NodeSettingsView { name, version: Some(version), error, sessions_to_move }
         }
-        Err(error) => {
-            let error = matches!(error, RequestError::Unsupported { .. }).then(|| error.to_string());
-            NodeSettingsView { name, version: None, error, sessions_to_move: None }
-        }
+        Err(_) => NodeSettingsView { name, version: None, error: None, sessions_to_move: None },
     }
 }
 
@@ -94,7 +92,7 @@ impl Settings {
     /// Afterwards, this node and each one that has answered have the same keys.
     pub(super) async fn settings_of_peers(&self, settings: &NodeSettings) -> Vec<Answer> {
         let Some(pair) = &self.node.pair else { return Vec::new() };
-        let answers: Vec<Answer> = request_all(pair, &PeerRequest::Settings { keys: own_keys(settings).await }).await;
+        let answers: Vec<Answer> = request_all(pair, &AdminRequest::Settings { keys: own_keys(settings).await }).await;
         for (_, answer) in &answers {
             if let Ok(report) = answer {
                 add_keys(settings, report.keys.clone()).await;

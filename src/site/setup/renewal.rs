@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::feature::certificates::Certificates;
-use lyncpin_admin::feature::peers::{PeerRequest, request_all};
+use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_admin::{NotDone, TroubleView};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_node::runtime::spawn_blocking;
@@ -127,7 +127,7 @@ impl Renewal {
         if self.page_names.is_some() {
             return Ok(self.credentials.certify_voter(self.number, &public_key)?);
         }
-        let answers = request_all::<Result<String, NotDone>>(&self.pair, &PeerRequest::Certify { public_key }).await;
+        let answers = request_all::<Result<String, NotDone>>(&self.pair, &AdminRequest::Certify { public_key }).await;
         answers.into_iter().find_map(|(_, answer)| answer.ok()?.ok()).ok_or(RenewalError::NotSigned)
     }
 

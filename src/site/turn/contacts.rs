@@ -1,13 +1,13 @@
 //! Tests whether the other machines reach each other now. The status shows a cut between them only after some seconds.
 
 use lyncpin_admin::TroubleView;
-use lyncpin_admin::feature::peers::{PeerRequest, request_all};
+use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::alert_name::AlertName;
 
 /// Lets each other node ask all machines. `None`: every request was answered.
 pub async fn find_cut(pair: &ClusterNode) -> Option<TroubleView> {
-    for (node, answer) in request_all::<Vec<String>>(pair, &PeerRequest::SilentMachines).await {
+    for (node, answer) in request_all::<Vec<String>>(pair, &AdminRequest::SilentMachines).await {
         let says = match answer {
             Ok(silent) if silent.is_empty() => continue,
             Ok(silent) => format!("there is no connection from {node} to {}", silent.join(" and ")),

@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lyncpin_admin::feature::peers::{PeerRequest, TurnRequest, request_one};
+use lyncpin_admin::feature::peers::{AdminRequest, TurnRequest, request_one};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::stop::TURN_PREFIX;
 use lyncpin_admin::{Backend, Done, NodeCommand, NotDone, TroubleView};
@@ -120,7 +120,7 @@ impl StopTurn {
         }
         for node in self.pair.other_data_nodes() {
             // Err: the next node is asked. Both requests can be repeated.
-            if let Ok(answer) = request_one(&self.pair, &node, &PeerRequest::Turn(request)).await {
+            if let Ok(answer) = request_one(&self.pair, &node, &AdminRequest::Turn(request)).await {
                 return answer;
             }
         }

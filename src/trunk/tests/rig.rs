@@ -13,6 +13,7 @@ use lyncpin_lab::trunk::{Answering, PeerOptions, Phase, SeenCall, TrunkPeer};
 use lyncpin_node::actor::failover::takeover;
 use lyncpin_node::actor::node::Node as Core;
 use lyncpin_node::actor::node::links::Links;
+use lyncpin_node::actor::peer_request::PeerRequest;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::peers::Peers;
 use lyncpin_node::store::{FencedStore, Incarnation, MemoryStore, Records};
@@ -25,7 +26,7 @@ use tokio::task::{AbortHandle, LocalSet, spawn_local};
 use tokio::time::Instant;
 
 use crate::machine::{AnsweredInLync, Call};
-use crate::{Moved, Options, PREFIX, PeerMessage, Trunk, connect};
+use crate::{Moved, Options, PREFIX, Trunk, connect};
 
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -70,11 +71,13 @@ impl Peers for Cluster {
         self.trunks.lock().keys().filter(|name| **name != self.name).cloned().collect()
     }
 
-    fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    fn send(&self, to: &str, message: Vec<u8>, _: Duration) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let trunk = self.trunks.lock().get(to).cloned();
         Box::pin(async move {
-            let (peer_message, text) = PeerMessage::parse(&message).map_err(|error| error.to_string())?;
-            let answer = trunk.ok_or("it does not answer")?.handle(peer_message, text).await;
+            let Ok((PeerRequest::Trunk(request), text)) = PeerRequest::decode(&message) else {
+                return Err("it is not for the trunk".to_owned());
+            };
+            let answer = trunk.ok_or("it does not answer")?.handle(request, text).await;
             Ok(serde_json::to_vec(&answer).unwrap())
         })
     }

@@ -7,7 +7,7 @@ use std::task::{Context, Poll, Waker};
 use lyncpin_cluster::machine::{Command, Machine};
 use lyncpin_cluster::snapshot_format::SnapshotDecoder;
 use lyncpin_cluster::wire::{self, Hello, Kind};
-use lyncpin_node::actor::router::relay::PeerMessage;
+use lyncpin_node::actor::peer_request::PeerRequest;
 use lyncpin_node::transport::read_proxy_header;
 
 use super::lines;
@@ -51,10 +51,10 @@ pub fn frames(data: &[u8]) {
 
 /// A message between nodes, and the SIP message in it.
 pub fn relay(data: &[u8]) {
-    let Ok((message, text)) = PeerMessage::read(data) else { return };
-    let written = message.with(&text).expect("what was read can be written");
-    let (again, text_again) = PeerMessage::read(&written).expect("what is written can be read");
-    assert_eq!((again.with(&text_again), text_again), (Some(written), text));
+    let Ok((message, text)) = PeerRequest::decode(data) else { return };
+    let written = message.encode(&text).expect("what was read can be written");
+    let (again, text_again) = PeerRequest::decode(&written).expect("what is written can be read");
+    assert_eq!((again.encode(&text_again).ok(), text_again), (Some(written), text));
 }
 
 /// Each line is a command as JSON. Every replica applies the log, so a panic would end all of them.

@@ -43,7 +43,7 @@ impl Peers for Late {
         vec!["node2".to_owned()]
     }
 
-    fn send(&self, _: &str, _: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    fn send(&self, _: &str, _: Vec<u8>, _: Duration) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         Box::pin(ready(Err("no answer in time".to_owned())))
     }
 

@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
-use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
+use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_admin::{Backend, TroubleView};
 use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::peer_request::RequestError;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, Kind, Query, Span};
 use lyncpin_node::runtime::{run_blocking, spawn_blocking};
@@ -46,7 +47,7 @@ pub(super) async fn collect_entries(backend: &dyn Backend, query: Query) -> Hist
     let query = Query { max: max.saturating_add(1), ..query };
     let others = async {
         match backend.feature::<ClusterNode>() {
-            Ok(pair) => request_all(&pair, &PeerRequest::History(query.clone())).await,
+            Ok(pair) => request_all(&pair, &AdminRequest::History(query.clone())).await,
             Err(_) => Vec::new(),
         }
     };
@@ -136,7 +137,7 @@ fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
 pub(super) async fn collect_figures(backend: &dyn Backend, span: Span) -> HistoryFiguresView {
     let now_ms = wall_ms();
     let mut parts = match backend.feature::<ClusterNode>() {
-        Ok(pair) => request_all(&pair, &PeerRequest::Points { span, now_ms }).await,
+        Ok(pair) => request_all(&pair, &AdminRequest::Points { span, now_ms }).await,
         Err(_) => Vec::new(),
     };
     parts.extend(NodeBackend::of(backend).map(|own| (own.name.clone(), Ok(own.node.history.points(span, now_ms)))));

@@ -7,7 +7,7 @@ pub(super) mod cluster_status;
 mod drain;
 mod history;
 pub(super) mod links;
-pub(super) mod peer_requests;
+mod peer_requests;
 mod refusals;
 mod reload;
 mod revert_troubles;

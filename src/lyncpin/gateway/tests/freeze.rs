@@ -14,8 +14,8 @@ use lyncpin_node::actor::flow::connection;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::gates::QueuedCommands;
 use lyncpin_node::actor::node::links::Links;
+use lyncpin_node::actor::peer_request::{PeerReply, PeerRequest};
 use lyncpin_node::actor::peers::PeerReceiver;
-use lyncpin_node::actor::router::relay::{PeerMessage, PeerReply};
 use lyncpin_node::actor::router::{self, relay};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::peers::{PeerHandler, Peers};
@@ -58,7 +58,7 @@ impl Peers for Cluster {
         vec!["node2".to_owned()]
     }
 
-    fn send(&self, _: &str, _: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    fn send(&self, _: &str, _: Vec<u8>, _: Duration) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         self.sent.fetch_add(1, Ordering::Relaxed);
         Box::pin(pending())
     }
@@ -151,7 +151,7 @@ async fn the_messages_of_a_fenced_node_are_rejected() {
     let pair = Pair::new().await;
     let flow = pair.node.flows.open(None, SocketAddr::from(FRONT_END), false).id;
     let outgoing = async || {
-        let message = PeerMessage::Outgoing { flow: flow.0 }.with(ANSWER).unwrap();
+        let message = PeerRequest::Outgoing { flow: flow.0 }.encode(ANSWER).unwrap();
         let reply = PeerReceiver(Arc::downgrade(&pair.node)).handle("node2".to_owned(), message).await;
         serde_json::from_slice::<PeerReply>(&reply.unwrap()).unwrap()
     };

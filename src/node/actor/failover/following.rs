@@ -17,18 +17,16 @@ use super::summaries::Outline;
 use crate::actor::messages::{PhoneState, Prepare, Release};
 use crate::actor::node::links::LinkEntry;
 use crate::actor::node::{Node, phone_links};
+use crate::actor::peer_request::{PeerRequest, RequestError};
 use crate::actor::record;
-use crate::actor::router::relay::RelayError;
 use crate::store::part_of;
 
-/// Begins every question.
-pub(crate) const BEGIN: &[u8] = b"{\"follow\":";
 /// An answer waits this long for the phone system.
 const ANSWER_DELAY_MAX: Duration = Duration::from_millis(500);
 
 /// A question to the successor.
-#[derive(Serialize, Deserialize)]
-pub(super) struct Question {
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Question {
     pub follow: Vec<SessionId>,
     /// The successor must start no monitor, for example because the sessions have moved and do that themselves.
     #[serde(rename = "have_moved")]
@@ -46,7 +44,7 @@ impl Question {
 
 /// The successor's answer.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Answer {
+pub(crate) struct Answer {
     /// In the order of the question. `None`: the node is draining or full.
     pub phones: Option<Vec<Following>>,
     /// The phones of its own users that it must follow first.
@@ -62,7 +60,7 @@ pub(super) struct Answer {
 /// The state of one session's phone at one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Following {
+pub(crate) enum Following {
     /// The phone has a monitor and a snapshot, or the session needs none.
     Followed,
     /// The phone system has not answered, or the link is down.
@@ -121,14 +119,12 @@ impl<'a> SessionPhone<'a> {
     }
 }
 
-pub(super) async fn ask(node: &Arc<Node>, successor: &str, question: &Question) -> Result<Answer, RelayError> {
-    let mut message = serde_json::to_vec(question).map_err(|_| RelayError::Encode)?;
-    message.push(b'\n');
-    Ok(serde_json::from_slice(&node.send_to_peer(successor, message).await?)?)
+pub(super) async fn ask(node: &Arc<Node>, successor: &str, question: &Question) -> Result<Answer, RequestError> {
+    node.call_with_lease(successor, &PeerRequest::Follow(question.clone()), &[]).await
 }
 
-pub(crate) async fn answer(node: &Node, question: &[u8]) -> serde_json::Result<Vec<u8>> {
-    let Question { follow, only_reports, at_limit } = serde_json::from_slice(question)?;
+pub(crate) async fn answer(node: &Node, question: Question) -> Answer {
+    let Question { follow, only_reports, at_limit } = question;
     for link in at_limit.iter().filter_map(|name| node.links.by_name(name)) {
         super::standby::end(node, link);
     }
@@ -151,13 +147,7 @@ pub(crate) async fn answer(node: &Node, question: &[u8]) -> serde_json::Result<V
     let links_in =
         |health| Vec::from_iter(node.links.iter().filter(|link| link.health() == health).map(|link| link.name.clone()));
     let (steady_links, lost_links) = (links_in(LinkHealth::Steady), links_in(LinkHealth::Lost));
-    serde_json::to_vec(&Answer {
-        phones,
-        unmonitored: node.links.unmonitored_phones(),
-        with_calls,
-        steady_links,
-        lost_links,
-    })
+    Answer { phones, unmonitored: node.links.unmonitored_phones(), with_calls, steady_links, lost_links }
 }
 
 /// The present state of a session's phone at this node, and whether it has calls.
@@ -217,19 +207,4 @@ async fn prepare(node: &Node, sessions: &[SessionId]) -> Vec<Following> {
         });
     }
     join_all(states).await
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::actor::router::relay::PeerMessage;
-    use crate::store::peers::is_unknown_request;
-
-    #[test]
-    fn a_question_is_told_apart_from_the_messages_of_sessions() {
-        let question = Question::new(vec![SessionId::new("1")], false);
-        let message = serde_json::to_string(&question).unwrap() + "\n";
-        assert!(message.as_bytes().starts_with(BEGIN));
-        assert!(is_unknown_request(&PeerMessage::read(message.as_bytes()).unwrap_err()));
-    }
 }

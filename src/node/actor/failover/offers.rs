@@ -23,7 +23,7 @@ use crate::actor::failover::takeover;
 use crate::actor::messages::StopOutcome;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
-use crate::actor::router::relay::{self, Offer, PeerMessage, RelayError, Taking, send_to_successor};
+use crate::actor::peer_request::{Offer, PeerReply, PeerRequest, RequestError, TrunkRequest};
 use crate::actor::{record, router};
 
 /// Sessions that move at the same time. With more, each waits longer for the others to start; with fewer, the switchover
@@ -172,7 +172,7 @@ impl Offers {
         let kept_since = self.tally.lock().kept.remove(&id);
         if has_moved {
             // If this offer has failed, an earlier one was taken late.
-            let since = if matches!(taken, Ok(Taking::Taken)) { since } else { kept_since.unwrap_or(since) };
+            let since = if matches!(taken, Ok(PeerReply::Taken)) { since } else { kept_since.unwrap_or(since) };
             self.note_pause(since.elapsed());
             self.tally.lock().moved += 1;
             node.counters.count(self.family.switchover_counters(), "given");
@@ -195,13 +195,13 @@ impl Offers {
         None
     }
 
-    async fn has_moved(&self, id: &SessionId, taken: &Result<Taking, OfferError>) -> bool {
+    async fn has_moved(&self, id: &SessionId, taken: &Result<PeerReply, OfferError>) -> bool {
         let key = record::key(id);
         let records = &self.node.records;
         let is_gone = || records.owner_of(&key) != Some(records.incarnation());
         // If the successor is fenced after its answer, the record returns to this node.
         let is_decided = || is_gone() || !self.node.is_member(&self.successor);
-        if matches!(taken, Ok(Taking::Taken))
+        if matches!(taken, Ok(PeerReply::Taken))
             && self.node.routes.until(NEW_OWNER_TIMEOUT, is_decided).await
             && is_gone()
         {
@@ -214,15 +214,15 @@ impl Offers {
 }
 
 /// A session that has stopped, its client's flow, and the receiver of the successor's answer.
-type Offered = (Offer, FlowId, oneshot::Sender<Result<Taking, OfferError>>);
+type Offered = (Offer, FlowId, oneshot::Sender<Result<PeerReply, OfferError>>);
 
 /// Why the successor has not confirmed an offer. The session's record shows which node owns it.
 #[derive(Debug, thiserror::Error)]
 enum OfferError {
     #[error("it answered {0:?}")]
-    NotTaken(Taking),
+    NotTaken(PeerReply),
     #[error(transparent)]
-    Relay(#[from] RelayError),
+    Request(#[from] RequestError),
     /// The switchover was dropped.
     #[error(transparent)]
     Cancelled(#[from] oneshot::error::RecvError),
@@ -244,16 +244,20 @@ async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut 
 
         for (caller, answer) in callers.into_iter().zip(answers) {
             // Err: the switchover was dropped.
-            let _ = caller.send(answer.map_err(OfferError::Relay));
+            let _ = caller.send(answer.map_err(OfferError::Request));
         }
     }
 }
 
 /// Sends one message for each offer, all at once. Returns the answers in the order of the offers.
-async fn offer_singly(node: &Arc<Node>, successor: &str, offers: Vec<Offer>) -> Vec<Result<Taking, RelayError>> {
+async fn offer_singly(node: &Arc<Node>, successor: &str, offers: Vec<Offer>) -> Vec<Result<PeerReply, RequestError>> {
     let mut sending = Vec::new();
     for Offer { session, version } in offers {
-        sending.push(send_to_successor(node, successor, PeerMessage::Take { session, version }));
+        let request = match session.call() {
+            Some(call) => PeerRequest::Trunk(TrunkRequest::Take { call: call.to_owned(), version }),
+            None => PeerRequest::Take { session, version },
+        };
+        sending.push(async move { node.call_with_lease(successor, &request, &[]).await });
     }
     join_all(sending).await
 }
@@ -263,14 +267,13 @@ async fn offer_all(
     successor: &str,
     offers: &[Offer],
     flows: Vec<FlowId>,
-) -> Result<Taking, RelayError> {
+) -> Result<PeerReply, RequestError> {
     let mut kept: Vec<KeptFlow> = Vec::new();
     for (offer, flow) in offers.iter().zip(flows) {
         kept.extend(KeptFlow::of(node, &offer.session, flow, successor));
     }
-    let kept = serde_json::to_vec(&kept).map_err(|_| RelayError::Encode)?;
-    let message = PeerMessage::TakeAll { offers: offers.to_vec() }.with(&kept);
-    relay::send(node, successor, message.ok_or(RelayError::Encode)?).await
+    let kept = serde_json::to_vec(&kept)?;
+    node.call_with_lease(successor, &PeerRequest::TakeAll { offers: offers.to_vec() }, &kept).await
 }
 
 /// Returns the version of the session's record and its client's flow. `None`: it has ended, or the switchover was

@@ -9,7 +9,6 @@
 use std::sync::Arc;
 
 use lyncpin_proto::machine::handover::Reach;
-use tokio::time::timeout;
 
 use super::following::{Answer, Question};
 use super::handover::record_later;
@@ -18,6 +17,7 @@ use super::reports::RESPONSE_TIMEOUT;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::LinkCheck;
 use crate::actor::node::links::LinkEntry;
+use crate::actor::peer_request::{PeerRequest, call};
 
 /// A server that is lost for this time has lost its calls. A site with a spare may not start it again for days.
 const GONE_AFTER_MS: u64 = 30_000;
@@ -58,8 +58,6 @@ async fn standby_with_links(node: &Node) -> Option<(String, Vec<String>)> {
 }
 
 async fn ask_for_links(node: &Node, other: &str) -> Option<Answer> {
-    let mut question = serde_json::to_vec(&Question::new(Vec::new(), true)).ok()?;
-    question.push(b'\n');
-    let answer = timeout(RESPONSE_TIMEOUT, node.peers.as_ref()?.send(other, question)).await.ok()?.ok()?;
-    serde_json::from_slice(&answer).ok()
+    let request = PeerRequest::Follow(Question::new(Vec::new(), true));
+    call(node.peers.as_deref()?, other, &request, &[], RESPONSE_TIMEOUT).await.ok()
 }

@@ -3,16 +3,15 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::routing::{NotRouted, Sequence};
 use lyncpin_proto::sip::Message;
 
+use crate::actor::peer_request::{PeerReply, TrunkRequest};
 use crate::store::{Record, Records, Unreadable};
-
-/// Begins every message between the trunks of two nodes.
-pub const BEGIN: &[u8] = b"{\"trunk\":";
 
 /// The kinds of supervised dialogs. Each has its own routes and its own supervisor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,10 +66,8 @@ pub trait CallService: Send + Sync {
     fn route(self: Arc<Self>, sequence: Sequence, flow: FlowId, message: Box<Message>);
     /// Answers a message that has not reached its call.
     fn not_routed(self: Arc<Self>, flow: FlowId, message: Box<Message>, reason: NotRouted);
-    /// Answers a message of another node's trunk. `Err`: it cannot be read.
-    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, serde_json::Error>>;
-    /// The message to another node that relays `text` to the call there.
-    fn relay_message(&self, call: &SessionId, flow: FlowId, text: &[u8]) -> Vec<u8>;
-    /// The message to another node that offers it a call that has stopped here.
-    fn offer_message(&self, call: &SessionId, version: u64) -> Vec<u8>;
+    /// Answers a request of another node's trunk. `text` is its SIP message.
+    fn answer(self: Arc<Self>, request: TrunkRequest, text: Bytes) -> BoxFuture<'static, PeerReply>;
+    /// The name of the peer at the other end of a flow. Empty if the flow has closed.
+    fn peer_name(&self, flow: FlowId) -> String;
 }

@@ -10,10 +10,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
+use serde::de::DeserializeOwned;
 
 use super::Node;
-use crate::transport::{Gate, LeaseState, Withheld};
+use crate::actor::peer_request::{PeerRequest, RequestError, call};
+use crate::transport::{Gate, LeaseState};
 
 /// First lines of the SIP messages that depend on no record.
 const STATELESS: [&[u8]; 4] = [b"SIP/2.0 503 ", b"SIP/2.0 400 ", b"SIP/2.0 100 ", b"OPTIONS "];
@@ -29,20 +30,8 @@ const QUESTIONS: [&[u8]; 7] = [
 ];
 /// A message to another node waits this long for the lease: for one election.
 const PEER_HOLD_MAX: Duration = Duration::from_millis(500);
-
-/// Why a message to another node has no reply.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum PeerSendError {
-    /// Definite: nothing was sent.
-    #[error("this node is alone")]
-    NoPeers,
-    /// Definite: nothing was sent.
-    #[error(transparent)]
-    Withheld(#[from] Withheld),
-    /// Unsettled: the message may have arrived.
-    #[error(transparent)]
-    Transport(Box<dyn std::error::Error + Send + Sync>),
-}
+/// Time-out for the reply to such a message.
+const PEER_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Node {
     /// Lets nothing pass without a lease.
@@ -59,18 +48,16 @@ impl Node {
         self.gate().except(|bytes| has_only(&STATELESS, bytes))
     }
 
-    /// Sends a message of a session or of the trunk to another node, and returns its reply.
-    pub(crate) fn send_to_peer(
+    /// Sends a request of a session or of the trunk to another node, unless this node has lost its lease.
+    pub(crate) async fn call_with_lease<T: DeserializeOwned>(
         self: &Arc<Self>,
         to: &str,
-        message: Vec<u8>,
-    ) -> BoxFuture<'static, Result<Vec<u8>, PeerSendError>> {
-        let (node, to) = (self.clone(), to.to_owned());
-        Box::pin(async move {
-            let peers = node.peers.as_ref().ok_or(PeerSendError::NoPeers)?;
-            node.gate().pass_within(PEER_HOLD_MAX).await?;
-            peers.send(&to, message).await.map_err(|reason| PeerSendError::Transport(reason.into()))
-        })
+        request: &PeerRequest,
+        payload: &[u8],
+    ) -> Result<T, RequestError> {
+        let peers = self.peers.as_deref().ok_or(RequestError::NoPeers)?;
+        self.gate().pass_within(PEER_HOLD_MAX).await?;
+        call(peers, to, request, payload, PEER_TIMEOUT).await
     }
 
     /// Resolves when the node of this name is fenced, or at once if it has not joined.

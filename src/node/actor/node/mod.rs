@@ -44,6 +44,7 @@ use self::refusals::Refusals;
 use self::refused_phones::RefusedPhones;
 use self::routes::Routes;
 use self::takeovers::Takeovers;
+use crate::actor::peers::FeatureService;
 use crate::calls::CallFeed;
 use crate::clock::Clock;
 use crate::counters::Counters;
@@ -74,6 +75,8 @@ pub struct Node {
     pub call_routes: Routes,
     /// Not set: this node has no trunk.
     pub trunk: OnceLock<Weak<dyn CallService>>,
+    /// Answers the other nodes' requests to the admin API and the phone page.
+    pub features: OnceLock<Weak<dyn FeatureService>>,
     pub flows: Flows,
     pub hops: Hops,
     pub links: Links,
@@ -122,6 +125,7 @@ impl Node {
             routes: Routes::default(),
             call_routes: Routes::default(),
             trunk: OnceLock::new(),
+            features: OnceLock::new(),
             hops: Hops::default(),
             links,
             counters: Counters::default(),

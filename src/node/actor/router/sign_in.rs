@@ -29,6 +29,7 @@ use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::node::recent_attempts::{Attempt, is_own_client};
 use crate::actor::node::refusals::{cut, line_of};
+use crate::actor::peer_request::PeerReply;
 use crate::actor::personal_phone::choice;
 use crate::actor::record;
 use crate::actor::record::resolve::{self, Expected};
@@ -233,17 +234,17 @@ pub(in crate::actor) fn end_cancelled(node: &Arc<Node>, flow: FlowId, session: &
 }
 
 /// Handles a sign-in like [`arrive`], for an INVITE that another node has relayed. `flow` represents that node's flow.
-pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: &Bytes) -> relay::PeerReply {
-    let Ok(invite) = Message::parse(text) else { return relay::PeerReply::NotMine };
+pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: &Bytes) -> PeerReply {
+    let Ok(invite) = Message::parse(text) else { return PeerReply::NotMine };
     let Outside::SignIn(open) = outside(&node.rules.load(), flow.id, &invite, false) else {
-        return relay::PeerReply::NotMine;
+        return PeerReply::NotMine;
     };
     let invite = Box::new(invite);
     match node.routes.session_of(&invite) {
         Some(session) => router::send_to(node, &session, flow.id, invite),
         None => sign_in(node, flow, invite, open, false),
     }
-    relay::PeerReply::Taken
+    PeerReply::Taken
 }
 
 /// Continues a sign-in with the result of its commit: starts the session, refuses the INVITE, or passes it to the

@@ -37,8 +37,6 @@ use super::pair_clock::PairClock;
 use super::peers::{PeerHandler, Peers};
 use super::{Command, CommitError, CommitRefused, FencedStore, Incarnation, Records, Reply, Watch};
 
-/// Time-out of a message between nodes.
-pub const SEND_TIMEOUT_MS: u64 = 2_000;
 /// Time-out of a status request: an unreachable node must not delay the administrator.
 const STATUS_TIMEOUT_MS: u64 = 500;
 
@@ -348,26 +346,6 @@ impl ClusterNode {
         self.0.node.failed()
     }
 
-    /// Sends a message like [`Peers::send`], for an answer that may take longer.
-    pub fn send_within(
-        &self,
-        to: &str,
-        message: Vec<u8>,
-        within: Duration,
-    ) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        let id = self.0.node.named(to);
-        let link = id.and_then(|id| self.0.node.links().to(id));
-        let runtime = self.0.threads.handle.clone();
-        Box::pin(async move {
-            let Some(link) = link else { return Err("it is not known".to_owned()) };
-            let task = runtime.spawn(async move { link.ask(Kind::Relay, &message, within).await });
-            match task.await {
-                Ok(answer) => answer.map_err(|error| error.to_string()),
-                Err(error) => Err(error.to_string()),
-            }
-        })
-    }
-
     /// Hands the leadership over and stops the voter, its listener last.
     pub async fn stop(&self) {
         self.0.clock_task.abort();
@@ -401,8 +379,18 @@ impl Peers for ClusterNode {
         names
     }
 
-    fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        self.send_within(to, message, Duration::from_millis(SEND_TIMEOUT_MS))
+    fn send(&self, to: &str, message: Vec<u8>, timeout: Duration) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+        let id = self.0.node.named(to);
+        let link = id.and_then(|id| self.0.node.links().to(id));
+        let runtime = self.0.threads.handle.clone();
+        Box::pin(async move {
+            let Some(link) = link else { return Err("it is not known".to_owned()) };
+            let task = runtime.spawn(async move { link.ask(Kind::Relay, &message, timeout).await });
+            match task.await {
+                Ok(answer) => answer.map_err(|error| error.to_string()),
+                Err(error) => Err(error.to_string()),
+            }
+        })
     }
 
     fn last_contact(&self, lost: Incarnation) -> Option<Instant> {

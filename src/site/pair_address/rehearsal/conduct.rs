@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use lyncpin_admin::NotDone;
-use lyncpin_admin::feature::peers::{PeerRequest, RehearsalStep, request_one};
+use lyncpin_admin::feature::peers::{AdminRequest, RehearsalStep, request_one};
 use lyncpin_admin::server::open_pages::Page;
 use lyncpin_proto::text::plural::counted;
 use serde::de::DeserializeOwned;
@@ -47,7 +47,7 @@ impl Rehearsal {
         let answer: Result<Result<T, NotDone>, NotDone> = if node == self.name {
             serde_json::from_value(self.answer(step).await).map_err(NotDone::failed)
         } else {
-            request_one(&self.way_in.pair, node, &PeerRequest::Rehearsal(step)).await.map_err(NotDone::failed)
+            request_one(&self.way_in.pair, node, &AdminRequest::Rehearsal(step)).await.map_err(NotDone::failed)
         };
         answer.flatten().map_err(|error| Failure::new(judged, error.to_string()))
     }
