@@ -8,8 +8,8 @@ use lyncpin_node::transport::{KeptEngine, PreferredCertificate};
 use parking_lot::Mutex;
 
 use super::auth::guesses::Guesses;
+use super::backend::AlertSource;
 use super::backend::Backend;
-use super::backend::TroubleSource;
 
 pub struct BackendSlot {
     backend: ArcSwap<Arc<dyn Backend>>,
@@ -20,7 +20,7 @@ pub struct BackendSlot {
     /// Both pages show it for its names.
     pub page_certificate: PreferredCertificate,
     /// `None`: the phone page is off.
-    pub page_troubles: Mutex<Option<TroubleSource>>,
+    pub page_alerts: Mutex<Option<AlertSource>>,
 }
 
 impl BackendSlot {
@@ -30,7 +30,7 @@ impl BackendSlot {
             guesses: Guesses::default(),
             phone_certificate: Mutex::default(),
             page_certificate: PreferredCertificate::default(),
-            page_troubles: Mutex::default(),
+            page_alerts: Mutex::default(),
         })
     }
 

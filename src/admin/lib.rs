@@ -41,7 +41,7 @@ pub use self::auth::password::hash_of;
 pub use self::auth::token::create_token_file;
 pub use self::backend::not_ready::{MissingVoters, NotReady};
 pub use self::backend::refusal::{Failure, Refusal};
-pub use self::backend::{Author, Backend, NodeCommand, NotDone, TroubleSource};
+pub use self::backend::{AlertSource, Author, Backend, NodeCommand, NotDone};
 pub use self::events::event::{Event, NodeEvent};
 pub use self::http::OPERATOR_HEADER;
 pub use self::http::masking::is_masked_id;
@@ -49,13 +49,12 @@ pub use self::metrics::seconds_until;
 pub use self::routes::Api;
 pub use self::server::{AdminServer, StartError, check_certificate, check_secret};
 pub use self::verdict::phones::missing_links;
-pub use self::verdict::{promises_survival, stop};
+pub use self::verdict::{Redundancy, stop};
 pub use self::view::features::{BackupView, PresencePoolView, PresenceView, TrunkPeerView, TrunkView};
 pub use self::view::figures::Figures;
-pub use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPhonesView, ServerPhonesView, Verdict};
+pub use self::view::health::{AlertView, HealthStatus, Level, RefusedPhoneView, RefusedPhonesView, ServerPhonesView};
 pub use self::view::role::Role;
 pub use self::view::{
-    CallView, ClusterView, Done, DrainEndedView, DrainedView, EXPIRES_SOON_S, LinkView, NearestView, NodeView,
-    Readiness, RefusalView, Revert, SeenNode, ServiceView, SessionView, TakeoverView, Trouble, TroubleView,
-    UsersFileView, UsersView, VoterView,
+    CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
+    SeenNode, ServiceView, SessionView, TakeoverView, Trouble, UsersFileView, UsersView, VoterView,
 };

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::machine::centre::{CentreStatus, UserType};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
@@ -45,15 +46,6 @@ impl CentreReport {
     }
 }
 
-/// A fault that a link works around until it ends, or until an administrator fixes it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CentreFault {
-    /// The fault's name for programs. It never changes.
-    pub name: &'static str,
-    pub text: String,
-    pub remedy: &'static str,
-}
-
 /// A person's account, without its password.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct CentreAccount {
@@ -74,7 +66,7 @@ pub struct CentreBoard {
     are_statuses_changed: AtomicBool,
     changed: Notify,
     /// By link.
-    faults: Mutex<BTreeMap<String, Vec<CentreFault>>>,
+    faults: Mutex<BTreeMap<String, Vec<Alert>>>,
 }
 
 /// A phone's name, after that of its phone system. `None`: the default one.
@@ -113,12 +105,12 @@ impl CentreBoard {
         news.into_iter().map(|((phone, _), news)| (phone, news)).collect()
     }
 
-    pub fn set_faults(&self, link: &str, faults: Vec<CentreFault>) {
+    pub fn set_faults(&self, link: &str, faults: Vec<Alert>) {
         self.faults.lock().insert(link.to_owned(), faults);
     }
 
     /// The present faults, each with its link's name.
-    pub fn faults(&self) -> Vec<(String, CentreFault)> {
+    pub fn faults(&self) -> Vec<(String, Alert)> {
         let all = self.faults.lock();
         all.iter().flat_map(|(link, faults)| faults.iter().map(move |fault| (link.clone(), fault.clone()))).collect()
     }

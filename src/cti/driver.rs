@@ -1,5 +1,6 @@
 //! The interface of a driver: a codec that tracks its open requests and does no I/O.
 
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::{LinkRequest, Received, Ticket, Unreadable};
@@ -8,7 +9,7 @@ use lyncpin_proto::machine::whole_call::CallNews;
 use serde::{Deserialize, Serialize};
 
 use super::asterisk::block::BlockError;
-use super::centre::{CentreAsk, CentreFault, CentreReport};
+use super::centre::{CentreAsk, CentreReport};
 use super::csta::frame::{FrameError, TooLong};
 use super::csta::invoke::NoInvokeId;
 use super::icws::wire::LineError;
@@ -128,7 +129,7 @@ pub trait Driver: Send {
     }
 
     /// All present faults of the phone system, for the node's status. `None`: they are the same as at the last call.
-    fn take_changed_faults(&mut self) -> Option<Vec<CentreFault>> {
+    fn take_changed_faults(&mut self) -> Option<Vec<Alert>> {
         None
     }
 

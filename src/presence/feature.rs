@@ -6,7 +6,7 @@ use std::time::Duration;
 use lyncpin_admin::feature::start_error::StartError;
 use lyncpin_admin::feature::tls::Engines;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{PresencePoolView, PresenceView, ServiceView, TroubleView};
+use lyncpin_admin::{PresencePoolView, PresenceView, ServiceView};
 use lyncpin_cti::centre::CentreAsk;
 use lyncpin_node::actor::messages::AskCentre;
 use lyncpin_node::actor::node::Node;
@@ -14,7 +14,7 @@ use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::supervision::child::{Exit, StopSignal};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, PresencePool};
 use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::time::{Instant, sleep};
@@ -54,24 +54,22 @@ impl Feature for Presence {
         service.presence = Some(self.view());
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         let mut alerts = Vec::new();
         if let Some(first) = self.rules.problems().first() {
             let place = [first.file.clone(), first.line.map(|line| format!("line {line}"))];
             let place: Vec<String> = place.into_iter().flatten().collect();
-            alerts.push(TroubleView {
-                what: AlertName::PresenceRules.into(),
-                says: format!(
-                    "the rules of presence cannot be used, the last good ones stay in force: {}: {}",
-                    place.join(", "),
-                    first.allowed
-                ),
-                remedy: format!("{}; `lyncpin check-config` lists every fault", first.remedy),
-            });
+            let message = format!(
+                "the rules of presence cannot be used, the last good ones stay in force: {}: {}",
+                place.join(", "),
+                first.allowed
+            );
+            let remedy = format!("{}; `lyncpin check-config` lists every fault", first.remedy);
+            alerts.push(Alert::new(AlertKind::PresenceRules, message, remedy));
         }
         alerts.extend(self.state.get().pools.into_iter().flat_map(|pool| self.alerts_of(pool)));
         for (what, says, hint) in self.state.notices().lines() {
-            alerts.push(TroubleView { what: what.into(), says, remedy: hint.to_owned() });
+            alerts.push(Alert::new(what, says, hint));
         }
         alerts
     }
@@ -126,37 +124,35 @@ impl Presence {
         PresenceView { works_here: state.works_here, people: state.people, pools: pools.collect() }
     }
 
-    fn alerts_of(&self, pool: PoolState) -> Vec<TroubleView> {
+    fn alerts_of(&self, pool: PoolState) -> Vec<Alert> {
         let name = &pool.name;
         let progress = self.control.progress(&pool.name);
         let down_reason = if pool.is_up { None } else { pool.why };
         let down = down_reason.map(|reason| {
             let wait_s = progress.next_attempt.map_or(0, |at| (at - Instant::now()).as_millis().div_ceil(1_000));
-            TroubleView {
-                what: AlertName::PresencePool.into(),
-                says: format!("the Lync pool {name} gets no presence: {reason}"),
-                remedy: format!(
-                    "see docs/features/presence.md#if-it-does-not-work; the next attempt is in {wait_s} s, or at once \
+            let message = format!("the Lync pool {name} gets no presence: {reason}");
+            let remedy = format!(
+                "see docs/features/presence.md#if-it-does-not-work; the next attempt is in {wait_s} s, or at once \
                      after `lyncpin ctl reload`"
-                ),
-            }
+            );
+            Alert::new(AlertKind::PresencePool, message, remedy)
         });
-        let refused = pool.last_refusal.map(|reason| TroubleView {
-            what: AlertName::PresencePerson.into(),
-            says: format!(
+        let refused = pool.last_refusal.map(|reason| {
+            let message = format!(
                 "the Lync pool {name} accepts no presence for {}, the last one because {reason}",
                 people(pool.refused)
-            ),
-            remedy: "remove that cause, then run `lyncpin ctl reload`; otherwise the next attempt is within an hour"
-                .to_owned(),
+            );
+            let remedy =
+                "remove that cause, then run `lyncpin ctl reload`; otherwise the next attempt is within an hour";
+            Alert::new(AlertKind::PresencePerson, message, remedy)
         });
-        let delayed = progress.delayed.map(|Delayed { count, sip, why: reason }| TroubleView {
-            what: AlertName::PresenceDelayed.into(),
-            says: format!(
+        let delayed = progress.delayed.map(|Delayed { count, sip, why: reason }| {
+            let message = format!(
                 "the presence of {} is delayed at the Lync pool {name}, that of {sip} because {reason}",
                 people(count)
-            ),
-            remedy: "the node retries automatically; if this lasts, see the event log of the pool".to_owned(),
+            );
+            let remedy = "the node retries automatically; if this lasts, see the event log of the pool";
+            Alert::new(AlertKind::PresenceDelayed, message, remedy)
         });
         [down, refused, delayed].into_iter().flatten().collect()
     }

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::alert_name::AlertName;
-
 /// Names that one line of the status lists. The log has all of them.
+use lyncpin_proto::alert::AlertKind;
+
 const NAMES_MAX: usize = 10;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,22 +20,22 @@ pub(crate) struct Notices {
 
 impl Notices {
     /// The kind, the text and the remedy of each line.
-    pub(crate) fn lines(&self) -> impl Iterator<Item = (AlertName, String, &'static str)> {
+    pub(crate) fn lines(&self) -> impl Iterator<Item = (AlertKind, String, &'static str)> {
         let all = [
             (
-                AlertName::PresencePerson,
+                AlertKind::PresencePerson,
                 &self.stopped,
                 "presence is stopped after repeated crashes for",
                 "report this as a bug, with the log; a restart of the node or a change of the rules tries again",
             ),
             (
-                AlertName::PresencePerson,
+                AlertKind::PresencePerson,
                 &self.unlisted,
                 "presence is not synchronised for accounts whose phone is not in the list of users:",
                 "add a user with this phone, or write \"no\" in the column presence of accounts_file",
             ),
             (
-                AlertName::PresenceRules,
+                AlertKind::PresenceRules,
                 &self.unknown_statuses,
                 "the rules of presence name statuses that the contact centre does not have:",
                 "write each icStatus as in Interaction Administrator",

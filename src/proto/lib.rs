@@ -5,13 +5,13 @@
 //! | [`sip`], [`csta`], [`lync_presence`] | messages as data |
 //! | [`config`] | the settings, and the files that they name |
 //! | [`machine`] | decisions: `step(state, input, now) -> effects` |
-//! | [`id`], [`alert_name`], [`text`] | identifiers, the names of alerts, and text for people |
+//! | [`id`], [`alert`], [`text`] | identifiers, alerts, and text for people |
 //!
 //! This crate may use `lyncpin-cluster`, for back-off and planted bugs.
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
 
-pub mod alert_name;
+pub mod alert;
 pub mod config;
 pub mod csta;
 pub mod id;

@@ -7,12 +7,12 @@ use lyncpin_admin::feature::listen::listen;
 use lyncpin_admin::feature::start_error::StartError;
 use lyncpin_admin::feature::tls::Engines;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{ServiceView, TroubleView, TrunkPeerView, TrunkView};
+use lyncpin_admin::{ServiceView, TrunkPeerView, TrunkView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{ConnectOptions, Connector, KeptEngine, Listener};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{self, Config, LastGood};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -130,27 +130,22 @@ impl Feature for Trunk {
         service.trunk = Some(self.view());
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         let mut alerts = Vec::new();
         for PeerState { name, is_up, why, .. } in self.calls.state().peers {
             if is_up {
                 continue;
             }
             let reason = why.as_deref().unwrap_or("it does not answer OPTIONS");
-            alerts.push(TroubleView {
-                what: AlertName::TrunkPeer.into(),
-                says: format!("{name} gets no calls: {reason}"),
-                remedy: "see docs/features/trunk.md#if-it-does-not-work; the node retries automatically".to_owned(),
-            });
+            let message = format!("{name} gets no calls: {reason}");
+            let remedy = "see docs/features/trunk.md#if-it-does-not-work; the node retries automatically";
+            alerts.push(Alert::new(AlertKind::TrunkPeer, message, remedy));
         }
         for (peer, reason) in self.calls.distrusting_peers() {
             let remedy =
                 "enter the gateway there as a trunk, or set the peer's password here; see docs/features/trunk.md";
-            alerts.push(TroubleView {
-                what: AlertName::TrunkPeer.into(),
-                says: format!("{peer} refuses the gateway's calls: {reason}"),
-                remedy: remedy.to_owned(),
-            });
+            let message = format!("{peer} refuses the gateway's calls: {reason}");
+            alerts.push(Alert::new(AlertKind::TrunkPeer, message, remedy));
         }
         alerts
     }

@@ -1,19 +1,19 @@
 //! Problems with the users file, and nodes whose users differ.
 
 use lyncpin_admin::feature::alerts::file_alert;
-use lyncpin_admin::{RefusalView, SeenNode, ServiceView, TroubleView, UsersFileView, UsersView};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_admin::{RefusalView, SeenNode, ServiceView, UsersFileView, UsersView};
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_proto::text::plural::counted;
 
 use super::files::DirectoryWatch;
 use crate::UserList;
 
-pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<TroubleView> {
+pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<Alert> {
     let count = users_file.list().count;
     let message = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
-    file_alert(AlertName::UsersFile, &message, &users_file.problems())
-        .or_else(|| file_alert(AlertName::UsersFile, "the users file applies in part", users_file.skipped().as_slice()))
+    file_alert(AlertKind::UsersFile, &message, &users_file.problems())
+        .or_else(|| file_alert(AlertKind::UsersFile, "the users file applies in part", users_file.skipped().as_slice()))
 }
 
 pub(super) fn users_view(users_file: &DirectoryWatch, users: &UserList) -> UsersView {
@@ -56,28 +56,24 @@ fn differ<'a>(lists: impl Iterator<Item = (&'a str, usize, &'a String, bool)>) -
 
 /// Two nodes with different users files, or with different users: a user who is in one list only is served there
 /// and refused by the other node.
-pub fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
+pub fn users_differ(nodes: &[SeenNode]) -> Option<Alert> {
     let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.says.as_ref()?.service.as_ref()?)));
     let services = Vec::from_iter(services);
     if let Some((counts, newest)) = files_that_differ(&services) {
-        return Some(TroubleView {
-            what: AlertName::UsersDiffer.into(),
-            says: format!(
-                "the nodes have different users files: {counts}; all nodes use the file of {newest}, which was changed last"
-            ),
-            remedy: format!(
-                "copy the users file of {newest} to the other node; if the other file is right, copy that one to {newest}"
-            ),
-        });
+        let message = format!(
+            "the nodes have different users files: {counts}; all nodes use the file of {newest}, which was changed last"
+        );
+        let remedy = format!(
+            "copy the users file of {newest} to the other node; if the other file is right, copy that one to {newest}"
+        );
+        return Some(Alert::new(AlertKind::UsersDiffer, message, remedy));
     }
     let counts = lists_that_differ(&services)?;
-    Some(TroubleView {
-        what: AlertName::UsersDiffer.into(),
-        says: format!("the nodes have different users: {counts}; a user of one list only is refused by the other node"),
-        remedy:
-            "install the same version on both nodes; until then, copy the users file that is right to the other node"
-                .to_owned(),
-    })
+    let message =
+        format!("the nodes have different users: {counts}; a user of one list only is refused by the other node");
+    let remedy =
+        "install the same version on both nodes; until then, copy the users file that is right to the other node";
+    Some(Alert::new(AlertKind::UsersDiffer, message, remedy))
 }
 
 /// Corrects the advice to add a user whom the other node already has.
@@ -116,7 +112,7 @@ mod tests {
     #[test]
     fn two_lists_are_compared_and_a_pending_change_is_no_difference() {
         let reported = |one: ServiceView, other: ServiceView| {
-            users_differ(&[seen(1, Some(one)), seen(2, Some(other)), seen(3, None)]).map(|alert| alert.says)
+            users_differ(&[seen(1, Some(one)), seen(2, Some(other)), seen(3, None)]).map(|alert| alert.message)
         };
         let message = reported(service(41, "a", false), service(40, "b", false)).unwrap();
         assert!(message.contains("node1 has 41 users, node2 has 40 users"), "{message}");
@@ -144,9 +140,9 @@ mod tests {
         let reported =
             |one, other| users_differ(&[seen(1, Some(with_file(41, one))), seen(2, Some(with_file(40, other)))]);
         let alert = reported(true, false).unwrap();
-        assert!(alert.says.contains("node1 has 41 users, node2 has 40 users; all nodes use the file of node1"));
+        assert!(alert.message.contains("node1 has 41 users, node2 has 40 users; all nodes use the file of node1"));
         assert!(alert.remedy.starts_with("copy the users file of node1 to the other node"), "{}", alert.remedy);
-        assert!(reported(false, true).unwrap().says.contains("the file of node2"));
+        assert!(reported(false, true).unwrap().message.contains("the file of node2"));
         assert_eq!(users_differ(&[seen(1, Some(with_file(41, true))), seen(2, Some(with_file(41, true)))]), None);
     }
 

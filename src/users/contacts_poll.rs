@@ -6,7 +6,7 @@ use std::time::Duration;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_admin::feature::alerts::file_alert;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::{Config, Problem};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use tokio::sync::Mutex;
@@ -83,7 +83,7 @@ impl Contacts {
                     return Err(self.reject(vec![loss.fault("users.contacts_file", "contacts")]));
                 }
             } else {
-                self.alerts.set(AlertName::ContactsFile, None);
+                self.alerts.set(AlertKind::ContactsFile, None);
                 local_file.used = Some(next);
             }
         }
@@ -93,7 +93,7 @@ impl Contacts {
 
     fn reject(&self, problems: Vec<Problem>) -> Vec<Problem> {
         let message = "the contacts file is rejected, the last good one stays in use";
-        self.alerts.set(AlertName::ContactsFile, file_alert(AlertName::ContactsFile, message, &problems));
+        self.alerts.set(AlertKind::ContactsFile, file_alert(AlertKind::ContactsFile, message, &problems));
         error!(faults = problems.len(), "{message}: `lyncpin ctl status` names the fault");
         problems
     }

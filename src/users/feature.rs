@@ -6,11 +6,12 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
-use lyncpin_admin::{Figures, NotDone, ServiceView, TroubleView};
+use lyncpin_admin::{Figures, NotDone, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_node::store::Records;
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Config, Problem};
 use lyncpin_proto::lync_presence::LyncPresence;
 use lyncpin_proto::machine::dial_plan::DialPlan;
@@ -58,7 +59,7 @@ impl Feature for Users {
         ]
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         users_file_alert(&self.file).into_iter().chain(source_alerts(&self.list)).collect()
     }
 

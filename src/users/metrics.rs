@@ -4,7 +4,7 @@ use lyncpin_admin::metrics::Kind::Gauge;
 use lyncpin_admin::metrics::list::service_sample;
 use lyncpin_admin::metrics::{Metric, Sample};
 use lyncpin_admin::view::ClusterView;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::AlertKind;
 
 pub const LIST: &[Metric] = &[
     Metric {
@@ -35,8 +35,7 @@ pub const LIST: &[Metric] = &[
         kind: Gauge,
         help: "1 if the two nodes have different users files, or different users.",
         samples: |scrape| {
-            let differ =
-                |cluster: &ClusterView| cluster.troubles.iter().any(|trouble| trouble.what == AlertName::UsersDiffer);
+            let differ = |cluster: &ClusterView| cluster.alerts.iter().any(|alert| alert.is(AlertKind::UsersDiffer));
             scrape.cluster.iter().map(|cluster| Sample::new(differ(cluster).into())).collect()
         },
     },

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::{Backend, Done, NotDone, Refusal, TroubleView, is_masked_id};
+use lyncpin_admin::{Backend, Done, NotDone, Refusal, is_masked_id};
 use lyncpin_node::runtime::run_blocking;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::phone_book::{Search, sort_key};
 use lyncpin_proto::machine::sort_order::Order;
@@ -19,12 +19,10 @@ use crate::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
 const CHECKED_MAX: usize = 1_000;
 
 /// Alerts about the sources that all nodes share.
-pub(crate) fn source_alerts(users: &UserList) -> Vec<TroubleView> {
+pub(crate) fn source_alerts(users: &UserList) -> Vec<Alert> {
     let Head { count, trouble: failure, gaps, .. } = users.head(Source::ActiveDirectory).unwrap_or_default();
-    let view = |state: &str, failure: SourceTrouble| TroubleView {
-        what: AlertName::ActiveDirectory.into(),
-        says: format!("{state}: {}", failure.problem),
-        remedy: failure.remedy,
+    let view = |state: &str, failure: SourceTrouble| {
+        Alert::new(AlertKind::ActiveDirectory, format!("{state}: {}", failure.problem), failure.remedy)
     };
     match failure {
         Some(failure) => {
@@ -177,7 +175,7 @@ impl Users {
         // Another thread may just have merged it.
         self.use_list();
 
-        let of_file = users_file_alert(&self.file).map(|failure| (failure.says, failure.remedy));
+        let of_file = users_file_alert(&self.file).map(|failure| (failure.message, failure.remedy));
         let mut sources = vec![
             source_view(Source::Entered, None, None, &in_use),
             source_view(Source::File, self.list.head(Source::File), of_file, &in_use),

@@ -24,6 +24,9 @@ use crate::runtime::polls;
 use crate::store::{FencedStore, Member};
 use crate::wire::StopNotice;
 
+/// The drill of `lyncpin up` times a takeover by this line.
+pub const FENCED_LOG_LINE: &str = "a node was fenced: its sessions were taken over";
+
 /// The pause between two looks, when a lease is about to expire. Otherwise it is up to a third of the lease.
 const TICK: Duration = Duration::from_millis(10);
 /// A sixth of the lease is added before fencing: clocks drift, and a last effect may still be on its way.
@@ -253,7 +256,7 @@ impl FailureDetector {
                         }
                         tracing::warn!(
                             %node, %incarnation, moved, why = reason,
-                            "a node was fenced: its sessions were taken over"
+                            "{FENCED_LOG_LINE}"
                         );
                     }
                     other if self.unfenced.insert(incarnation) => {

@@ -87,7 +87,7 @@ impl Authenticator {
     }
 
     /// Why all requests are rejected. `None`: the secret can be used, or none is configured.
-    pub(crate) fn trouble(&self) -> Option<TokenError> {
+    pub(crate) fn failure(&self) -> Option<TokenError> {
         StoredSecret::read(self.source.as_ref()?).err()
     }
 
@@ -186,7 +186,7 @@ mod tests {
             assert_eq!([check("Bearer old").await, check("Bearer new").await], [Verdict::Denied, Verdict::Granted]);
             drop(file);
             assert_eq!(check("Bearer new").await, Verdict::Denied);
-            assert!(authenticator.trouble().is_some());
+            assert!(authenticator.failure().is_some());
         }
     }
 
@@ -219,9 +219,9 @@ mod tests {
         for header in [None, Some("Bearer "), Some("Bearer right")] {
             assert_eq!(authenticator.check(HERE, header, now).await, Verdict::Denied, "{header:?}");
         }
-        assert!(authenticator.trouble().is_some_and(|error| error.to_string().contains("token")));
+        assert!(authenticator.failure().is_some_and(|error| error.to_string().contains("token")));
         std::fs::write(&file, "right\n").unwrap();
-        assert!(authenticator.trouble().is_none());
+        assert!(authenticator.failure().is_none());
         assert_eq!(authenticator.check(HERE, Some("Bearer right"), now).await, Verdict::Granted);
         assert_eq!(authenticator.check(HERE, Some("Bearer wrong"), now).await, Verdict::Denied);
     }

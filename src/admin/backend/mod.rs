@@ -10,11 +10,12 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::history::Entry;
+use lyncpin_proto::alert::Alert;
 use serde::{Deserialize, Serialize};
 
 use self::not_ready::NotReady;
 use super::view::figures::Figures;
-use super::view::{ClusterView, Done, LinkView, NodeView, RefusalView, SessionView, TroubleView};
+use super::view::{ClusterView, Done, LinkView, NodeView, RefusalView, SessionView};
 
 /// A command for a node as a whole. The page of either node can give it to either node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,14 +63,14 @@ pub enum NotDone {
 }
 
 /// Problems with the files of the admin API.
-pub type TroubleSource = Arc<dyn Fn() -> Vec<TroubleView> + Send + Sync>;
+pub type AlertSource = Arc<dyn Fn() -> Vec<Alert> + Send + Sync>;
 
 /// The status of a witness, a starting node or a running node. For all else, a route calls its `feature`.
 pub trait Backend: Any + Send + Sync {
     fn node(&self) -> NodeView;
 
     /// The admin API uses this backend from now on. Its own problems are reported with the node's.
-    fn set_admin_troubles(&self, troubles: TroubleSource);
+    fn set_admin_alerts(&self, alerts: AlertSource);
 
     /// Every reason why the node cannot serve users. Checks every part that a user's request needs.
     fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>>;

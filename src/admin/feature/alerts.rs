@@ -2,46 +2,40 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Problem;
 use parking_lot::Mutex;
 
-use crate::TroubleView;
-
-/// The latest alert of each name.
+/// The latest alert of each kind.
 #[derive(Default)]
-pub struct Alerts(Mutex<BTreeMap<&'static str, TroubleView>>);
+pub struct Alerts(Mutex<BTreeMap<&'static str, Alert>>);
 
 impl Alerts {
     /// `None`: the problem is over.
-    pub fn set(&self, name: AlertName, alert: Option<TroubleView>) {
+    pub fn set(&self, kind: AlertKind, alert: Option<Alert>) {
         let mut alerts = self.0.lock();
         match alert {
-            Some(alert) => alerts.insert(name.as_str(), alert),
-            None => alerts.remove(name.as_str()),
+            Some(alert) => alerts.insert(kind.code(), alert),
+            None => alerts.remove(kind.code()),
         };
     }
 
-    pub fn all(&self) -> Vec<TroubleView> {
+    pub fn all(&self) -> Vec<Alert> {
         self.0.lock().values().cloned().collect()
     }
 }
 
 /// A file that is not used because of these problems. `message`: what is used instead. `None`: it has no problems.
-pub fn file_alert(what: AlertName, message: &str, problems: &[Problem]) -> Option<TroubleView> {
+pub fn file_alert(kind: AlertKind, message: &str, problems: &[Problem]) -> Option<Alert> {
     let first = problems.first()?;
     let more = match problems.len() {
         1 => String::new(),
         count => format!(" (and {} more)", count - 1),
     };
-    Some(TroubleView {
-        what: what.into(),
-        says: format!("{message}: {}{more}", place_and_rule(first)),
-        remedy: format!(
-            "{}; `lyncpin check-config` lists every fault, a good file is loaded within seconds",
-            first.remedy
-        ),
-    })
+    let message = format!("{message}: {}{more}", place_and_rule(first));
+    let remedy =
+        format!("{}; `lyncpin check-config` lists every fault, a good file is loaded within seconds", first.remedy);
+    Some(Alert::new(kind, message, remedy))
 }
 
 /// Omits the value, which may be a phone number.

@@ -27,12 +27,13 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Cluster, Config, LastGood};
 
 pub use self::alerts::Alerts;
 use self::certificates::Certificates;
 use self::tls::Engines;
-use crate::{Backend, Figures, ServiceView, TroubleView};
+use crate::{Backend, Figures, ServiceView};
 
 /// A running feature. It lasts as long as its gateway.
 ///
@@ -44,7 +45,7 @@ pub trait Feature: Any + Send + Sync {
     }
 
     /// The present problems.
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         Vec::new()
     }
 

@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 
 use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::files;
 use serde::Deserialize;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use crate::{Backend, Figures, ServiceView, TroubleView};
+use crate::{Backend, Figures, ServiceView};
 
 /// The longest time between two collections.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -32,7 +32,7 @@ pub const PEER_WAIT: Duration = Duration::from_millis(100);
 pub struct Report {
     /// Only the members that features fill in.
     pub service: ServiceView,
-    pub alerts: Vec<TroubleView>,
+    pub alerts: Vec<Alert>,
     /// Only the members that features fill in.
     pub figures: Figures,
     pub memory_limit: Option<MemoryLimit>,
@@ -72,11 +72,11 @@ impl PublishedStatus {
         let (collected_at, report) = self.latest.borrow().clone();
         let mut report = Arc::unwrap_or_clone(report);
         if collected_at.elapsed() > AGE_MAX {
-            report.alerts.push(TroubleView {
-                what: AlertName::StatusStale.into(),
-                says: "a feature does not report its state, so parts of this status are out of date".to_owned(),
-                remedy: "if this lasts, restart this machine's service and report it".to_owned(),
-            });
+            report.alerts.push(Alert::new(
+                AlertKind::StatusStale,
+                "a feature does not report its state, so parts of this status are out of date",
+                "if this lasts, restart this machine's service and report it",
+            ));
         }
         report
     }

@@ -1,13 +1,13 @@
 //! The metrics of the core. Names end in their unit, counters in `_total`.
 
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{AlertKind, Tag};
 use lyncpin_proto::machine::effect::EndReason;
 use lyncpin_proto::machine::profile::Profile;
 use lyncpin_proto::machine::refusal::Refusal;
 
 use super::Kind::{Counter, Gauge};
 use super::{Metric, Sample, Scrape};
-use crate::view::health::Verdict;
+use crate::view::health::HealthStatus;
 use crate::view::{ClusterView, ServiceView, VoterView};
 
 pub(crate) const LIST: &[Metric] = &[
@@ -27,7 +27,7 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_verdict_level",
         kind: Gauge,
         help: "The health status of the whole pair, as this machine sees it: 0 is OK, 1 a warning, 2 critical.",
-        samples: |scrape| vec![Sample::new(Verdict::new(&scrape.node, scrape.cluster.as_ref()).level as u64)],
+        samples: |scrape| vec![Sample::new(HealthStatus::new(&scrape.node, scrape.cluster.as_ref()).level as u64)],
     },
     Metric {
         name: "lyncpin_ready",
@@ -76,11 +76,9 @@ pub(crate) const LIST: &[Metric] = &[
         kind: Gauge,
         help: "Files, directories and steps of a user's way that do not work, by `input`.",
         samples: |scrape| {
-            let broken = |input: AlertName| scrape.node.troubles.iter().filter(|trouble| trouble.what == input).count();
-            AlertName::INPUTS
-                .iter()
-                .map(|input| Sample::labelled("input", input.as_str(), broken(*input) as u64))
-                .collect()
+            let broken = |input: AlertKind| scrape.node.alerts.iter().filter(|alert| alert.is(input)).count();
+            let inputs = AlertKind::ALL.iter().filter(|kind| kind.tags().contains(&Tag::Input));
+            inputs.map(|input| Sample::labelled("input", input.code(), broken(*input) as u64)).collect()
         },
     },
     Metric {

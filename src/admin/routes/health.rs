@@ -17,7 +17,7 @@ use crate::feature::status::{LOCAL_WAIT, refresh};
 use crate::health_checks;
 use crate::http::response::{Problem, problem};
 use crate::metrics::Scrape;
-use crate::view::health::Verdict;
+use crate::view::health::HealthStatus;
 use crate::view::role::Role;
 use crate::view::{ClusterView, NodeView};
 
@@ -64,11 +64,11 @@ async fn readyz(State(state): Shared, uri: Uri) -> Response {
 /// Whether users can make calls, and could after a failover.
 #[utoipa::path(
     get, path = "/api/v1/health", operation_id = "health", tag = "Health",
-    responses((status = 200, body = Verdict, description = "The state of the whole pair, with every problem.")),
+    responses((status = 200, body = HealthStatus, description = "The state of the whole pair, with every problem.")),
 )]
 async fn health(State(state): Shared) -> Response {
     let backend = state.backend();
-    Json(Verdict::ask(&*backend).await).into_response()
+    Json(HealthStatus::ask(&*backend).await).into_response()
 }
 
 /// Counters and gauges for Prometheus.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use lyncpin_node::clock::seconds_until;
 use lyncpin_node::transport::KeptEngine;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 
 use super::Api;
 use crate::auth::token::Authenticator;
@@ -14,7 +14,6 @@ use crate::backend_slot::BackendSlot;
 use crate::events::journal::Journal;
 use crate::http::rate_limit::{RateLimit, Sender};
 use crate::http::scan_queue::ScanQueue;
-use crate::view::TroubleView;
 
 pub struct AdminState {
     pub(crate) api: &'static Api,
@@ -65,19 +64,19 @@ impl AdminState {
     }
 
     /// Problems with the files of the admin API itself, and with the phone page.
-    pub(crate) fn troubles(&self) -> Vec<TroubleView> {
-        let secret = self.authenticator.trouble().map(|reason| TroubleView {
-            what: AlertName::AdminSecret.into(),
-            says: format!("the token of [admin] cannot be read, so all operators are rejected: {reason}"),
-            remedy: "check that the service's user can read the file; the node retries automatically".to_owned(),
+    pub(crate) fn alerts(&self) -> Vec<Alert> {
+        let secret = self.authenticator.failure().map(|reason| {
+            let message = format!("the token of [admin] cannot be read, so all operators are rejected: {reason}");
+            let remedy = "check that the service's user can read the file; the node retries automatically";
+            Alert::new(AlertKind::AdminSecret, message, remedy)
         });
-        let certificate = self.certificate.as_ref().and_then(|engine| engine.trouble()).map(|reason| TroubleView {
-            what: AlertName::AdminCertificate.into(),
-            says: format!("the certificate files of [admin] cannot be used: {reason}"),
-            remedy: "put a good certificate and its key in place; they are loaded within seconds".to_owned(),
+        let certificate = self.certificate.as_ref().and_then(|engine| engine.failure()).map(|reason| {
+            let message = format!("the certificate files of [admin] cannot be used: {reason}");
+            let remedy = "put a good certificate and its key in place; they are loaded within seconds";
+            Alert::new(AlertKind::AdminCertificate, message, remedy)
         });
-        let page = self.slot.page_troubles.lock().as_ref().map(|troubles| troubles()).unwrap_or_default();
-        let expiries = self.expiries().filter_map(TroubleView::for_expiry);
+        let page = self.slot.page_alerts.lock().as_ref().map(|alerts| alerts()).unwrap_or_default();
+        let expiries = self.expiries().filter_map(Alert::for_expiry);
         secret.into_iter().chain(certificate).chain(page).chain(expiries).collect()
     }
 }

@@ -26,7 +26,7 @@ use tracing::{error, info};
 use self::connections::SURPLUS_MAX;
 use self::listener::serve;
 use super::auth::token::{Authenticator, StoredSecret};
-use super::backend::{Backend, TroubleSource};
+use super::backend::{AlertSource, Backend};
 use super::backend_slot::BackendSlot;
 use super::events::journal::Journal;
 use super::events::reporter::Reporter;
@@ -78,7 +78,7 @@ fn page_port_remedy(error: &io::Error) -> &'static str {
 pub struct AdminServer {
     pub api: &'static Api,
     pub slot: Arc<BackendSlot>,
-    troubles: TroubleSource,
+    alerts: AlertSource,
     addresses: Vec<SocketAddr>,
     pub phone_addresses: Vec<SocketAddr>,
     /// Stops the phone page at once. It is closed when the ports are free.
@@ -119,7 +119,7 @@ impl AdminServer {
         let config = config.clone();
         let balancers = Balancers::default();
         let listed = balancers.clone();
-        let troubles = alerts_of(&state);
+        let alerts = alerts_of(&state);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serve = move || {
             files::mark_serving_thread();
@@ -160,7 +160,7 @@ impl AdminServer {
         Ok(Self {
             api,
             slot,
-            troubles,
+            alerts,
             addresses,
             phone_addresses: Vec::new(),
             phone_stop: None,
@@ -173,7 +173,7 @@ impl AdminServer {
 
     /// Requests from now on use this backend: the node is running.
     pub fn switch_to(&self, backend: Arc<dyn Backend>) {
-        backend.set_admin_troubles(self.troubles.clone());
+        backend.set_admin_alerts(self.alerts.clone());
         self.slot.switch_to(backend);
     }
 
@@ -204,9 +204,9 @@ fn load_authenticator(config: &Admin, has_started: bool) -> Result<Authenticator
     Ok(Authenticator::new(config.secret()))
 }
 
-fn alerts_of(state: &Arc<AdminState>) -> TroubleSource {
+fn alerts_of(state: &Arc<AdminState>) -> AlertSource {
     let state = Arc::downgrade(state);
-    Arc::new(move || state.upgrade().map(|state| state.troubles()).unwrap_or_default())
+    Arc::new(move || state.upgrade().map(|state| state.alerts()).unwrap_or_default())
 }
 
 pub async fn bind(

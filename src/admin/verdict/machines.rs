@@ -1,64 +1,73 @@
-//! Problems of the machines: one is missing or accepts no users, or none is spare.
+//! Alerts about the machines: one is missing or accepts no users, or none is spare.
 //!
-//! A machine has at most one finding. The first that applies counts: it does not answer, is starting, serves alone, has
+//! A machine has at most one of them. The first that applies counts: it does not answer, is starting, serves alone, has
 //! no quorum, is drained, or is not ready. The lack of a spare machine is reported only if nothing else is found here.
 
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::text::plural::listed;
 
-use super::{Site, stop};
-use crate::view::health::Finding;
-use crate::view::health::Level::{Bad, Warn};
+use super::{Site, causes, stop};
 use crate::view::{SeenNode, ServiceView};
 
-pub(super) const RESTORE_QUORUM: &str = "start the missing machines, or check the network between them";
-
-pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
-    let mut found = Vec::new();
-    found.extend(outage(site));
-    for node in &site.0.nodes {
-        found.extend(machine_finding(site, node));
-    }
+/// `reported`: the alerts that may explain why a machine is out.
+pub(super) fn alerts(site: Site<'_>, reported: &[Alert]) -> Vec<Alert> {
+    let mut found = Vec::from_iter(outage(site));
+    found.extend(site.0.nodes.iter().filter_map(|node| machine_alert(site, node, reported)));
     if found.is_empty() {
         found.extend(no_spare(site));
     }
     found
 }
 
+/// A remedy with the step that restores the quorum. That step is to fix the first known cause, unless a machine is
+/// silent without one, and so may be switched off.
+fn quorum_remedy(site: Site<'_>, reported: &[Alert], remedy: impl FnOnce(&str) -> String) -> String {
+    let mut silent = site.0.nodes.iter().filter(|node| node.says.is_none());
+    let is_explained = silent.all(|node| causes::find(reported, &AlertKind::NoAnswer.of(&node.name)).is_some());
+    let Some(cause) = causes::find(reported, &AlertKind::NoQuorum.into()).filter(|_| is_explained) else {
+        return remedy("start the missing machines, or check the network between them");
+    };
+    let step = format!("fix this first: {}", site.view(&reported[cause]));
+    // After a loss of data, no machine rejoins by itself.
+    if reported.iter().any(|alert| alert.is(AlertKind::LostData)) { step } else { remedy(&step) }
+}
+
 fn serves(service: &ServiceView) -> bool {
     service.is_ready || service.serves_alone
 }
 
-/// A single node's own finding states its outage.
-fn outage(site: Site<'_>) -> Option<Finding> {
+/// A single node's own alert states its outage.
+fn outage(site: Site<'_>) -> Option<Alert> {
     if site.any(serves) || site.is_single() {
         return None;
     }
     let remedy = "fix the other problems; until then, sign-ins are refused";
-    Some(Finding::new(Bad, "no_service", "no node accepts users", remedy))
+    Some(Alert::new(AlertKind::NoService, "no node accepts users", remedy))
 }
 
-fn machine_finding(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
-    let name = &node.name;
+fn machine_alert(site: Site<'_>, node: &SeenNode, reported: &[Alert]) -> Option<Alert> {
+    let name = node.label();
     let Some(report) = &node.says else { return Some(missing(site, node)) };
-    let (kind, says, remedy) = match &report.service {
+    let (kind, message, remedy) = match &report.service {
         Some(service) if service.is_starting => {
-            let waits = service.waits_for.as_ref();
             let patience = "wait a moment. If this lasts, `lyncpin ctl status` on the other machines names the cause";
-            let remedy = waits.map_or(patience.to_owned(), |waits| format!("{waits}: {RESTORE_QUORUM}"));
-            ("starting", format!("{name} is starting"), remedy)
+            let remedy = match &service.waits_for {
+                Some(waits) => quorum_remedy(site, reported, |step| format!("{waits}: {step}")),
+                None => patience.to_owned(),
+            };
+            (AlertKind::Starting, format!("{name} is starting"), remedy)
         }
         Some(service) if service.serves_alone => {
             let remedy =
-                format!("{RESTORE_QUORUM}. Do not restart {name}: it rejoins by itself and keeps its sessions");
-            ("serves_alone", format!("{name} serves alone"), remedy)
+                |step: &str| format!("{step}. Do not restart {name}: it rejoins by itself and keeps its sessions");
+            (AlertKind::ServesAlone, format!("{name} serves alone"), quorum_remedy(site, reported, remedy))
         }
         _ if report.voter.as_ref().is_some_and(|voter| !voter.may_act) => {
             let is_behind = node.lag > Some(0) && site.any(|service| service.is_ready);
             let patience = "it lacks changes. Wait until it has caught up, which takes minutes over a narrow line";
             let remedy =
-                if is_behind { format!("{patience}. Otherwise, {RESTORE_QUORUM}") } else { RESTORE_QUORUM.to_owned() };
-            ("no_quorum", format!("{} does not reach a quorum", node.label()), remedy)
+                |step: &str| if is_behind { format!("{patience}. Otherwise, {step}") } else { step.to_owned() };
+            (AlertKind::NoQuorum, format!("{name} does not reach a quorum"), quorum_remedy(site, reported, remedy))
         }
         Some(service) if stop::is_drained(service) && site.any(|other| other.is_ready) => {
             return Some(drained(site, name));
@@ -69,15 +78,14 @@ fn machine_finding(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
             } else {
                 "see docs/operate/runbook.md#a-node-accepts-no-users"
             };
-            ("not_ready", format!("{name} accepts no users: {}", listed(&service.not_ready)), remedy.to_owned())
+            (AlertKind::NotReady, format!("{name} accepts no users: {}", listed(&service.not_ready)), remedy.to_owned())
         }
         _ => return None,
     };
-    let level = if site.any(|service| service.is_ready) { Warn } else { Bad };
-    Some(Finding::new(level, format!("{kind}/{name}"), says, remedy))
+    Some(Alert { is_outage: !site.any(|service| service.is_ready), ..Alert::new(kind.of(&node.name), message, remedy) })
 }
 
-fn missing(site: Site<'_>, node: &SeenNode) -> Finding {
+fn missing(site: Site<'_>, node: &SeenNode) -> Alert {
     let SeenNode { name, role, address, .. } = node;
     let serving = successors(site, name);
     let (unit, effect) = match role.as_str() {
@@ -87,31 +95,26 @@ fn missing(site: Site<'_>, node: &SeenNode) -> Finding {
     };
     let machine = node.label();
     let remedy = format!("{effect}Check that {machine} is running at {address}: `systemctl status {unit}`");
-    Finding::new(Warn, format!("no_answer/{name}"), format!("{machine} does not answer"), remedy)
+    Alert::new(AlertKind::NoAnswer.of(name), format!("{machine} does not answer"), remedy)
 }
 
 /// The nodes that have taken over from a missing one. There are none while it still leads, or while a node cannot
 /// store. A node that serves alone has taken nothing over: the missing one may serve, too.
 fn successors<'a>(site: Site<'a>, missing: &str) -> Vec<&'a str> {
     let still_leads = site.0.nodes.iter().any(|node| node.name == missing && site.0.leader == Some(node.id));
-    if still_leads || site.0.troubles.iter().any(|trouble| trouble.what == AlertName::CannotStore) {
+    if still_leads || site.0.alerts.iter().any(|alert| alert.is(AlertKind::CannotStore)) {
         return Vec::new();
     }
     site.nodes_where(|service| service.is_ready)
 }
 
-fn drained(site: Site<'_>, name: &str) -> Finding {
-    let id = format!("drained/{name}");
+fn drained(site: Site<'_>, name: &str) -> Alert {
+    let id = AlertKind::Drained.of(name);
     if let Some(view) = stop::stoppable_node(site.0) {
         let remedy = format!("do not stop {}. If you do not stop {name}, undrain it", view.served_by);
-        return Finding::new(Warn, id, view.to_string(), remedy);
+        return Alert::new(id, view.to_string(), remedy);
     }
-    Finding::new(
-        Warn,
-        id,
-        stop::judge(site.0, name).after_drain_of(name),
-        "keep it running until that is fixed, or undrain it",
-    )
+    Alert::new(id, stop::judge(site.0, name).after_drain_of(name), "keep it running until that is fixed, or undrain it")
 }
 
 /// Two nodes without a witness never have a spare vote. They rely on serving alone.
@@ -120,14 +123,14 @@ pub(super) fn has_spare(site: Site<'_>) -> bool {
     site.0.spare_failures > 0 || (site.0.nodes.len() == 2 && may_serve_alone.len() == 2)
 }
 
-/// The finding that no machine is spare, for a site whose machines all work.
-fn no_spare(site: Site<'_>) -> Option<Finding> {
-    let (says, remedy) = match (site.0.nodes.len(), site.services().count()) {
+/// The alert that no machine is spare, for a site whose machines all work.
+fn no_spare(site: Site<'_>) -> Option<Alert> {
+    let add_one = "add one, as docs/install/pair.md describes";
+    Some(match (site.0.nodes.len(), site.services().count()) {
         (1, _) => return None,
-        (_, 1) => ("there is no second node", "add one, as docs/install/pair.md describes"),
+        (_, 1) => Alert::new(AlertKind::PairIncomplete, "there is no second node", add_one),
         _ if has_spare(site) => return None,
-        (2, _) => ("the pair has no witness", "add one, as docs/install/pair.md describes"),
-        _ => ("one machine is far behind the others", "wait until it has caught up"),
-    };
-    Some(Finding::new(Warn, "no_spare", says, remedy))
+        (2, _) => Alert::new(AlertKind::PairIncomplete, "the pair has no witness", add_one),
+        _ => Alert::new(AlertKind::NoSpare, "one machine is far behind the others", "wait until it has caught up"),
+    })
 }

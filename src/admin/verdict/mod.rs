@@ -1,13 +1,12 @@
-//! Derives the [`Verdict`] from the reports of the nodes. The page, `lyncpin ctl` and mail all show this one result.
+//! Derives the [`HealthStatus`] from the reports of the nodes. The page, `lyncpin ctl` and mail all show this one
+//! result.
 //!
 //! It is a pure function of the views, so `lyncpin ctl` can judge them, too.
-//! The findings are sorted by their level. The gravest one gives the verdict its level and its headline.
+//! The alerts are sorted by their level. The gravest one gives the status its level and its headline.
 
+mod causes;
 mod machines;
 pub(super) mod phones;
-mod reasons;
-mod reverts;
-mod runbook;
 mod steps;
 pub mod stop;
 #[cfg(test)]
@@ -17,17 +16,14 @@ mod way_in;
 use std::cmp::Reverse;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind, Severity, Tag};
 use lyncpin_proto::text::plural::{counted, listed};
 
 use super::backend::Backend;
-use super::view::health::{Finding, Level, Verdict};
-use super::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView, TroubleView};
+use super::view::health::{AlertView, HealthStatus, Level};
+use super::view::{ClusterView, NodeView, SeenNode, ServiceView};
 
-/// These alerts are no problems, so they only add a sentence to the summary.
-const NOTES: [AlertName; 2] = [AlertName::CallListsShortened, AlertName::StandbyEnded];
-
-impl Verdict {
+impl HealthStatus {
     /// Asks all nodes for their reports.
     pub async fn ask(backend: &dyn Backend) -> Self {
         let cluster = backend.cluster().await;
@@ -37,15 +33,46 @@ impl Verdict {
     /// `cluster` is `None` if the node is single or starting.
     pub fn new(node: &NodeView, cluster: Option<&ClusterView>) -> Self {
         match cluster {
-            Some(cluster) => Site(cluster).verdict(),
-            None => Site(&cluster_of_one(node)).verdict(),
+            Some(cluster) => Site(cluster).health(),
+            None => Site(&cluster_of_one(node)).health(),
         }
     }
 }
 
-/// Whether the verdict knows no reason why the pair would not survive the loss of any one machine.
-pub fn promises_survival(cluster: &ClusterView) -> bool {
-    Site(cluster).outlook() == way_in::promise(Site(cluster))
+/// What the loss of any one machine would do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Redundancy {
+    SingleNode,
+    NoSpareVoter,
+    NoReadyStandby,
+    /// Some users could not telephone after a failover.
+    Partial,
+    DiskFull,
+    /// No reason is known why the pair would not survive it.
+    Redundant,
+}
+
+impl Redundancy {
+    pub fn of(cluster: &ClusterView) -> Self {
+        let site = Site(cluster);
+        if site.is_single() {
+            Self::SingleNode
+        } else if cluster.spare_failures == 0 {
+            Self::NoSpareVoter
+        } else if site.nodes_where(|service| service.is_ready).len() < 2 {
+            Self::NoReadyStandby
+        } else if phones::depends_on_one_node(site)
+            || phones::lacks_a_system(site)
+            || !steps::alerts(site).is_empty()
+            || !way_in::alerts(site).is_empty()
+        {
+            Self::Partial
+        } else if site.reports().any(|node| node.has_alert(AlertKind::DiskFull)) {
+            Self::DiskFull
+        } else {
+            Self::Redundant
+        }
+    }
 }
 
 fn cluster_of_one(node: &NodeView) -> ClusterView {
@@ -60,20 +87,13 @@ fn services(nodes: &[SeenNode]) -> impl Iterator<Item = (&str, &ServiceView)> {
     nodes.iter().filter_map(|node| Some((node.name.as_str(), node.says.as_ref()?.service.as_ref()?)))
 }
 
-fn has_trouble(node: &NodeView, what: AlertName) -> bool {
-    node.troubles.iter().any(|trouble| trouble.what == what)
-}
-
-/// Returns `None` for serving alone and for failed steps, which have their own findings.
-fn trouble_finding(node: Option<&String>, trouble: &TroubleView) -> Option<Finding> {
-    let TroubleView { what, says, remedy } = trouble;
-    if *what == AlertName::ServesAlone || steps::is_step(trouble) {
-        return None;
+fn level(alert: &Alert) -> Level {
+    match alert.id.kind.severity() {
+        Severity::Note => Level::Ok,
+        Severity::CriticalInOutage if alert.is_outage => Level::Bad,
+        Severity::Warning | Severity::CriticalInOutage => Level::Warn,
+        Severity::Critical => Level::Bad,
     }
-    let is_grave = *what == AlertName::CertificateExpired || *what == AlertName::CannotStore;
-    let level = if is_grave { Level::Bad } else { Level::Warn };
-    // The id does not name the node, because jobs such as presence take their troubles along when they move.
-    Some(Finding { node: node.cloned(), ..Finding::new(level, what, says, remedy) })
 }
 
 /// All machines of an installation.
@@ -81,26 +101,28 @@ fn trouble_finding(node: Option<&String>, trouble: &TroubleView) -> Option<Findi
 struct Site<'a>(&'a ClusterView);
 
 impl<'a> Site<'a> {
-    fn verdict(self) -> Verdict {
-        let mut problems = reverts::explain(self, machines::findings(self));
-        problems.extend(phones::findings(self));
-        problems.extend(steps::findings(self));
-        problems.extend(way_in::findings(self));
-        problems.extend(self.troubles());
-
-        reasons::blame_clocks(&mut problems);
-        reasons::explain(self, &mut problems);
-        reasons::name_the_witness(self, &mut problems);
-        runbook::add_entries(&mut problems);
+    fn health(self) -> HealthStatus {
+        let mut reported = self.reported();
+        causes::blame_clocks(&mut reported);
+        let of_machines = machines::alerts(self, &reported);
+        let of_machines = causes::unexplained(&mut reported, of_machines);
+        let (reverts, others) = reported.into_iter().partition(|alert| alert.has(Tag::Revert));
+        let parts = [reverts, of_machines, phones::alerts(self), steps::alerts(self), way_in::alerts(self), others];
+        let mut alerts = parts.concat();
         if mutant(Mutant::VerdictAlwaysWell) {
-            problems.clear();
+            alerts.clear();
         }
 
-        problems.sort_by_key(|problem| Reverse(problem.level));
+        // Within a level, an outage and its causes come first, so that one of them is the headline.
+        alerts.sort_by_key(|alert| {
+            let is_first = alert.is(AlertKind::NoService) || AlertKind::NoQuorum.caused_by(alert.id.kind);
+            Reverse((level(alert), is_first, alert.is(AlertKind::Clock) && alert.is_outage))
+        });
+        let problems = Vec::from_iter(alerts.iter().map(|alert| self.view(alert)));
         let sessions = self.services().map(|(_, service)| service.sessions).sum();
-        Verdict {
+        HealthStatus {
             level: problems.first().map_or(Level::Ok, |gravest| gravest.level),
-            headline: problems.first().map_or_else(|| "All is well".to_owned(), Finding::to_string),
+            headline: problems.first().map_or_else(|| "All is well".to_owned(), AlertView::to_string),
             says: self.summary(sessions)
                 + &way_in::holder_sentence(self)
                 + &phones::restart_sentence(self)
@@ -149,29 +171,54 @@ impl<'a> Site<'a> {
         }
     }
 
-    /// The problems that the nodes have worded themselves.
-    fn troubles(self) -> Vec<Finding> {
-        let mut found = Vec::new();
+    fn view(self, alert: &Alert) -> AlertView {
+        let [message, remedy] = alert.texts();
+        // The name of the witness is not shown.
+        let witness = self.0.nodes.iter().find(|node| node.is_witness() && alert.reporter.as_ref() == Some(&node.name));
+        AlertView {
+            id: alert.id.to_string(),
+            level: level(alert),
+            node: alert.reporter.clone().filter(|_| witness.is_none()),
+            says: witness.map_or_else(|| message.to_owned(), |witness| format!("{}: {message}", witness.label())),
+            remedy: remedy.to_owned(),
+            runbook: alert.id.kind.runbook().map(str::to_owned),
+        }
+    }
+
+    /// The alerts that the machines have raised themselves. Their ids do not name the node, because jobs such as
+    /// presence take their alerts along when they move.
+    fn reported(self) -> Vec<Alert> {
+        let is_outage = !self.any(|service| service.is_ready);
+        let mut found: Vec<Alert> = Vec::new();
         for report in self.reports() {
-            for trouble in &report.troubles {
-                // `reverts` and `note_sentences` report these.
-                if Revert::in_trouble(trouble).is_some() || NOTES.iter().any(|note| trouble.what == *note) {
-                    continue;
+            let of_others = found.len();
+            for alert in &report.alerts {
+                // Several machines report the same revert.
+                let is_same = |known: &Alert| {
+                    known.id == alert.id
+                        || (known.is(alert.id.kind) && !alert.concerns.is_empty() && known.concerns == alert.concerns)
+                };
+                if !alert.has(Tag::Revert) {
+                    found.push(Alert { reporter: Some(report.name.clone()), ..alert.clone() });
+                } else if !found[..of_others].iter().any(is_same) {
+                    found.push(Alert { is_outage, ..alert.clone() });
                 }
-                found.extend(trouble_finding(Some(&report.name), trouble));
             }
         }
-        for trouble in &self.0.troubles {
-            found.extend(trouble_finding(None, trouble));
-        }
+        found.extend(self.0.alerts.iter().cloned());
+        // `note_sentences`, `machines` and `steps` report these.
+        found.retain(|alert| {
+            level(alert) != Level::Ok && !alert.is(AlertKind::ServesAlone) && !alert.has(Tag::UserStep)
+        });
         found
     }
 
-    /// Each of [`NOTES`] that a node reports, once.
+    /// Each note that a node reports, once.
     fn note_sentences(self) -> String {
+        let notes = AlertKind::ALL.iter().filter(|kind| kind.severity() == Severity::Note);
         let reported =
-            |note: AlertName| self.reports().flat_map(|node| &node.troubles).find(|trouble| trouble.what == note);
-        NOTES.into_iter().filter_map(reported).map(|trouble| format!(" {}.", trouble.says)).collect::<Vec<_>>().concat()
+            notes.filter_map(|&kind| self.reports().flat_map(|node| &node.alerts).find(|note| note.is(kind)));
+        reported.map(|note| format!(" {}.", note.message)).collect::<Vec<_>>().concat()
     }
 
     fn summary(self, sessions: usize) -> String {
@@ -197,22 +244,13 @@ impl<'a> Site<'a> {
     }
 
     fn outlook(self) -> String {
-        if self.is_single() {
-            "There is no other node: if this one fails, its users must sign in again.".to_owned()
-        } else if self.0.spare_failures == 0 {
-            format!("The loss of a machine {}.", self.next_loss())
-        } else if self.nodes_where(|service| service.is_ready).len() < 2 {
-            "No other node is ready to take over.".to_owned()
-        } else if phones::depends_on_one_node(self)
-            || phones::lacks_a_system(self)
-            || !steps::findings(self).is_empty()
-            || !way_in::findings(self).is_empty()
-        {
-            "After a failover, some users could not telephone.".to_owned()
-        } else if self.reports().any(|node| has_trouble(node, AlertName::DiskFull)) {
-            "A machine with a full disk may fail when it is needed.".to_owned()
-        } else {
-            way_in::promise(self)
+        match Redundancy::of(self.0) {
+            Redundancy::SingleNode => "There is no other node: if this one fails, its users must sign in again.".into(),
+            Redundancy::NoSpareVoter => format!("The loss of a machine {}.", self.next_loss()),
+            Redundancy::NoReadyStandby => "No other node is ready to take over.".into(),
+            Redundancy::Partial => "After a failover, some users could not telephone.".into(),
+            Redundancy::DiskFull => "A machine with a full disk may fail when it is needed.".into(),
+            Redundancy::Redundant => way_in::promise(self),
         }
     }
 }

@@ -1,20 +1,17 @@
-//! Problems between the nodes and the phones: links that are missing, down or silent, and phones without a monitor.
-//!
-//! A link that is down is a warning while another link can serve its users, and bad otherwise. A site without any phone
-//! system is bad, too. All other findings here are warnings.
+//! Alerts between the nodes and the phones: links that are missing, down or silent, and phones without a monitor.
 
 use std::collections::BTreeSet;
 
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::text::plural::{counted, listed};
 
 use super::{Site, services};
-use crate::view::health::Level::{Bad, Warn};
-use crate::view::health::{Finding, RefusedPhoneView, ServerPhonesView};
+use crate::view::health::{RefusedPhoneView, ServerPhonesView};
 use crate::view::{LinkView, SeenNode, ServiceView};
 
 const CHECK_SYSTEM: &str = "Check the phone system and the network to it";
 
-pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
+pub(super) fn alerts(site: Site<'_>) -> Vec<Alert> {
     let mut found = missing_links(&site.0.nodes);
     found.extend(missing_systems(site));
     found.extend(cut_off(site));
@@ -114,7 +111,7 @@ fn is_cut_off(service: &ServiceView) -> bool {
 }
 
 /// Links to a phone system for which another node has no link at all.
-pub fn missing_links(nodes: &[SeenNode]) -> Vec<Finding> {
+pub fn missing_links(nodes: &[SeenNode]) -> Vec<Alert> {
     let mut found = Vec::new();
     for (node, service) in services(nodes) {
         // A node that is starting does not report which links it has.
@@ -127,19 +124,19 @@ pub fn missing_links(nodes: &[SeenNode]) -> Vec<Finding> {
                 "give both nodes the same [[cti]] settings. Until then, {node} cannot serve the users of {name}"
             );
             let message = format!("{name} is not configured at {node}");
-            found.push(Finding::new(Warn, format!("link_missing/{name}"), message, remedy));
+            found.push(Alert::new(AlertKind::LinkMissing.of(name), message, remedy));
         }
     }
     found
 }
 
 /// Phone systems for which no node has a link. A site with a trunk and without users needs none.
-fn missing_systems(site: Site<'_>) -> Vec<Finding> {
+fn missing_systems(site: Site<'_>) -> Vec<Alert> {
     let running: Vec<_> = site.services().map(|(_, service)| service).filter(|service| !service.is_starting).collect();
     let Some(first) = running.first() else { return Vec::new() };
     if running.iter().all(|service| service.links == 0 && service.trunk.is_none()) {
         let remedy = "add one on the admin page, or as [[cti]] in the configuration";
-        return vec![Finding::new(Bad, "no_phone_system", "no phone system is configured", remedy)];
+        return vec![Alert::new(AlertKind::NoPhoneSystem, "no phone system is configured", remedy)];
     }
     let mut found = Vec::new();
     for system in &first.unlinked_systems {
@@ -148,49 +145,49 @@ fn missing_systems(site: Site<'_>) -> Vec<Finding> {
         }
         let message = format!("the phone system \"{system}\" has users, but no link");
         let remedy = "add a link, or correct these users";
-        found.push(Finding::new(Warn, format!("system_unlinked/{system}"), message, remedy));
+        found.push(Alert::new(AlertKind::SystemUnlinked.of(system), message, remedy));
     }
     found
 }
 
 /// Nodes whose links are all down.
-fn cut_off(site: Site<'_>) -> Option<Finding> {
+fn cut_off(site: Site<'_>) -> Option<Alert> {
     let nodes = site.nodes_where(is_cut_off);
     let reach = match nodes.len() {
         0 => return None,
         1 => "reaches",
         _ => "reach",
     };
-    let (level, effect) = if site.any(|service| service.is_ready && service.links_up > 0) {
-        (Warn, "Users move to the other node")
-    } else {
-        (Bad, "Users cannot control their phones")
-    };
+    let is_outage = !site.any(|service| service.is_ready && service.links_up > 0);
+    let effect = if is_outage { "Users cannot control their phones" } else { "Users move to the other node" };
     let remedy = format!("{effect}. {CHECK_SYSTEM}{}", last_error(site, |_| true));
-    Some(Finding::new(level, "no_link", format!("{} {reach} no phone system", listed(&nodes)), remedy))
+    Some(Alert {
+        is_outage,
+        ..Alert::new(AlertKind::NoLink, format!("{} {reach} no phone system", listed(&nodes)), remedy)
+    })
 }
 
 /// Links that are down at a node that has others.
-fn links_down(site: Site<'_>) -> Vec<Finding> {
+fn links_down(site: Site<'_>) -> Vec<Alert> {
     let connected = site.services().filter(|(_, service)| !is_cut_off(service));
     let names: BTreeSet<&String> = connected.flat_map(|(_, service)| &service.links_down).collect();
     let mut found = Vec::new();
     for name in names {
         let nodes = site.nodes_where(|service| service.links_down.contains(name));
-        let (level, effect) = match all_links(&site.0.nodes).find(|link| link.name == *name) {
+        let (is_outage, effect) = match all_links(&site.0.nodes).find(|link| link.name == *name) {
             Some(link) if site.any(|service| reaches(service, link)) => {
                 let is_lost = site.services().all(|(_, service)| service.links_down.contains(name));
                 match is_lost && site.any(|service| is_separate_server(service, name)) {
-                    true => (Warn, "Its phones work again when they register at another server. "),
-                    false => (Warn, "Another link can serve its users. "),
+                    true => (false, "Its phones work again when they register at another server. "),
+                    false => (false, "Another link can serve its users. "),
                 }
             }
-            Some(_) => (Bad, "Its users cannot control their phones. "),
-            None => (Warn, ""),
+            Some(_) => (true, "Its users cannot control their phones. "),
+            None => (false, ""),
         };
         let remedy = format!("{effect}{CHECK_SYSTEM}{}", last_error(site, |link| link.name == *name));
         let message = format!("{name} is down at {}", listed(&nodes));
-        found.push(Finding::new(level, format!("link_down/{name}"), message, remedy));
+        found.push(Alert { is_outage, ..Alert::new(AlertKind::LinkDown.of(name), message, remedy) });
     }
     found
 }
@@ -208,7 +205,7 @@ fn last_error(site: Site<'_>, is_meant: impl Fn(&LinkView) -> bool) -> String {
     String::new()
 }
 
-fn silent_links(site: Site<'_>) -> Vec<Finding> {
+fn silent_links(site: Site<'_>) -> Vec<Alert> {
     let silent = all_links(&site.0.nodes).filter(|link| link.is_silent);
     let names: BTreeSet<&String> = silent.map(|link| &link.name).collect();
     let mut found = Vec::new();
@@ -216,26 +213,26 @@ fn silent_links(site: Site<'_>) -> Vec<Finding> {
         let nodes = site.nodes_where(|service| links(service).any(|link| link.is_silent && link.name == *name));
         let remedy = format!("The connection is open, but a heartbeat has no answer. {CHECK_SYSTEM}");
         let message = format!("{name} does not answer {}", listed(&nodes));
-        found.push(Finding::new(Warn, format!("link_silent/{name}"), message, remedy));
+        found.push(Alert::new(AlertKind::LinkSilent.of(name), message, remedy));
     }
     found
 }
 
-/// A node that reaches none of the links of a phone system has a finding with the cause instead.
-fn unmonitored_phones(site: Site<'_>) -> Vec<Finding> {
+/// A node that reaches none of the links of a phone system has an alert with the cause instead.
+fn unmonitored_phones(site: Site<'_>) -> Vec<Alert> {
     let mut found = Vec::new();
     for (node, service) in site.services() {
         let count = service.refused_phones.unmonitored;
         if count > 0 && links(service).all(|link| reaches(service, link)) {
             let message = format!("{node} does not monitor {} yet, so calls may be hidden", counted(count, "phone"));
             let remedy = "wait while the number falls. If it does not, check the load of the phone system";
-            found.push(Finding::new(Warn, format!("phones_unmonitored/{node}"), message, remedy));
+            found.push(Alert::new(AlertKind::PhonesUnmonitored.of(node), message, remedy));
         }
     }
     found
 }
 
-fn refused_phones(site: Site<'_>) -> Vec<Finding> {
+fn refused_phones(site: Site<'_>) -> Vec<Alert> {
     let mut found = Vec::new();
     let mut more = 0;
     for (_, service) in site.services() {
@@ -243,17 +240,17 @@ fn refused_phones(site: Site<'_>) -> Vec<Finding> {
         for RefusedPhoneView { user, link, problem } in &refused.named {
             let message = format!("{} cannot telephone: {problem}", user.trim_start_matches("sip:"));
             let remedy = "correct the user's phone, or set it up in the phone system. A Lync user then signs in again";
-            found.push(Finding::new(Warn, format!("phone_refused/{link}"), message, remedy));
+            found.push(Alert::new(AlertKind::PhoneRefused.of(link), message, remedy));
         }
         more += refused.count.saturating_sub(refused.named.len());
     }
 
     // A user may have a session at each node.
-    found.sort_by(|one, other| one.says.cmp(&other.says));
+    found.sort_by(|one, other| one.message.cmp(&other.message));
     found.dedup();
     if more > 0 {
         let message = format!("the phones of another {} are refused", counted(more, "user"));
-        found.push(Finding::new(Warn, "phones_refused", message, "the list of sessions shows each of them"));
+        found.push(Alert::new(AlertKind::PhonesRefused, message, "the list of sessions shows each of them"));
     }
     found
 }

@@ -1,39 +1,16 @@
 //! Steps of a user's way that fail at a node: the virtual IP, the pair's name, the phone page, a sign-in, a call.
 //!
-//! Each node tests these steps itself, and the ports of the other node. It reports a failure as a trouble.
+//! Each node tests these steps itself, and the ports of the other node. It reports a failure as an alert.
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind, Tag};
 
-use super::{Site, has_trouble};
-use crate::view::health::Finding;
-use crate::view::health::Level::{self, Bad, Warn};
-use crate::view::{NodeView, TroubleView};
-
-/// The name of each trouble, and its level if all nodes that serve have it. People who are signed in can still
-/// telephone while sign-ins fail.
-const STEPS: [(AlertName, Level); 12] = [
-    (AlertName::PairAddress, Bad),
-    (AlertName::WayIn, Bad),
-    (AlertName::AddressInUse, Warn),
-    (AlertName::NameOfOneNode, Warn),
-    (AlertName::EventsUndelivered, Warn),
-    (AlertName::PortClosed, Warn),
-    (AlertName::Rehearsal, Warn),
-    (AlertName::PhonePage, Bad),
-    (AlertName::DomainControllers, Warn),
-    (AlertName::DialContext, Bad),
-    (AlertName::SignInsFail, Warn),
-    (AlertName::CallsFail, Bad),
-];
-
-pub(super) fn is_step(trouble: &TroubleView) -> bool {
-    STEPS.iter().any(|(what, _)| trouble.what == *what)
-}
+use super::Site;
+use crate::view::NodeView;
 
 /// Only for nodes that serve, or would after a drain, and for the witness while there is such a node. Any other node has
-/// its own finding, which names the cause.
-pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
+/// its own alert, which names the cause.
+pub(super) fn alerts(site: Site<'_>) -> Vec<Alert> {
     if mutant(Mutant::UserStepsIgnored) {
         return Vec::new();
     }
@@ -45,15 +22,18 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     let witnesses: Vec<&NodeView> = witnesses.filter_map(|node| node.says.as_ref()).collect();
 
     let mut found = Vec::new();
-    for (what, level_at_all) in STEPS {
-        let level = if fails_everywhere(what, &nodes, &witnesses) { level_at_all } else { Warn };
-        for node in nodes.iter().chain(&witnesses) {
-            for TroubleView { says, remedy, .. } in node.troubles.iter().filter(|trouble| trouble.what == what) {
-                let finding = Finding::new(level, format!("{}/{}", what.as_str(), node.name), says, remedy);
-                found.push(Finding { node: Some(node.name.clone()), ..finding });
-            }
+    for node in nodes.iter().chain(&witnesses) {
+        for alert in node.alerts.iter().filter(|alert| alert.has(Tag::UserStep)) {
+            let (id, reporter) = (alert.id.kind.of(&node.name), Some(node.name.clone()));
+            found.push(Alert {
+                is_outage: fails_everywhere(id.kind, &nodes, &witnesses),
+                id,
+                reporter,
+                ..alert.clone()
+            });
         }
     }
+    found.sort_by_key(|alert| alert.id.kind);
     found
 }
 
@@ -65,14 +45,14 @@ fn could_serve(node: &NodeView) -> bool {
 }
 
 /// Whether no node shows that this step works.
-fn fails_everywhere(step: AlertName, nodes: &[&NodeView], witnesses: &[&NodeView]) -> bool {
-    if step == AlertName::WayIn && is_unreached_from_outside(nodes, witnesses) {
+fn fails_everywhere(step: AlertKind, nodes: &[&NodeView], witnesses: &[&NodeView]) -> bool {
+    if step == AlertKind::WayIn && is_unreached_from_outside(nodes, witnesses) {
         return true;
     }
     for node in nodes {
         // A node without users has no calls that could fail.
-        let is_untried = step == AlertName::CallsFail && node.service.iter().all(|service| service.sessions == 0);
-        if !has_trouble(node, step) && !is_untried {
+        let is_untried = step == AlertKind::CallsFail && node.service.iter().all(|service| service.sessions == 0);
+        if !node.has_alert(step) && !is_untried {
             return false;
         }
     }
@@ -82,15 +62,15 @@ fn fails_everywhere(step: AlertName, nodes: &[&NodeView], witnesses: &[&NodeView
 /// The node with the virtual IP reaches its own page also behind a closed firewall, so only the other machines count.
 /// The failure of the other node alone may be its own fault, unless it finds a closed port.
 fn is_unreached_from_outside(nodes: &[&NodeView], witnesses: &[&NodeView]) -> bool {
-    let mut is_confirmed = witnesses.iter().any(|witness| has_trouble(witness, AlertName::WayIn));
+    let mut is_confirmed = witnesses.iter().any(|witness| witness.has_alert(AlertKind::WayIn));
     for node in nodes {
         if holds_virtual_ip(node) {
             continue;
         }
-        if !has_trouble(node, AlertName::WayIn) {
+        if !node.has_alert(AlertKind::WayIn) {
             return false;
         }
-        is_confirmed |= has_trouble(node, AlertName::PortClosed);
+        is_confirmed |= node.has_alert(AlertKind::PortClosed);
     }
     is_confirmed
 }

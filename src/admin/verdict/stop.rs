@@ -8,36 +8,10 @@
 //!
 //! A problem that the stop does not make worse is no obstacle.
 
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind, Tag};
 
-use super::{Site, has_trouble, machines, phones, way_in};
-use crate::view::{ClusterView, DrainedView, NodeView, Readiness, SeenNode, ServiceView, TroubleView};
-
-/// Begins the name of the trouble that shows the pair's turn. The machine's name follows.
-pub const TURN_PREFIX: &str = "turn/";
-
-/// A node with one of these alerts serves users worse than a node without it.
-const WORSE_SERVICE: [AlertName; 6] = [
-    AlertName::PairAddress,
-    AlertName::Rehearsal,
-    AlertName::PhonePage,
-    AlertName::DomainControllers,
-    AlertName::DialContext,
-    AlertName::MonitorsUnanswered,
-];
-
-/// A machine with one of these alerts works only with what its process has in memory.
-const LOST_BY_RESTART: [AlertName; 5] = [
-    AlertName::FileWithoutCopy,
-    AlertName::AccountsFile,
-    AlertName::NameServers,
-    AlertName::SipCertificate,
-    AlertName::AdminCertificate,
-];
-
-/// If any machine has one of these alerts, a machine may fail meanwhile, or may be unable to rejoin.
-const ENDANGERS_QUORUM: [AlertName; 4] =
-    [AlertName::DiskFull, AlertName::StoreMissing, AlertName::VoterCertificate, AlertName::VoterTls];
+use super::{Site, machines, phones, way_in};
+use crate::view::{ClusterView, DrainedView, NodeView, Readiness, SeenNode, ServiceView};
 
 /// The effect of stopping a machine now.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,18 +45,10 @@ pub fn judge(cluster: &ClusterView, name: &str) -> Stop {
 
     let mut obstacles = against_quorum(site, machine);
     if let Some(report) = &machine.says {
-        obstacles.extend(against_users(site, report));
-        obstacles.extend(troubles_among(report, &LOST_BY_RESTART));
+        obstacles.extend(against_users(site, machine, report));
     }
-    if obstacles.is_empty() {
-        return Stop::Harmless;
-    }
-    for machine in &cluster.nodes {
-        for obstacle in &mut obstacles {
-            *obstacle = machine.labelled_in(obstacle);
-        }
-    }
-    Stop::Harmful(obstacles)
+    obstacles.extend(alerts_where(machine, |alert| alert.has(Tag::LostByRestart)));
+    if obstacles.is_empty() { Stop::Harmless } else { Stop::Harmful(obstacles) }
 }
 
 /// A pair is ready for an upgrade if any one of its machines may stop.
@@ -123,19 +89,16 @@ fn against_quorum(site: Site<'_>, machine: &SeenNode) -> Vec<String> {
         if other.name != machine.name
             && let Some(absence) = absence(other)
         {
-            obstacles.push(format!("{} {absence}", other.name));
+            obstacles.push(format!("{} {absence}", other.label()));
         }
     }
 
     let mut is_out_already = false;
-    for trouble in &site.0.troubles {
-        let of_store =
-            [AlertName::CannotStore, AlertName::WitnessCannotStore, AlertName::VotersApart, AlertName::VotersFar];
-        let is_others_turn = trouble.what.strip_prefix(TURN_PREFIX).is_some_and(|holder| holder != machine.name);
-        if trouble.what == AlertName::WitnessCannotStore && machine.role == "witness" {
+    for alert in &site.0.alerts {
+        if alert.is(AlertKind::WitnessCannotStore) && machine.is_witness() {
             is_out_already = true;
-        } else if is_others_turn || is_among(trouble, &of_store) {
-            obstacles.push(trouble.says.clone());
+        } else if alert.has(Tag::EndangersQuorum) || (alert.is(AlertKind::Turn) && !alert.is_about(&machine.name)) {
+            obstacles.push(alert.texts()[0].to_owned());
         }
     }
 
@@ -145,9 +108,8 @@ fn against_quorum(site: Site<'_>, machine: &SeenNode) -> Vec<String> {
         obstacles.push(format!("{cause}, so a stop {}", site.next_loss()));
     }
 
-    for report in site.reports() {
-        obstacles.extend(troubles_among(report, &ENDANGERS_QUORUM));
-        obstacles.extend(expired_certificate(report, "cluster"));
+    for any in &site.0.nodes {
+        obstacles.extend(alerts_where(any, |alert| alert.has(Tag::EndangersQuorum) || has_expired(alert, "cluster")));
     }
     obstacles
 }
@@ -166,7 +128,7 @@ fn absence(machine: &SeenNode) -> Option<&'static str> {
 }
 
 /// The obstacles of rule 2. A witness has none.
-fn against_users(site: Site<'_>, node: &NodeView) -> Vec<String> {
+fn against_users(site: Site<'_>, machine: &SeenNode, node: &NodeView) -> Vec<String> {
     if node.service.is_none() {
         return Vec::new();
     }
@@ -176,15 +138,15 @@ fn against_users(site: Site<'_>, node: &NodeView) -> Vec<String> {
     }
 
     // Each node tests the ports of the other one.
-    let mut obstacles = troubles_among(node, &[AlertName::PortClosed]);
+    let mut obstacles = alerts_where(machine, |alert| alert.is(AlertKind::PortClosed));
     for other in others {
         // `against_quorum` reports an absent node.
         let (Some(successor), None) = (&other.says, absence(other)) else { continue };
         obstacles.extend(shortcomings(successor, node));
-        let id = format!("not_balanced/{}", other.name);
-        if let Some(not_balanced) = way_in::findings(site).into_iter().find(|found| found.id == id) {
-            obstacles.push(not_balanced.says);
-        }
+        obstacles.extend(alerts_where(other, |alert| is_worse_than_at(node, alert)));
+        let not_balanced = AlertKind::NotBalanced.of(&other.name);
+        obstacles
+            .extend(way_in::alerts(site).into_iter().find(|alert| alert.id == not_balanced).map(|one| one.message));
     }
     obstacles
 }
@@ -207,18 +169,6 @@ fn shortcomings(successor: &NodeView, node: &NodeView) -> Vec<String> {
             found.push(format!("{name} does not reach {peer} on the trunk"));
         }
     }
-
-    // A problem that both nodes have does not get worse by the move.
-    for alert in WORSE_SERVICE {
-        if !has_trouble(node, alert) {
-            found.extend(troubles_among(successor, &[alert]));
-        }
-    }
-    for section in ["sip", "phone_page"] {
-        if expired_certificate(node, section).is_none() {
-            found.extend(expired_certificate(successor, section));
-        }
-    }
     found
 }
 
@@ -227,25 +177,26 @@ fn reached_peers(service: &ServiceView) -> Vec<&str> {
     peers.filter(|peer| peer.is_up).map(|peer| peer.name.as_str()).collect()
 }
 
-fn is_among(trouble: &TroubleView, alerts: &[AlertName]) -> bool {
-    alerts.iter().any(|alert| trouble.what == *alert)
+/// Whether a successor's alert makes a move from `node` harmful. A problem that both nodes have does not get worse.
+fn is_worse_than_at(node: &NodeView, alert: &Alert) -> bool {
+    let is_new = |section| has_expired(alert, section) && !node.alerts.iter().any(|own| has_expired(own, section));
+    (alert.has(Tag::WorseService) && !node.has_alert(alert.id.kind)) || is_new("sip") || is_new("phone_page")
 }
 
-fn troubles_among(machine: &NodeView, alerts: &[AlertName]) -> Vec<String> {
-    let found = machine.troubles.iter().filter(|trouble| is_among(trouble, alerts));
-    found.map(|trouble| format!("{}: {}", machine.name, trouble.says)).collect()
+/// A report that does not name the section may mean any certificate.
+fn has_expired(alert: &Alert, section: &str) -> bool {
+    alert.is(AlertKind::CertificateExpired) && (alert.concerns.is_empty() || alert.is_about(section))
 }
 
-/// All sections share one alert name, so the whole trouble is compared.
-fn expired_certificate(machine: &NodeView, section: &str) -> Option<String> {
-    let expired = TroubleView::for_expiry((section, -1))?;
-    machine.troubles.contains(&expired).then(|| format!("{}: {}", machine.name, expired.says))
+fn alerts_where(machine: &SeenNode, is_meant: impl Fn(&Alert) -> bool) -> Vec<String> {
+    let found = machine.says.iter().flat_map(|report| &report.alerts).filter(|alert| is_meant(alert));
+    found.map(|alert| format!("{}: {}", machine.label(), alert.texts()[0])).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::verdict::tests::{pair, pair_with, with_trouble};
+    use crate::verdict::tests::{pair, pair_with, with_alert};
     use crate::view::features::{TrunkPeerView, TrunkView};
 
     /// The ids of the machines that may stop.
@@ -266,9 +217,9 @@ mod tests {
             ("pair_address", &[1, 3]),
             ("disk_full", &[]),
         ] {
-            assert_eq!(free(&with_trouble(pair(), 1, alert, "")), expected, "{alert}");
+            assert_eq!(free(&with_alert(pair(), 1, alert, "")), expected, "{alert}");
         }
-        let at_both = with_trouble(with_trouble(pair(), 1, "dial_context", ""), 2, "dial_context", "");
+        let at_both = with_alert(with_alert(pair(), 1, "dial_context", ""), 2, "dial_context", "");
         assert_eq!(free(&at_both), [1, 2, 3]);
     }
 
@@ -276,9 +227,10 @@ mod tests {
     fn an_expired_certificate_counts_by_its_use() {
         for (section, expected) in [("admin", &[1, 2, 3][..]), ("sip", &[1, 3]), ("cluster", &[])] {
             let mut cluster = pair();
-            cluster.nodes[0].says.as_mut().unwrap().troubles.extend(TroubleView::for_expiry((section, -9)));
+            cluster.nodes[0].says.as_mut().unwrap().alerts.extend(Alert::for_expiry((section, -9)));
             assert_eq!(free(&cluster), expected, "{section}");
         }
+        assert_eq!(free(&with_alert(pair(), 1, "certificate_expired", "without its section")), [0; 0]);
     }
 
     #[test]
@@ -296,8 +248,8 @@ mod tests {
         assert_eq!(free(&pair_with(&[2], |service| service.is_draining = true)), [2]);
         assert_eq!(free(&pair_with(&[2], |service| service.is_starting = true)), [2]);
         for (what, spare_failures) in [("turn/node3", 1), ("witness_cannot_store", 0)] {
-            let troubles = vec![TroubleView { what: what.into(), says: String::new(), remedy: String::new() }];
-            assert_eq!(free(&ClusterView { troubles, spare_failures, ..pair() }), [3], "{what}");
+            let alerts = vec![Alert::new(what.to_owned(), "", "")];
+            assert_eq!(free(&ClusterView { alerts, spare_failures, ..pair() }), [3], "{what}");
         }
         let mut cluster = ClusterView { spare_failures: 0, ..pair() };
         assert_eq!(readiness(&cluster).reasons, ["a machine has not caught up, so a stop would stop the pair"]);

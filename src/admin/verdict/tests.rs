@@ -1,4 +1,4 @@
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertId, AlertKind};
 
 use super::*;
 use crate::view::health::ServerPhonesView;
@@ -28,49 +28,46 @@ pub(super) fn pair_with(ids: &[usize], change: impl Fn(&mut ServiceView)) -> Clu
 }
 
 fn problems(cluster: &ClusterView) -> Vec<String> {
-    Site(cluster).verdict().problems.iter().map(|problem| format!("{} {problem}", problem.level.label())).collect()
+    Site(cluster).health().problems.iter().map(|problem| format!("{} {problem}", problem.level.label())).collect()
 }
 
 #[test]
 fn a_healthy_pair_is_well_also_before_a_node_has_reported_its_links() {
     for cluster in [pair(), pair_with(&[2], |service| service.link_states = None)] {
-        let verdict = Site(&cluster).verdict();
-        assert_eq!((verdict.level, verdict.headline.as_str()), (Level::Ok, "All is well"));
-        assert_eq!(verdict.says, "node1 and node2 serve 4 sessions. The pair survives the loss of any one machine.");
+        let health = Site(&cluster).health();
+        assert_eq!((health.level, health.headline.as_str()), (Level::Ok, "All is well"));
+        assert_eq!(health.says, "node1 and node2 serve 4 sessions. The pair survives the loss of any one machine.");
     }
 }
 
 #[test]
 fn a_call_between_users_of_two_nodes_counts_once() {
     let cluster = pair_with(&[1, 2], |service| (service.calls, service.site_calls) = (1, Some(1)));
-    assert_eq!(Site(&cluster).verdict().calls, 1);
+    assert_eq!(Site(&cluster).health().calls, 1);
 }
 
 #[test]
 fn shortened_call_lists_are_mentioned_once_and_are_no_problem() {
     let mut cluster = pair();
     for node in &mut cluster.nodes[..2] {
-        let what = AlertName::CallListsShortened.into();
-        let trouble = TroubleView { what, says: "Lists are shortened".to_owned(), remedy: String::new() };
-        node.says.as_mut().unwrap().troubles.push(trouble);
+        let alert = Alert::new(AlertKind::CallListsShortened, "Lists are shortened", "");
+        node.says.as_mut().unwrap().alerts.push(alert);
     }
-    let verdict = Site(&cluster).verdict();
-    assert_eq!((verdict.level, verdict.problems.len()), (Level::Ok, 0));
-    assert!(verdict.says.ends_with("any one machine. Lists are shortened."), "{}", verdict.says);
+    let health = Site(&cluster).health();
+    assert_eq!((health.level, health.problems.len()), (Level::Ok, 0));
+    assert!(health.says.ends_with("any one machine. Lists are shortened."), "{}", health.says);
 }
 
 #[test]
 fn a_node_that_cannot_store_is_critical_and_no_takeover_is_claimed() {
     let has_taken_over = |cluster: &ClusterView| {
-        Site(cluster).verdict().problems.iter().any(|problem| problem.remedy.contains("node2 has taken over"))
+        Site(cluster).health().problems.iter().any(|problem| problem.remedy.contains("node2 has taken over"))
     };
     let mut cluster = ClusterView { leader: Some(2), ..pair() };
     cluster.nodes[0].says = None;
     assert!(has_taken_over(&cluster));
     assert!(!has_taken_over(&ClusterView { leader: Some(1), ..cluster.clone() }));
-    let what = AlertName::CannotStore.into();
-    let says = "large packets are lost from node1 to node2".to_owned();
-    cluster.troubles.push(TroubleView { what, says, remedy: String::new() });
+    cluster.alerts.push(Alert::new(AlertKind::CannotStore, "large packets are lost from node1 to node2", ""));
     assert!(!has_taken_over(&cluster));
     assert_eq!(problems(&cluster)[0], "CRITICAL large packets are lost from node1 to node2");
 }
@@ -102,9 +99,9 @@ fn with_a_spare_asterisk_the_status_counts_the_phones_and_each_node_needs_both_s
         }
         cluster
     };
-    let verdict = Site(&with_spare(&[1, 2])).verdict();
-    assert!(verdict.says.ends_with(" Phones: 0 at pbx1, 3 at pbx2, 1 at no server."), "{}", verdict.says);
-    assert!(verdict.problems[0].remedy.starts_with("Its phones work again when they register at another server."));
+    let health = Site(&with_spare(&[1, 2])).health();
+    assert!(health.says.ends_with(" Phones: 0 at pbx1, 3 at pbx2, 1 at no server."), "{}", health.says);
+    assert!(health.problems[0].remedy.starts_with("Its phones work again when they register at another server."));
     assert_eq!(Site(&with_spare(&[2])).outlook(), "After a failover, some users could not telephone.");
 }
 
@@ -112,8 +109,8 @@ fn with_a_spare_asterisk_the_status_counts_the_phones_and_each_node_needs_both_s
 fn a_step_that_fails_names_its_node_and_ends_the_promise() {
     let failing = |mut cluster: ClusterView, ids: &[usize], what: &str| {
         for id in ids {
-            let trouble = TroubleView { what: what.into(), says: "it fails".into(), remedy: String::new() };
-            cluster.nodes[id - 1].says.as_mut().unwrap().troubles.push(trouble);
+            let alert = Alert::new(what.to_owned(), "it fails", "");
+            cluster.nodes[id - 1].says.as_mut().unwrap().alerts.push(alert);
         }
         cluster
     };
@@ -170,7 +167,7 @@ fn a_drained_node_may_be_stopped_only_while_the_witness_answers() {
         service.sessions = 0;
     });
     assert_eq!(problems(&cluster), ["WARNING node1 can be stopped now; node2 serves its users"]);
-    assert_eq!(Site(&cluster).verdict().node_to_upgrade.as_deref(), Some("node1"));
+    assert_eq!(Site(&cluster).health().node_to_upgrade.as_deref(), Some("node1"));
 
     cluster.nodes[2].says = None;
     cluster.spare_failures = 0;
@@ -179,15 +176,14 @@ fn a_drained_node_may_be_stopped_only_while_the_witness_answers() {
         "WARNING the witness does not answer",
     ];
     assert_eq!(problems(&cluster), expected);
-    assert_eq!(Site(&cluster).verdict().node_to_upgrade, None);
+    assert_eq!(Site(&cluster).health().node_to_upgrade, None);
 }
 
 #[test]
 fn a_certificate_warns_two_weeks_before_it_is_critical() {
     let mut cluster = pair();
     let expiries = [("admin", 15 * 86_400), ("phone_page", 3 * 86_400 - 1), ("sip", -1)];
-    cluster.nodes[0].says.as_mut().unwrap().troubles =
-        expiries.into_iter().filter_map(TroubleView::for_expiry).collect();
+    cluster.nodes[0].says.as_mut().unwrap().alerts = expiries.into_iter().filter_map(Alert::for_expiry).collect();
     let expected = [
         "CRITICAL node1: the certificate of [sip] has expired",
         "WARNING node1: the certificate of [phone_page] expires within 3 days",
@@ -195,16 +191,47 @@ fn a_certificate_warns_two_weeks_before_it_is_critical() {
     assert_eq!(problems(&cluster), expected);
 }
 
-pub(super) fn with_trouble(mut cluster: ClusterView, id: usize, what: &str, says: &str) -> ClusterView {
-    let trouble = TroubleView { what: what.into(), says: says.into(), remedy: "fix it".into() };
-    cluster.nodes[id - 1].says.as_mut().unwrap().troubles.push(trouble);
+pub(super) fn with_alert(mut cluster: ClusterView, id: usize, what: &str, says: &str) -> ClusterView {
+    let alert = Alert::new(what.to_owned(), says, "fix it");
+    cluster.nodes[id - 1].says.as_mut().unwrap().alerts.push(alert);
+    cluster
+}
+
+fn naming(id: impl Into<AlertId>, text: &str, machine: &str) -> Alert {
+    Alert::naming(id, Some("node3"), |labels| [format!("{text} {}", labels.of(machine)), "fix it".to_owned()])
+}
+
+/// Node 1 reports it about another machine.
+fn with_cause(mut cluster: ClusterView, kind: AlertKind, machine: &str) -> ClusterView {
+    cluster.nodes[0].says.as_mut().unwrap().alerts.push(naming(kind, "it cannot use", machine).concerning([machine]));
     cluster
 }
 
 #[test]
+fn older_data_is_named_once_and_explains_a_silent_machine() {
+    let ids = |what: &str| {
+        let mut cluster = with_alert(with_alert(pair(), 1, what, "one text"), 3, what, "another text");
+        cluster.nodes[1].says = None;
+        Vec::from_iter(Site(&cluster).health().problems.into_iter().map(|problem| problem.id))
+    };
+    assert_eq!(ids("older_data/node2"), ["older_data/node2"]);
+    assert_eq!(ids("replaced_is_running/node2"), ["replaced_is_running/node2", "no_answer/node2"]);
+}
+
+#[test]
+fn different_data_is_named_once_although_each_machine_reports_the_other() {
+    let mut cluster = pair();
+    for (reporter, other) in [(0, "node2"), (1, "node1")] {
+        let alert = naming(AlertKind::OtherData.of(other), "it differs from", other).concerning(["node1", "node2"]);
+        cluster.nodes[reporter].says.as_mut().unwrap().alerts.push(alert);
+    }
+    assert_eq!(problems(&cluster), ["WARNING it differs from node2"]);
+}
+
+#[test]
 fn a_wrong_clock_comes_before_the_certificate_that_it_makes_expire() {
-    let expired = with_trouble(pair(), 1, "certificate_expired", "it has expired");
-    let with_clock_of = |id| problems(&with_trouble(expired.clone(), id, "clock", "its clock is ahead"));
+    let expired = with_alert(pair(), 1, "certificate_expired", "it has expired");
+    let with_clock_of = |id| problems(&with_alert(expired.clone(), id, "clock", "its clock is ahead"));
     assert_eq!(with_clock_of(1), ["CRITICAL node1: its clock is ahead", "CRITICAL node1: it has expired"]);
     assert_eq!(with_clock_of(2), ["CRITICAL node1: it has expired", "WARNING node2: its clock is ahead"]);
 }
@@ -212,8 +239,7 @@ fn a_wrong_clock_comes_before_the_certificate_that_it_makes_expire() {
 #[test]
 fn machines_without_a_connection_are_not_called_behind() {
     let mut cluster = ClusterView { spare_failures: 0, ..pair() };
-    let says = "there is no connection from node2 to node3".into();
-    cluster.troubles.push(TroubleView { what: "voters_apart".into(), says, remedy: "fix it".into() });
+    cluster.alerts.push(naming(AlertKind::VotersApart, "there is no connection from node2 to", "node3"));
     assert_eq!(problems(&cluster), ["WARNING there is no connection from node2 to the witness"]);
 }
 
@@ -222,20 +248,25 @@ fn a_machine_that_is_out_has_one_reason() {
     let mut silent = ClusterView { spare_failures: 0, ..pair() };
     silent.nodes[2].says = None;
     assert_eq!(
-        problems(&with_trouble(silent.clone(), 1, "voter_tls", "TLS with node3 fails")),
-        ["WARNING node1: TLS with the witness fails"]
+        problems(&with_cause(silent.clone(), AlertKind::VoterTls, "node3")),
+        ["WARNING node1: it cannot use the witness"]
     );
     assert_eq!(
-        problems(&with_trouble(silent.clone(), 1, "voter_version", "node3 is too old")),
-        ["WARNING node1: the witness is too old"]
+        problems(&with_cause(silent.clone(), AlertKind::VoterVersion, "node3")),
+        ["WARNING node1: it cannot use the witness"]
     );
     assert_eq!(
-        problems(&with_trouble(silent, 1, "voter_tls", "TLS with node30 fails")),
-        ["WARNING node1: TLS with node30 fails", "WARNING the witness does not answer"]
+        problems(&with_cause(silent.clone(), AlertKind::VoterTls, "node30")),
+        ["WARNING node1: it cannot use node30", "WARNING the witness does not answer"]
+    );
+    assert_eq!(
+        problems(&with_alert(silent, 1, "voter_tls", "TLS with node3 fails")),
+        ["WARNING node1: TLS with node3 fails", "WARNING the witness does not answer"],
+        "the text of a report is not read"
     );
     let answering = ClusterView { spare_failures: 0, ..pair() };
     assert_eq!(
-        problems(&with_trouble(answering, 3, "witness_cannot_store", "its disk hangs")),
+        problems(&with_alert(answering, 3, "witness_cannot_store", "its disk hangs")),
         ["WARNING the witness: its disk hangs"]
     );
 }
@@ -249,28 +280,29 @@ fn the_network_is_blamed_only_for_a_silence_without_a_reason() {
     alone.nodes[1].says = None;
     alone.nodes[2].says = None;
     let blames_network = |cluster: &ClusterView| {
-        Site(cluster).verdict().problems.iter().any(|problem| problem.remedy.contains("check the network"))
+        Site(cluster).health().problems.iter().any(|problem| problem.remedy.contains("check the network"))
     };
-    let one = with_trouble(alone, 1, "voter_tls", "TLS with node2 fails");
+    let one = with_cause(alone, AlertKind::VoterTls, "node2");
     assert!(blames_network(&one));
-    let both = with_trouble(one, 1, "voter_tls", "TLS with node3 fails");
+    let both = with_cause(one, AlertKind::VoterTls, "node3");
     assert!(!blames_network(&both));
     assert_eq!(
         problems(&both),
         [
             "CRITICAL node1 serves alone",
-            "WARNING node1: TLS with node2 fails",
-            "WARNING node1: TLS with the witness fails"
+            "WARNING node1: it cannot use node2",
+            "WARNING node1: it cannot use the witness"
         ]
     );
+    assert!(Site(&both).health().problems[0].remedy.starts_with("fix this first: node1: it cannot use node2. Do not"));
 }
 
 #[test]
 fn a_page_that_only_its_own_node_reaches_is_critical() {
     let way_in = WayInView { address: Some("10.0.0.20".into()), held_for_ms: Some(9_000), ..WayInView::default() };
-    let mut cluster = with_trouble(pair_with(&[2], |service| service.way_in = Some(way_in.clone())), 3, "way_in", "no");
+    let mut cluster = with_alert(pair_with(&[2], |service| service.way_in = Some(way_in.clone())), 3, "way_in", "no");
     assert_eq!(problems(&cluster), ["WARNING the witness: no"], "node1 reaches it");
-    assert_eq!(Site(&with_trouble(cluster.clone(), 1, "way_in", "no")).verdict().level, Level::Bad);
+    assert_eq!(Site(&with_alert(cluster.clone(), 1, "way_in", "no")).health().level, Level::Bad);
     cluster.nodes[0].says = None;
     assert_eq!(problems(&cluster), ["CRITICAL the witness: no", "WARNING node1 does not answer"]);
 }
@@ -278,7 +310,7 @@ fn a_page_that_only_its_own_node_reaches_is_critical() {
 #[test]
 fn a_closed_port_or_a_full_disk_ends_the_promise() {
     for what in ["port_closed", "disk_full"] {
-        let verdict = Site(&with_trouble(pair(), 1, what, "it fails")).verdict();
-        assert!(verdict.level == Level::Warn && !verdict.says.contains("survives"), "{verdict:?}");
+        let health = Site(&with_alert(pair(), 1, what, "it fails")).health();
+        assert!(health.level == Level::Warn && !health.says.contains("survives"), "{health:?}");
     }
 }

@@ -1,10 +1,9 @@
 //! Whether users are led to exactly the nodes that can serve them. Each node reports by itself if the way leads nowhere.
 
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::text::plural::listed;
 
 use super::Site;
-use crate::view::health::Finding;
-use crate::view::health::Level::Warn;
 use crate::view::{WayInView, WayView};
 
 /// During a move, both nodes may report the address.
@@ -84,20 +83,20 @@ fn unchecked_nodes(site: Site<'_>) -> Vec<&str> {
     nodes.into_iter().map(|(name, _)| name).collect()
 }
 
-pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
+pub(super) fn alerts(site: Site<'_>) -> Vec<Alert> {
     let mut found = Vec::new();
     if let [(one, address), (other, same)] = holders(site, MOVE_MS_MAX)[..]
         && address == same
     {
-        let says = format!("{} both have the address {address}, so connections break", listed(&[one, other]));
+        let message = format!("{} both have the address {address}, so connections break", listed(&[one, other]));
         let remedy =
             "unless a node reports why it cannot take the address, let VRRP (IP protocol 112) pass between them";
-        found.push(Finding::new(Warn, "address_twice", says, remedy));
+        found.push(Alert::new(AlertKind::AddressTwice, message, remedy));
     }
     for name in unchecked_nodes(site) {
-        let says = format!("the balancer checks the other node, but not {name}, so it would lead no user there");
+        let message = format!("the balancer checks the other node, but not {name}, so it would lead no user there");
         let remedy = "give the balancer the present configuration: `lyncpin ctl balancer` prints it";
-        found.push(Finding::new(Warn, format!("not_balanced/{name}"), says, remedy));
+        found.push(Alert::new(AlertKind::NotBalanced.of(name), message, remedy));
     }
     found
 }
@@ -114,7 +113,7 @@ mod tests {
             SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: None, says }
         };
         let cluster = ClusterView { nodes: (1..).zip(ways).map(node).collect(), ..ClusterView::default() };
-        findings(Site(&cluster)).into_iter().map(|finding| finding.id).collect()
+        alerts(Site(&cluster)).into_iter().map(|alert| alert.id.to_string()).collect()
     }
 
     #[test]

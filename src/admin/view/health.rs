@@ -1,4 +1,4 @@
-//! The verdict: whether users can make calls, and could after a takeover.
+//! The health status: whether users can make calls, and could after a takeover.
 
 use std::fmt;
 
@@ -30,14 +30,15 @@ impl Level {
 
 /// The state of the whole pair, as one node sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-pub struct Verdict {
+#[schema(as = Verdict)]
+pub struct HealthStatus {
     pub level: Level,
     /// "All is well", or the gravest problem.
     pub headline: String,
     /// Which nodes serve, and what the next failure would do.
     pub says: String,
     /// The gravest first.
-    pub problems: Vec<Finding>,
+    pub problems: Vec<AlertView>,
     /// The sum of all nodes that answer.
     pub sessions: usize,
     /// The calls in progress.
@@ -50,7 +51,7 @@ pub struct Verdict {
 /// One problem of the health status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = HealthProblem)]
-pub struct Finding {
+pub struct AlertView {
     /// Its kind and subject, such as `link_down/pbx1`. It does not change while the problem lasts. Related problems
     /// share one.
     pub id: String,
@@ -65,13 +66,7 @@ pub struct Finding {
     pub runbook: Option<String>,
 }
 
-impl Finding {
-    pub fn new(level: Level, id: impl Into<String>, says: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { id: id.into(), level, node: None, says: says.into(), remedy: remedy.into(), runbook: None }
-    }
-}
-
-impl fmt::Display for Finding {
+impl fmt::Display for AlertView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.node {
             Some(node) => write!(f, "{node}: {}", self.says),

@@ -3,14 +3,13 @@
 pub mod features;
 pub mod figures;
 pub mod health;
-mod revert;
 pub mod schema;
-mod trouble;
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 pub use lyncpin_node::store::cluster_node::Status as VoterView;
+use lyncpin_proto::alert::{Alert, AlertKind};
 pub use lyncpin_proto::machine::access::role;
 use lyncpin_proto::machine::user_list::Source;
 use serde::{Deserialize, Serialize};
@@ -18,8 +17,6 @@ use utoipa::ToSchema;
 
 use self::features::{BackupView, PresenceView, TrunkView};
 use self::health::RefusedPhonesView;
-pub use self::revert::Revert;
-pub use self::trouble::{EXPIRES_SOON_S, TroubleView};
 
 /// One node, as reported by itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -44,9 +41,15 @@ pub struct NodeView {
     #[schema(required)]
     pub service: Option<ServiceView>,
     /// Problems that an administrator must fix, although the node runs.
-    #[serde(default)]
+    #[serde(rename = "troubles", default)]
     #[schema(required)]
-    pub troubles: Vec<TroubleView>,
+    pub alerts: Vec<Alert>,
+}
+
+impl NodeView {
+    pub fn has_alert(&self, kind: AlertKind) -> bool {
+        self.alerts.iter().any(|alert| alert.is(kind))
+    }
 }
 
 /// The service of a data node for its users.
@@ -279,9 +282,9 @@ pub struct ClusterView {
     #[schema(required)]
     pub drained: Option<DrainedView>,
     /// Problems that no node can detect alone.
-    #[serde(default)]
+    #[serde(rename = "troubles", default)]
     #[schema(required)]
-    pub troubles: Vec<TroubleView>,
+    pub alerts: Vec<Alert>,
 }
 
 /// One voter, as another one sees it.
@@ -300,18 +303,13 @@ pub struct SeenNode {
 }
 
 impl SeenNode {
-    /// Its name in texts.
-    pub fn label(&self) -> &str {
-        if self.role == "witness" { "the witness" } else { &self.name }
+    pub fn is_witness(&self) -> bool {
+        self.role == "witness"
     }
 
-    /// The text, with its label in place of its name.
-    pub(crate) fn labelled_in(&self, text: &str) -> String {
-        let word = |word: &str| match word.strip_prefix(self.name.as_str()) {
-            Some(rest @ ("" | "." | "," | ":" | ";")) => format!("{}{rest}", self.label()),
-            _ => word.to_owned(),
-        };
-        Vec::from_iter(text.split(' ').map(word)).join(" ").replace("the former the ", "the former ")
+    /// Its name in texts.
+    pub fn label(&self) -> &str {
+        if self.is_witness() { "the witness" } else { &self.name }
     }
 }
 
@@ -489,11 +487,14 @@ impl Done {
 pub struct Trouble {
     pub cause: String,
     pub remedy: String,
+    /// The alert that the status would show for it. Only the node that has run the test has this.
+    #[serde(skip)]
+    pub alert: Option<AlertKind>,
 }
 
 impl Trouble {
     pub fn new(cause: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { cause: cause.into(), remedy: remedy.into() }
+        Self { cause: cause.into(), remedy: remedy.into(), alert: None }
     }
 }
 

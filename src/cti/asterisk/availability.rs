@@ -7,13 +7,12 @@
 //!
 //! A stored contact that does not respond is a [silent phone](super::silent_phones).
 
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::id::Moment;
 
 use super::block::{Action, Block};
 use super::watch::UNANSWERED;
 use super::{AsteriskDriver, Output};
-use crate::centre::CentreFault;
 
 /// The refusal of `process_message` in `manager.c`. `core stop when convenient` causes none, and takes calls to the end.
 pub const SHUTTING_DOWN: &str = "Asterisk is shutting down";
@@ -38,11 +37,9 @@ impl AsteriskDriver {
         }
     }
 
-    pub(super) fn stop_fault(&self) -> Option<CentreFault> {
-        self.monitors.is_server_stopping().then(|| CentreFault {
-            name: AlertName::ServerStops.as_str(),
-            text: "Asterisk is shutting down, and takes no new calls".to_owned(),
-            remedy: STOPS_REMEDY,
+    pub(super) fn stop_fault(&self) -> Option<Alert> {
+        self.monitors.is_server_stopping().then(|| {
+            Alert::new(AlertKind::ServerStops, "Asterisk is shutting down, and takes no new calls", STOPS_REMEDY)
         })
     }
 

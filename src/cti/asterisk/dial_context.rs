@@ -3,15 +3,14 @@
 //! With only a context, `DIALPLAN_EXISTS` is one look-up in a hash table, and evaluates nothing. `ShowDialPlan` is no
 //! alternative: it holds the lock of the whole dial plan while it sends, so every call would wait for a slow link.
 
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::id::Moment;
 
 use super::Output;
 use super::actions::read;
-use crate::centre::CentreFault;
 
 /// ActionID of the question, and name of the fault.
-pub const DIAL_CONTEXT: &str = AlertName::DialContext.as_str();
+pub const DIAL_CONTEXT: &str = AlertKind::DialContext.code();
 pub const CONTEXT_REMEDY: &str = "correct dial_context, or remove it so that each phone dials in its own context";
 
 const AGAIN_AFTER_MS: u64 = 10_000;
@@ -55,8 +54,8 @@ impl DialContext {
         self.is_missing.then(|| format!("no number can be dialled: the context {name:?} does not exist in Asterisk"))
     }
 
-    pub fn centre_fault(&self) -> Option<CentreFault> {
-        Some(CentreFault { name: DIAL_CONTEXT, text: self.fault()?, remedy: CONTEXT_REMEDY })
+    pub fn centre_fault(&self) -> Option<Alert> {
+        Some(Alert::new(AlertKind::DialContext, self.fault()?, CONTEXT_REMEDY))
     }
 
     pub fn deadline(&self) -> Option<Moment> {

@@ -53,6 +53,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Cti, Secret, TalkEvents};
 use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
 use lyncpin_proto::id::Moment;
@@ -87,7 +88,6 @@ use self::stand_in::StandIns;
 use self::survey::{SURVEY, Survey};
 use self::watch::{Checks, UNANSWERED, ask};
 use self::whole_calls::{FRONT_DESK, WholeCalls};
-use super::centre::CentreFault;
 use super::party_origins::IsAmbiguous;
 use super::{Driver, EncodeError, LinkBroken, Output, SettingChange};
 
@@ -123,7 +123,7 @@ pub struct AsteriskDriver {
     survey: Survey,
     dial_context: DialContext,
     /// The faults that the link has taken last.
-    reported_faults: Vec<CentreFault>,
+    reported_faults: Vec<Alert>,
     doubt: Doubt,
     jobs: BTreeMap<Ticket, Job>,
     examination: Option<Examination>,
@@ -628,7 +628,7 @@ impl Driver for AsteriskDriver {
         self.give_up(ticket, now);
     }
 
-    fn take_changed_faults(&mut self) -> Option<Vec<CentreFault>> {
+    fn take_changed_faults(&mut self) -> Option<Vec<Alert>> {
         let of_queues = self.whole_calls.as_ref().and_then(WholeCalls::queues_fault);
         let faults =
             Vec::from_iter([self.stop_fault(), self.dial_context.centre_fault(), of_queues].into_iter().flatten());

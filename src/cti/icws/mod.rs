@@ -40,6 +40,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{ConnectionId, Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::Moment;
@@ -62,7 +63,7 @@ use self::switchover::Switchover;
 use self::unreadable::Renewal;
 use self::user_watch::UserWatch;
 use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, What};
-use super::centre::{CentreAsk, CentreFault};
+use super::centre::CentreAsk;
 use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
 
@@ -93,7 +94,7 @@ pub struct IcwsDriver {
     /// Until the link takes them, after each call of the driver.
     warnings: Vec<String>,
     /// By name.
-    faults: BTreeMap<&'static str, CentreFault>,
+    faults: BTreeMap<AlertKind, Alert>,
     have_faults_changed: bool,
 }
 
@@ -183,12 +184,12 @@ impl IcwsDriver {
     }
 
     /// Begins, changes or ends a fault. The log gets each new text.
-    fn set_fault(&mut self, name: &'static str, fault: Option<CentreFault>) {
-        if self.faults.get(name) != fault.as_ref() {
+    fn set_fault(&mut self, kind: AlertKind, fault: Option<Alert>) {
+        if self.faults.get(&kind) != fault.as_ref() {
             self.have_faults_changed = true;
-            self.warnings.extend(fault.iter().map(|fault| format!("{}; {}", fault.text, fault.remedy)));
-            self.faults.remove(name);
-            self.faults.extend(fault.map(|fault| (name, fault)));
+            self.warnings.extend(fault.iter().map(|fault| format!("{}; {}", fault.message, fault.remedy)));
+            self.faults.remove(&kind);
+            self.faults.extend(fault.map(|fault| (kind, fault)));
         }
     }
 
@@ -457,7 +458,7 @@ impl Driver for IcwsDriver {
         std::mem::take(&mut self.warnings)
     }
 
-    fn take_changed_faults(&mut self) -> Option<Vec<CentreFault>> {
+    fn take_changed_faults(&mut self) -> Option<Vec<Alert>> {
         std::mem::take(&mut self.have_faults_changed).then(|| self.faults.values().cloned().collect())
     }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::centre::CentreStatus;
 use serde_json::{Value, json};
@@ -13,7 +13,7 @@ use super::refusal::words;
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, What, segment};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::centre::{CentreAccount, CentreAsk, CentreFault, CentreReport};
+use crate::centre::{CentreAccount, CentreAsk, CentreReport};
 
 /// The accounts file is read again after this time.
 const ACCOUNTS_EVERY_MS: u64 = 10_000;
@@ -219,13 +219,13 @@ impl IcwsDriver {
 
     /// The file has changed, or is checked for the first time on this connection.
     pub(super) fn accounts_file_checked(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
-        let name = AlertName::AccountsFile.as_str();
+        let kind = AlertKind::AccountsFile;
         let Arrival::Failed { why: reason } = arrival else {
             outputs.extend(self.read_accounts(now));
-            return self.set_fault(name, None);
+            return self.set_fault(kind, None);
         };
         let remedy = "correct that file; until then the last good one stays in use, if this process has read one";
-        self.set_fault(name, Some(CentreFault { name, text: reason, remedy }));
+        self.set_fault(kind, Some(Alert::new(kind, reason, remedy)));
     }
 
     /// `None`: the file cannot be read now, and the former accounts stay in use.

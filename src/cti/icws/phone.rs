@@ -68,7 +68,7 @@ pub struct Phone {
     pub user: String,
     pub station: Station,
     /// Why the phone last failed to come into service.
-    pub last_trouble: String,
+    pub last_error: String,
     /// The contact centre's own text about the station, until the licence shows the reason.
     pub station_refused: Option<Refusal>,
     /// Monitors that wait for the log-in.
@@ -103,7 +103,7 @@ impl Phone {
             stage: Stage::Out,
             user: String::new(),
             station: Station::default(),
-            last_trouble: String::new(),
+            last_error: String::new(),
             station_refused: None,
             waiting: Vec::new(),
             services: Vec::new(),
@@ -127,9 +127,9 @@ impl Phone {
         format!("/status/user-statuses/{}", segment(&self.user))
     }
 
-    /// Whether to log this trouble. The gateway's own attempts log the same one only once.
+    /// Whether to log this error. The gateway's own attempts log the same one only once.
     pub fn is_news(&mut self, error: &str) -> bool {
-        std::mem::replace(&mut self.last_trouble, error.to_owned()) != error || !self.waiting.is_empty()
+        std::mem::replace(&mut self.last_error, error.to_owned()) != error || !self.waiting.is_empty()
     }
 
     /// Refuses all services that wait, and reports that the phone is out of service.

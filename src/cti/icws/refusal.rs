@@ -25,6 +25,20 @@ pub enum Refusal {
     UserOnAnotherStation,
 }
 
+/// The cause of a refusal, which begins with its name, and the remedy.
+pub struct Advice {
+    pub cause: &'static str,
+    pub remedy: &'static str,
+    /// Both, for the link's status and the log.
+    pub line: &'static str,
+}
+
+macro_rules! advice {
+    ($cause:literal, $remedy:literal) => {
+        Advice { cause: $cause, remedy: $remedy, line: concat!($cause, "; ", $remedy) }
+    };
+}
+
 impl Refusal {
     pub const ALL: [Self; 7] = [
         Self::AccountNotFound,
@@ -52,36 +66,36 @@ impl Refusal {
         Self::ALL.into_iter().find(|refusal| refusal.name() == name)
     }
 
-    /// Name, cause and remedy, for the link's status and the log.
-    pub fn advice(self) -> &'static str {
+    pub fn advice(self) -> Advice {
         match self {
-            Self::AccountNotFound => {
-                "Cs_AccountNotFound: a phone has no account, or several; give it exactly one row in accounts_file"
-            }
-            Self::LogInRefused => {
-                "Cs_LogInRefused: the contact centre does not accept a user's account; correct user and password in \
-                 accounts_file, or correct the account and run `lyncpin ctl reload`"
-            }
-            Self::StationNotFound => {
-                "Cs_StationNotFound: the contact centre has no station of this name; write its name into the column \
-                 station of accounts_file"
-            }
-            Self::StationRefused => {
-                "Cs_StationRefused: the contact centre does not let a user log on to their station; look at the \
-                 station in Interaction Administrator"
-            }
-            Self::NoClientLicense => {
-                "Cs_NoClientLicense: a user has no client licence; assign Client Access to the user or to the station \
-                 in Interaction Administrator"
-            }
-            Self::StationInUseByAnotherUser => {
-                "Cs_StationInUseByAnotherUser: another user is logged on to the station; log that user off, or correct \
-                 accounts_file"
-            }
-            Self::UserOnAnotherStation => {
-                "Cs_UserOnAnotherStation: a user is logged on to another station, or was logged off; log the user \
-                 off there, or let them sign in again"
-            }
+            Self::AccountNotFound => advice!(
+                "Cs_AccountNotFound: a phone has no account, or several",
+                "give it exactly one row in accounts_file"
+            ),
+            Self::LogInRefused => advice!(
+                "Cs_LogInRefused: the contact centre does not accept a user's account",
+                "correct user and password in accounts_file, or correct the account and run `lyncpin ctl reload`"
+            ),
+            Self::StationNotFound => advice!(
+                "Cs_StationNotFound: the contact centre has no station of this name",
+                "write its name into the column station of accounts_file"
+            ),
+            Self::StationRefused => advice!(
+                "Cs_StationRefused: the contact centre does not let a user log on to their station",
+                "look at the station in Interaction Administrator"
+            ),
+            Self::NoClientLicense => advice!(
+                "Cs_NoClientLicense: a user has no client licence",
+                "assign Client Access to the user or to the station in Interaction Administrator"
+            ),
+            Self::StationInUseByAnotherUser => advice!(
+                "Cs_StationInUseByAnotherUser: another user is logged on to the station",
+                "log that user off, or correct accounts_file"
+            ),
+            Self::UserOnAnotherStation => advice!(
+                "Cs_UserOnAnotherStation: a user is logged on to another station, or was logged off",
+                "log the user off there, or let them sign in again"
+            ),
         }
     }
 

@@ -174,7 +174,7 @@ impl IcwsDriver {
         let Some(phone) = self.phones.get_mut(device) else { return };
         if phone.stage == (Stage::Subscribing { is_granted: true }) && phone.queue.is_current {
             phone.stage = Stage::In;
-            phone.last_trouble.clear();
+            phone.last_error.clear();
             phone.is_in_service(device, true, outputs);
             self.schedule(device, now.after_ms(KEEP_ALIVE_MS));
             self.grant(device, outputs);
@@ -195,7 +195,7 @@ impl IcwsDriver {
     ) {
         outputs.push(self.end_session(device));
         let Some(phone) = self.phones.get_mut(device) else { return };
-        let advice = refusal.map(Refusal::advice).filter(|advice| phone.is_news(advice));
+        let advice = refusal.map(|refusal| refusal.advice().line).filter(|advice| phone.is_news(advice));
         let failure = refusal.map_or_else(Failure::resource_out_of_service, Refusal::failure);
         phone.leave_service(device, Stage::Out, &failure, outputs);
         outputs.extend(advice.map(Output::Advise));

@@ -1,20 +1,19 @@
 //! Keeps the contact centre's list of statuses up to date. It has their texts, and shows which ones forward calls.
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::id::Moment;
 use serde_json::Value;
 
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::centre::CentreFault;
 
 const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 4_000 };
 /// After this many failures the link serves without the list, because calls do not need it.
 const FAILURES_AWAITED: u32 = 3;
 /// Until a refused subscription is requested again. The list is read as often.
 const UNSUBSCRIBED_MS: u64 = 60_000;
-const FAULT: &str = AlertName::CentreStatusList.as_str();
+const FAULT: AlertKind = AlertKind::CentreStatusList;
 
 #[derive(Debug, Default)]
 pub struct StatusList {
@@ -75,7 +74,7 @@ impl IcwsDriver {
                 }
                 let text = format!("the list of statuses cannot be read: {}", failed.reason());
                 let remedy = "status texts, forwarding and do not disturb need it; see the contact centre's log";
-                self.set_fault(FAULT, Some(CentreFault { name: FAULT, text, remedy }));
+                self.set_fault(FAULT, Some(Alert::new(FAULT, text, remedy)));
             }
         }
         self.login.has_statuses = true;

@@ -6,14 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_cluster::backoff::Backoff;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::id::Moment;
 use serde_json::json;
 
 use super::refusal::message_of;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::centre::CentreFault;
 
 /// Delay before the list is sent, so that many sign-ins cause one request.
 const GATHER_MS: u64 = 200;
@@ -23,7 +22,7 @@ const RETRY: Backoff = Backoff { first_ms: 500, ceiling_ms: 4_000 };
 const SEARCH: Backoff = Backoff { first_ms: 4_000, ceiling_ms: 300_000 };
 /// More refused names are counted, but not shown.
 const NAMED_MAX: usize = 5;
-const FAULT: &str = AlertName::CentreStatuses.as_str();
+const FAULT: AlertKind = AlertKind::CentreStatuses;
 
 #[derive(Debug, Default)]
 pub struct UserWatch {
@@ -48,17 +47,15 @@ impl UserWatch {
         [self.send_at, self.search_at].into_iter().flatten().min()
     }
 
-    fn refused_names(&self) -> Option<CentreFault> {
+    fn refused_names(&self) -> Option<Alert> {
         let (_, reason) = self.refused.first_key_value()?;
         let mut names = self.refused.keys().take(NAMED_MAX).cloned().collect::<Vec<_>>().join(", ");
         if self.refused.len() > NAMED_MAX {
             names += &format!(" and {} more", self.refused.len() - NAMED_MAX);
         }
-        Some(CentreFault {
-            name: FAULT,
-            text: format!("the contact centre does not report the status of {names}: {reason}"),
-            remedy: "correct or remove these users in accounts_file, or let the gateway's user view their status",
-        })
+        let message = format!("the contact centre does not report the status of {names}: {reason}");
+        let remedy = "correct or remove these users in accounts_file, or let the gateway's user view their status";
+        Some(Alert::new(FAULT, message, remedy))
     }
 }
 
@@ -136,7 +133,7 @@ impl IcwsDriver {
                 watch.send_at = Some(now.after_ms(RETRY.delay_ms(watch.failures)));
                 let text = format!("the users' statuses cannot be watched: {}", failed.reason());
                 let remedy = "the request is repeated every few seconds; if this lasts, see the contact centre's log";
-                self.set_fault(FAULT, Some(CentreFault { name: FAULT, text, remedy }));
+                self.set_fault(FAULT, Some(Alert::new(FAULT, text, remedy)));
                 return None;
             }
         }

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{Backend, Verdict};
+use lyncpin_admin::{Backend, HealthStatus};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::polls;
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::AlertKind;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::info;
 
@@ -79,9 +79,11 @@ async fn report(mailer: &Arc<Mailer>, node: &Node, backend: &dyn Backend, mut le
         } else {
             quorum_seen_at.elapsed() > ELECTION_MAX
         };
-        let Verdict { mut problems, says, .. } = Verdict::ask(backend).await;
-        // This node's own trouble with mail is over when the mail arrives.
-        problems.retain(|problem| problem.id != AlertName::Mail || problem.node.as_ref() != Some(&mailer.sender.node));
+        let HealthStatus { mut problems, says, .. } = HealthStatus::ask(backend).await;
+        // This node's own alert about mail is over when the mail arrives.
+        problems.retain(|problem| {
+            problem.id != AlertKind::Mail.code() || problem.node.as_ref() != Some(&mailer.sender.node)
+        });
         // While the server cannot be used, changes are collected for one alert.
         if let Some(news) = debounce.step(&problems, ledger.problems())
             && is_sender

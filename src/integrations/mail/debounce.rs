@@ -5,28 +5,28 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_admin::{Finding, Level};
+use lyncpin_admin::{AlertView, Level};
 
 /// A problem that becomes graver counts as a new one.
 type Key = (String, Level);
 
-fn key(problem: &Finding) -> Key {
+fn key(problem: &AlertView) -> Key {
     (problem.id.clone(), problem.level)
 }
 
-fn has(problems: &[Finding], (id, level): &Key) -> bool {
+fn has(problems: &[AlertView], (id, level): &Key) -> bool {
     problems.iter().any(|problem| problem.id == *id && problem.level == *level)
 }
 
 /// The differences from the last mail.
 pub(super) struct News {
-    pub begun: Vec<Finding>,
-    pub lasting: Vec<Finding>,
-    pub ended: Vec<Finding>,
+    pub begun: Vec<AlertView>,
+    pub lasting: Vec<AlertView>,
+    pub ended: Vec<AlertView>,
 }
 
 impl News {
-    pub fn into_open(self) -> Vec<Finding> {
+    pub fn into_open(self) -> Vec<AlertView> {
         [self.begun, self.lasting].concat()
     }
 }
@@ -44,11 +44,11 @@ impl Debounce {
 
     /// Counts one verdict. `reported`: the open problems of the last mail, from any node. Returns news until they are
     /// reported or outdated.
-    pub fn step(&mut self, present: &[Finding], reported: &[Finding]) -> Option<News> {
+    pub fn step(&mut self, present: &[AlertView], reported: &[AlertView]) -> Option<News> {
         self.count(present, reported);
-        let score = |problem: &Finding| self.scores.get(&key(problem)).copied().unwrap_or_default();
+        let score = |problem: &AlertView| self.scores.get(&key(problem)).copied().unwrap_or_default();
         // Changes that are half-way join the mail, so that one cause leads to one mail.
-        let is_high = |problem: &Finding| score(problem) > self.top / 2;
+        let is_high = |problem: &AlertView| score(problem) > self.top / 2;
         let (mut lasting, mut begun): (Vec<_>, Vec<_>) =
             present.iter().cloned().partition(|problem| has(reported, &key(problem)));
         begun.retain(is_high);
@@ -60,7 +60,7 @@ impl Debounce {
         (is_due && !is_false_all_clear).then_some(News { begun, lasting, ended })
     }
 
-    fn count(&mut self, present: &[Finding], reported: &[Finding]) {
+    fn count(&mut self, present: &[AlertView], reported: &[AlertView]) {
         for (problems, first_score) in [(reported, self.top), (present, 0)] {
             for problem in problems {
                 self.scores.entry(key(problem)).or_insert(first_score);
@@ -79,10 +79,12 @@ mod tests {
 
     /// Each word is a verdict, and each letter a problem. Returns the mails, with the number of their verdict.
     fn mails(reported: &str, verdicts: &str) -> Vec<String> {
-        let problems = |word: &str| -> Vec<Finding> {
-            word.matches(char::is_alphabetic).map(|id| Finding::new(Level::Warn, id, "", "")).collect()
+        let problem = |id: &str| {
+            let (says, remedy) = (String::new(), String::new());
+            AlertView { id: id.to_owned(), level: Level::Warn, node: None, says, remedy, runbook: None }
         };
-        let ids = |problems: &[Finding]| problems.iter().map(|problem| problem.id.as_str()).collect::<String>();
+        let problems = |word: &str| -> Vec<AlertView> { word.matches(char::is_alphabetic).map(problem).collect() };
+        let ids = |problems: &[AlertView]| problems.iter().map(|problem| problem.id.as_str()).collect::<String>();
         let mut debounce = Debounce::new(4);
         let mut reported = problems(reported);
         let mut mails = Vec::new();

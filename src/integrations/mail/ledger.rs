@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use lyncpin_admin::Finding;
+use lyncpin_admin::AlertView;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
@@ -30,7 +30,7 @@ const THROTTLE_MS: u64 = 600_000;
 /// The stored part of the ledger: the open problems that were mailed, and the times of the last mails.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Reported {
-    open: Vec<Finding>,
+    open: Vec<AlertView>,
     /// The times of the last mails, newest first.
     sent_at_ms: Vec<u64>,
     /// Oldest first.
@@ -87,7 +87,7 @@ impl Ledger {
         Self { reported: reported.unwrap_or_default(), file }
     }
 
-    pub fn problems(&self) -> &[Finding] {
+    pub fn problems(&self) -> &[AlertView] {
         &self.reported.open
     }
 
@@ -109,7 +109,7 @@ impl Ledger {
     }
 
     /// Adds an alert that is to be sent. `open`: the problems that it reports as open.
-    pub async fn add(&mut self, letter: Letter, open: Vec<Finding>) {
+    pub async fn add(&mut self, letter: Letter, open: Vec<AlertView>) {
         // Later than the last one, even if the other node's clock is ahead.
         let at_ms = letter.date_ms.max(self.reported.last_ms() + 1);
         self.reported.sent_at_ms.insert(0, at_ms);

@@ -1,6 +1,6 @@
 //! The text of the mails.
 
-use lyncpin_admin::Finding;
+use lyncpin_admin::AlertView;
 use lyncpin_node::clock::utc;
 use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::tel::Tel;
@@ -85,7 +85,7 @@ impl Sender {
             }
             (None, _) => "OK: All is well".to_owned(),
         };
-        let open = |problem: &Finding| format!("- {}: {problem}\n  -> {}\n", problem.level.label(), problem.remedy);
+        let open = |problem: &AlertView| format!("- {}: {problem}\n  -> {}\n", problem.level.label(), problem.remedy);
         let sections: [(&str, String); 3] = [
             ("New", begun.iter().map(open).collect()),
             ("Still open", lasting.iter().map(open).collect()),

@@ -1,13 +1,13 @@
-//! One node's use of the mail server: its troubles, and the back-off after a failed connection or log-in.
+//! One node's use of the mail server: its alerts, and the back-off after a failed connection or log-in.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{Done, NotDone, TroubleView};
+use lyncpin_admin::{Done, NotDone};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::clock::now_ms;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Cluster, Config, Mail};
 use lyncpin_proto::text::plural::listed;
 use parking_lot::Mutex;
@@ -94,15 +94,12 @@ impl Mailer {
         &self.server.settings
     }
 
-    pub(crate) fn trouble(&self) -> Option<TroubleView> {
+    pub(crate) fn alert(&self) -> Option<Alert> {
         let state = self.state.lock();
         let failure = state.failure.as_ref().or(state.mail_failure.as_ref());
-        Some(TroubleView {
-            what: AlertName::Mail.into(),
-            says: failure.cloned().or_else(|| self.describe_refusals(&state.refusals))?,
-            remedy: "check the mail server and the settings of [mail], then run `lyncpin ctl test-mail` on this node"
-                .to_owned(),
-        })
+        let message = failure.cloned().or_else(|| self.describe_refusals(&state.refusals))?;
+        let remedy = "check the mail server and the settings of [mail], then run `lyncpin ctl test-mail` on this node";
+        Some(Alert::new(AlertKind::Mail, message, remedy))
     }
 
     /// Sends a test mail now, also during a back-off. Its failure delays no other mail.
@@ -162,7 +159,7 @@ impl Mailer {
         }
     }
 
-    /// Only logs in, which sets or clears the trouble.
+    /// Only logs in, which sets or clears the alert.
     pub(super) async fn probe(&self) {
         if let Some(connection) = self.open_in_turn().await {
             connection.quit().await;
@@ -175,7 +172,7 @@ impl Mailer {
         self.send_on(connection, to, letter).await.map_or_else(Outcome::Failed, Outcome::Answered)
     }
 
-    /// Sets or clears the trouble with these recipients of alerts.
+    /// Sets or clears the alert about these recipients.
     pub(super) fn note_recipients(&self, to: &[String], refused: &[Refused]) {
         let refusals = &mut self.state.lock().refusals;
         refusals.retain(|address, _| !to.contains(address));

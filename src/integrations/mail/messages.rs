@@ -7,14 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::DropGuard;
 use std::sync::Arc;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_node::calls::{CALL_BACKS, call_back_key, keep_call_back};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::changes::{Changed, Changes};
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::call_back::{CallBack, Message};
 use tokio::time::sleep;
 use tracing::{info, warn};
@@ -45,20 +44,16 @@ impl Mail {
     }
 
     /// The alert that names the refused addresses.
-    pub(super) fn refused_messages(&self) -> Option<TroubleView> {
+    pub(super) fn refused_messages(&self) -> Option<Alert> {
         let refusals = self.refusals.lock();
         let reply = refusals.values().next()?;
         let addresses: BTreeSet<&str> = refusals.keys().map(|(_, address)| address.as_str()).collect();
         let more = if addresses.len() > NAMED_MAX { ", ..." } else { "" };
         let named = Vec::from_iter(addresses.into_iter().take(NAMED_MAX)).join(", ");
-        Some(TroubleView {
-            what: AlertName::MessageRefused.into(),
-            says: format!("the mail server refuses the messages for {named}{more}: {reply}"),
-            remedy:
-                "correct the person's mail address under Users; the waiting messages then go there. If the address is \
-                     right, remove the cause at the mail server, and run `lyncpin ctl test-mail`"
-                    .to_owned(),
-        })
+        let message = format!("the mail server refuses the messages for {named}{more}: {reply}");
+        let remedy = "correct the person's mail address under Users; the waiting messages then go there. If the \
+                      address is right, remove the cause at the mail server, and run `lyncpin ctl test-mail`";
+        Some(Alert::new(AlertKind::MessageRefused, message, remedy))
     }
 
     async fn send_as_they_come(&self) {

@@ -22,11 +22,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::Weak;
 
+use lyncpin_admin::Backend;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Backend, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::Alert;
 use parking_lot::Mutex;
 
 use self::ledger::Ledger;
@@ -57,8 +58,8 @@ impl Feature for Mail {
         ]
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
-        self.mailer.trouble().into_iter().chain(self.refused_messages()).collect()
+    fn alerts(&self) -> Vec<Alert> {
+        self.mailer.alert().into_iter().chain(self.refused_messages()).collect()
     }
 }
 

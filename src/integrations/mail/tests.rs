@@ -152,7 +152,7 @@ async fn an_unconfirmed_mail_is_repeated_unchanged_after_the_others() {
     let first = silent.receive(&[(BEN, "250 OK")]).await;
     skip(601).await;
     assert_eq!(ended(&mut outbox).await, (BEN, false));
-    assert!(mailer.trouble().unwrap().says.contains("does not answer"));
+    assert!(mailer.alert().unwrap().message.contains("does not answer"));
     skip(60).await;
 
     assert_eq!(start(&mut outbox, &[BEN, CLARA]), Some(CLARA));
@@ -173,12 +173,12 @@ async fn a_refused_sender_is_reported_and_an_accepted_test_ends_the_pause() {
     Peer::greeted(&listener).await.answer("MAIL FROM", "554 5.2.252 SendAsDenied").await;
     ended(&mut outbox).await;
     tokio::join!(mailer.probe(), Peer::greeted(&listener));
-    let says = mailer.trouble().unwrap().says;
+    let says = mailer.alert().unwrap().message;
     assert!(says.contains("refuses the sender") && says.contains("SendAsDenied"), "{says}");
     assert_eq!(outbox.due(&[CLARA]), None);
 
     assert!(tokio::join!(mailer.test(), Peer::accept_mail(&listener, &[(BEN, "250 OK")])).0.is_ok());
-    assert!(mailer.trouble().is_none());
+    assert!(mailer.alert().is_none());
     assert_eq!(outbox.due(&[CLARA]), Some(0));
 }
 
@@ -198,7 +198,7 @@ async fn a_wrong_password_is_sent_once_until_any_mail_is_accepted() {
     for _ in [BEN, CLARA] {
         assert!(matches!(outbox.next(&[]).await, Some((_, Outcome::NotTried))));
     }
-    assert!(mailer.is_rejected() && mailer.trouble().unwrap().says.contains("refuses the log-in"));
+    assert!(mailer.is_rejected() && mailer.alert().unwrap().message.contains("refuses the log-in"));
     skip(600).await;
     assert_eq!(outbox.due(&[BEN, CLARA]), None);
     mailer.end_pauses();
@@ -227,7 +227,7 @@ async fn an_alert_is_repeated_only_for_a_deferred_recipient_also_after_a_restart
     }
     assert_eq!((headers[0].len(), &headers[0]), (2, &headers[1]));
     assert_eq!(open().unsent(&mailer.settings().to, now_ms()), []);
-    assert!(mailer.trouble().unwrap().says.contains("refuses mail to gone@contoso.com: "));
+    assert!(mailer.alert().unwrap().message.contains("refuses mail to gone@contoso.com: "));
 }
 
 #[tokio::test]

@@ -4,10 +4,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_node::counters::Counters;
 use lyncpin_node::entra::EntraError;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use tokio::time::Instant;
 use tracing::{debug, error, info};
 
@@ -40,7 +39,7 @@ pub(super) struct Health {
 struct Streak {
     failures: u32,
     last_at: Instant,
-    alert: TroubleView,
+    alert: Alert,
 }
 
 impl Streak {
@@ -65,11 +64,11 @@ impl Health {
             return counters.count(group, "ok");
         };
         counters.count(group, if error.status() == Some(429) { "throttled" } else { "failed" });
-        let alert = alert(format!("for Teams, {request} fails: {error}"), step.remedy(error));
+        let alert = Alert::new(AlertKind::Teams, format!("for Teams, {request} fails: {error}"), step.remedy(error));
         let failures = before.saturating_add(1);
         match failures {
-            FAILURES_MIN => error!("{}; {}", alert.says, alert.remedy),
-            _ => debug!("{}", alert.says),
+            FAILURES_MIN => error!("{}; {}", alert.message, alert.remedy),
+            _ => debug!("{}", alert.message),
         }
         *streak = Some(Streak { failures, last_at: Instant::now(), alert });
     }
@@ -81,9 +80,9 @@ impl Health {
         forbidden.retain(|_, streak| streak.last_at.elapsed() < ALERT_LIFETIME);
         let failures = forbidden.get(user).map_or(0, |streak| streak.failures).saturating_add(1);
         let says = format!("for Teams, the change of presence fails for {user}: {error}");
-        let alert = alert(says, Step::Presence.remedy(error));
+        let alert = Alert::new(AlertKind::Teams, says, Step::Presence.remedy(error));
         if failures == FAILURES_MIN {
-            error!("{}; {}", alert.says, alert.remedy);
+            error!("{}; {}", alert.message, alert.remedy);
         }
         forbidden.insert(user.to_owned(), Streak { failures, last_at: Instant::now(), alert });
         let mut in_a_row = self.forbidden_in_a_row.borrow_mut();
@@ -123,7 +122,7 @@ impl Health {
         self.lag_ms.set(0);
     }
 
-    pub fn alert(&self) -> Option<TroubleView> {
+    pub fn alert(&self) -> Option<Alert> {
         let forbidden = self.forbidden.borrow();
         if let Some(streak) =
             self.streaks.borrow().iter().flatten().chain(forbidden.values()).find(|streak| streak.is_alarming())
@@ -131,10 +130,7 @@ impl Health {
             return Some(streak.alert.clone());
         }
         let remedy = "if Microsoft does not throttle the requests, raise [teams] requests_per_second";
-        (self.lag_ms.get() > LAG_MS_MAX).then(|| alert("calls reach Teams more than a minute late".to_owned(), remedy))
+        (self.lag_ms.get() > LAG_MS_MAX)
+            .then(|| Alert::new(AlertKind::Teams, "calls reach Teams more than a minute late", remedy))
     }
-}
-
-fn alert(says: String, remedy: &str) -> TroubleView {
-    TroubleView { what: AlertName::Teams.into(), says, remedy: remedy.to_owned() }
 }

@@ -14,12 +14,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
-use lyncpin_admin::{Figures, ServiceView, TroubleView};
+use lyncpin_admin::{Figures, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::seconds_until;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::CertificateFacts;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config;
 use parking_lot::Mutex;
 use tokio::time::sleep;
@@ -45,13 +45,13 @@ impl Feature for Teams {
     }
 
     /// No call depends on the certificate, so its alert has a name that is never critical.
-    fn alerts(&self) -> Vec<TroubleView> {
-        let reworded = |alert| TroubleView {
-            what: AlertName::TeamsCertificate.into(),
+    fn alerts(&self) -> Vec<Alert> {
+        let reworded = |alert| Alert {
+            id: AlertKind::TeamsCertificate.into(),
             remedy: "upload a new one to Entra ID, then replace cert and key in [teams]".to_owned(),
             ..alert
         };
-        self.expiry().and_then(TroubleView::for_expiry).map(reworded).into_iter().collect()
+        self.expiry().and_then(Alert::for_expiry).map(reworded).into_iter().collect()
     }
 
     fn describe(&self, service: &mut ServiceView) {
@@ -109,7 +109,7 @@ impl Teams {
             if !ROSTER.is_chosen(&self.node.records) {
                 health.stopped_sending();
             }
-            self.alerts.set(AlertName::Teams, health.alert());
+            self.alerts.set(AlertKind::Teams, health.alert());
             *self.without_account.lock() = health.without_account();
         }
     }

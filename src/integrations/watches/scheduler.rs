@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::node::{Node, phone_links};
@@ -15,7 +14,7 @@ use lyncpin_node::actor::{personal_phone, record, router};
 use lyncpin_node::runtime;
 use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::{Record, job, part_of};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, WatchedPhones};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::{Appearance, Directory};
@@ -218,12 +217,12 @@ impl WatchScheduler {
             }
         }
 
-        let alert = (left_out > 0).then(|| TroubleView {
-            what: AlertName::PhonesUnwatched.into(),
-            says: format!("only {max} of {} phones are watched", max + left_out),
-            remedy: "raise [sip] sessions_max to twice the number of phones".to_owned(),
+        let alert = (left_out > 0).then(|| {
+            let message = format!("only {max} of {} phones are watched", max + left_out);
+            let remedy = "raise [sip] sessions_max to twice the number of phones";
+            Alert::new(AlertKind::PhonesUnwatched, message, remedy)
         });
-        self.alerts.set(AlertName::PhonesUnwatched, alert);
+        self.alerts.set(AlertKind::PhonesUnwatched, alert);
         self.users_read_at = self.node.clock.now();
         self.watches.want(wanted, self.users_read_at);
         self.users = Some(users);

@@ -19,10 +19,11 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Done, NotDone, TroubleView};
+use lyncpin_admin::{Done, NotDone};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::{now_ms, since_epoch, utc};
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config;
 use serde_json::{Value, json};
 
@@ -59,7 +60,7 @@ impl Feature for Webhooks {
     }
 
     /// Only the sending node reports them, so that the verdict has each once.
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         let Node { records, clock, .. } = &*self.node;
         if self.settings.receivers.is_empty() || !job::ROSTER.is_chosen(records) {
             return Vec::new();

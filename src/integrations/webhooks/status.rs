@@ -1,10 +1,9 @@
 //! The record of a receiver. The sending node writes it, and every node shows it.
 
-use lyncpin_admin::TroubleView;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{RecordBody, Records};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::WebhookReceiver;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::text::plural::counted;
@@ -79,7 +78,7 @@ impl Status {
         ReceiverView { name, address, state, queued, delivered, late, dropped, failures }
     }
 
-    pub fn alerts(&self, name: &str, now: Moment) -> Vec<TroubleView> {
+    pub fn alerts(&self, name: &str, now: Moment) -> Vec<Alert> {
         let report = &self.report;
         let reason = report.failures.first().map_or("", |failure| &failure.says);
         let problem = match report.state() {
@@ -88,15 +87,15 @@ impl Status {
             ReceiverState::Failing => Some(format!("fails: {reason}")),
             ReceiverState::Gone => Some("is turned off, because it answered 410 Gone".to_owned()),
         };
-        let problem = problem.map(|problem| TroubleView {
-            what: AlertName::Webhook.into(),
-            says: format!("the webhook receiver {name} {problem}"),
-            remedy: "check the receiver, then test it under Webhooks on the admin page; ended calls wait for it".into(),
+        let problem = problem.map(|problem| {
+            let message = format!("the webhook receiver {name} {problem}");
+            let remedy = "check the receiver, then test it under Webhooks on the admin page; ended calls wait for it";
+            Alert::new(AlertKind::Webhook, message, remedy)
         });
-        let loss = report.dropped_at.filter(|at| now < at.after_ms(DROP_ALERT_MS)).map(|_| TroubleView {
-            what: AlertName::WebhookDropped.into(),
-            says: format!("the webhook receiver {name} has lost {}", counted(report.dropped, "ended call")),
-            remedy: "fix the receiver, or raise events_max and keep_hours in [webhooks]".to_owned(),
+        let loss = report.dropped_at.filter(|at| now < at.after_ms(DROP_ALERT_MS)).map(|_| {
+            let message = format!("the webhook receiver {name} has lost {}", counted(report.dropped, "ended call"));
+            let remedy = "fix the receiver, or raise events_max and keep_hours in [webhooks]";
+            Alert::new(AlertKind::WebhookDropped, message, remedy)
         });
         problem.into_iter().chain(loss).collect()
     }

@@ -155,6 +155,6 @@ async fn a_dropped_end_is_an_alert_for_an_hour() {
     sleep(Duration::from_hours(30 * 24)).await;
     site.serve(&node, &["crm"], 5).await;
     let alerts = |ms| Status::load(&node, &receiver("crm")).alerts("crm", site.clock.now().after_ms(ms));
-    assert_eq!(alerts(0)[0].says, "the webhook receiver crm has lost 1 ended call");
+    assert_eq!(alerts(0)[0].message, "the webhook receiver crm has lost 1 ended call");
     assert_eq!((alerts(3_600_000).len(), site.store.scan(OUTBOX).len()), (0, 0));
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
+use lyncpin_admin::AlertSource;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_admin::feature::alerts::file_alert;
-use lyncpin_admin::{TroubleSource, TroubleView};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{CertificateFacts, ClientPurpose, KeptEngine};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Problem;
 use lyncpin_proto::text::plural::counted;
 use parking_lot::Mutex;
@@ -23,7 +23,7 @@ pub(super) struct MachineAlerts {
     /// CTI links whose password cannot be read, and the reason.
     links: Mutex<BTreeMap<String, String>>,
     /// Reports the problems of the admin API's own files.
-    admin: OnceLock<TroubleSource>,
+    admin: OnceLock<AlertSource>,
     /// TLS towards front ends; `None`: no certificate is configured.
     sip: Option<Arc<KeptEngine>>,
     /// Whether the certificate of `sip` is also used as a client certificate.
@@ -34,7 +34,7 @@ impl MachineAlerts {
     /// `sip`: one engine of `[sip.tls]`. All of them use the same files.
     pub fn new(sip: Option<Arc<KeptEngine>>, is_sip_client: bool, pair: Option<&ClusterNode>) -> Self {
         let alerts = Self { sip, is_sip_client, ..Self::default() };
-        alerts.reported.set(AlertName::VoterCertificate, pair.and_then(voter_certificate_alert));
+        alerts.reported.set(AlertKind::VoterCertificate, pair.and_then(voter_certificate_alert));
         alerts
     }
 
@@ -56,18 +56,18 @@ impl MachineAlerts {
         self.links.lock().get(name).cloned()
     }
 
-    pub fn set_admin_troubles(&self, source: TroubleSource) {
+    pub fn set_admin_alerts(&self, source: AlertSource) {
         // Err: it is set once.
         let _ = self.admin.set(source);
     }
 
     /// The alerts of the admin API. It may read files, so only the published status calls it.
-    pub fn admin_alerts(&self) -> Vec<TroubleView> {
+    pub fn admin_alerts(&self) -> Vec<Alert> {
         self.admin.get().map(|source| source()).unwrap_or_default()
     }
 
     /// All other alerts. They are values in memory.
-    pub fn all(&self) -> Vec<TroubleView> {
+    pub fn all(&self) -> Vec<Alert> {
         let mut all = Vec::from_iter(self.sip_alert());
         if self.is_sip_client
             && let Some(engine) = &self.sip
@@ -75,10 +75,10 @@ impl MachineAlerts {
         {
             all.extend(client_purpose_alert(&facts));
         }
-        all.extend(self.links.lock().iter().map(|(name, reason)| TroubleView {
-            what: AlertName::LinkPassword.into(),
-            says: format!("CTI link {name} stays down, because its password cannot be read: {reason}"),
-            remedy: "check that the service's user can read the file; the link comes up within seconds".to_owned(),
+        all.extend(self.links.lock().iter().map(|(name, reason)| {
+            let message = format!("CTI link {name} stays down, because its password cannot be read: {reason}");
+            let remedy = "check that the service's user can read the file; the link comes up within seconds";
+            Alert::new(AlertKind::LinkPassword, message, remedy)
         }));
         all.extend(self.reported.all());
         all.extend(unanswered_alert());
@@ -86,63 +86,52 @@ impl MachineAlerts {
         all
     }
 
-    fn sip_alert(&self) -> Option<TroubleView> {
-        let reason = self.sip.as_ref()?.trouble()?;
+    fn sip_alert(&self) -> Option<Alert> {
+        let reason = self.sip.as_ref()?.failure()?;
         let state =
             if self.has_no_certificate() { "TLS connections are refused" } else { "the last good ones stay in use" };
-        Some(TroubleView {
-            what: AlertName::SipCertificate.into(),
-            says: format!("the certificate files of [sip.tls] cannot be used, {state}: {reason}"),
-            remedy: "put a good certificate, its key and the authorities in place; they are loaded within seconds"
-                .to_owned(),
-        })
+        let message = format!("the certificate files of [sip.tls] cannot be used, {state}: {reason}");
+        let remedy = "put a good certificate, its key and the authorities in place; they are loaded within seconds";
+        Some(Alert::new(AlertKind::SipCertificate, message, remedy))
     }
 }
 
 /// For the certificate of `[sip.tls]`, if presence uses it. `None`: it may authenticate a client.
-pub(crate) fn client_purpose_alert(facts: &CertificateFacts) -> Option<TroubleView> {
+pub(crate) fn client_purpose_alert(facts: &CertificateFacts) -> Option<Alert> {
     let is_restricted = facts.purposes.is_present && !facts.purposes.allow_client(ClientPurpose::ClientAuth);
     if !is_restricted {
         return None;
     }
-    Some(TroubleView {
-        what: AlertName::CertificatePurpose.into(),
-        says: "the certificate of [sip.tls] does not allow client authentication, so a Lync pool may refuse presence"
-            .to_owned(),
-        remedy: "get one for server and client authentication from your company's authority".to_owned(),
-    })
+    let message =
+        "the certificate of [sip.tls] does not allow client authentication, so a Lync pool may refuse presence";
+    let remedy = "get one for server and client authentication from your company's authority";
+    Some(Alert::new(AlertKind::CertificatePurpose, message, remedy))
 }
 
-fn name_servers_alert() -> Option<TroubleView> {
+fn name_servers_alert() -> Option<Alert> {
     let names = lyncpin_cluster::dns::stale_names();
     let named = match names.as_slice() {
         [] => return None,
         [one] => one.clone(),
         [first, others @ ..] => format!("{first} and {}", counted(others.len(), "other name")),
     };
-    Some(TroubleView {
-        what: AlertName::NameServers.into(),
-        says: format!("no name server answers for {named}; the last good addresses are in use"),
-        remedy: "check the servers in /etc/resolv.conf. Do not restart this machine until then: it would lose these \
-                 addresses"
-            .to_owned(),
-    })
+    let message = format!("no name server answers for {named}; the last good addresses are in use");
+    let remedy = "check the servers in /etc/resolv.conf. Do not restart this machine until then: it would lose these \
+                  addresses";
+    Some(Alert::new(AlertKind::NameServers, message, remedy))
 }
 
 /// Address-book rules that were not used at the start. They are read only then.
-pub(super) fn address_book_alert(problems: &[Problem]) -> Option<TroubleView> {
+pub(super) fn address_book_alert(problems: &[Problem]) -> Option<Alert> {
     let message = "the address-book rules are rejected, the last good ones stay in use";
     let remedy = format!("{}; then drain this node and restart it", problems.first()?.remedy);
-    Some(TroubleView { remedy, ..file_alert(AlertName::AddressBookRules, message, problems)? })
+    Some(Alert { remedy, ..file_alert(AlertKind::AddressBookRules, message, problems)? })
 }
 
-fn voter_certificate_alert(pair: &ClusterNode) -> Option<TroubleView> {
-    let reason = pair.certificate_trouble()?;
-    Some(TroubleView {
-        what: AlertName::VoterCertificate.into(),
-        says: format!(
-            "the certificate files of [cluster.tls] cannot be used, the last good ones stay in use: {reason}"
-        ),
-        remedy: "put a good certificate, its key and the authority in place, then run `lyncpin ctl reload`".to_owned(),
-    })
+fn voter_certificate_alert(pair: &ClusterNode) -> Option<Alert> {
+    let reason = pair.certificate_failure()?;
+    let message =
+        format!("the certificate files of [cluster.tls] cannot be used, the last good ones stay in use: {reason}");
+    let remedy = "put a good certificate, its key and the authority in place, then run `lyncpin ctl reload`";
+    Some(Alert::new(AlertKind::VoterCertificate, message, remedy))
 }

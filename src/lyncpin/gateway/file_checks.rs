@@ -4,15 +4,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_node::logging;
 use lyncpin_node::runtime::{polls, run_blocking};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, files};
 use lyncpin_proto::text::plural::listed;
 
-use super::backend::store_troubles::full_disk;
+use super::backend::store_alerts::full_disk;
 use super::history;
 
 const INTERVAL: Duration = Duration::from_secs(3);
@@ -62,38 +61,33 @@ impl FileChecks {
     fn check(self) {
         files::probe_all();
         let Self { data_dir, is_voter, dispensable, alerts } = self;
-        alerts.set(AlertName::FileWithoutCopy, without_copy(&dispensable));
+        alerts.set(AlertKind::FileWithoutCopy, without_copy(&dispensable));
         // Err: the folder hangs, which `unanswered_alert` reports.
         let _ = files::attempt(&data_dir, files::READ_TIMEOUT, move |data_dir| {
-            alerts.set(AlertName::DiskFull, full_disk(data_dir));
+            alerts.set(AlertKind::DiskFull, full_disk(data_dir));
             if is_voter {
-                alerts.set(AlertName::StoreMissing, missing_store(data_dir));
+                alerts.set(AlertKind::StoreMissing, missing_store(data_dir));
             }
             Ok(())
         });
     }
 }
 
-fn without_copy(dispensable: &[PathBuf]) -> Option<TroubleView> {
+fn without_copy(dispensable: &[PathBuf]) -> Option<Alert> {
     let path = files::unanswered().into_iter().find(|path| !dispensable.contains(path))?;
-    Some(TroubleView {
-        what: AlertName::FileWithoutCopy.into(),
-        says: format!("a start needs {}, which does not answer and has no copy", path.display()),
-        remedy: "do not restart this machine until the file answers".to_owned(),
-    })
+    let message = format!("a start needs {}, which does not answer and has no copy", path.display());
+    let remedy = "do not restart this machine until the file answers";
+    Some(Alert::new(AlertKind::FileWithoutCopy, message, remedy))
 }
 
 /// A voter continues to write to its open files after they were deleted.
-fn missing_store(data_dir: &Path) -> Option<TroubleView> {
+fn missing_store(data_dir: &Path) -> Option<Alert> {
     if data_dir.join(STORE).try_exists().ok()? {
         return None;
     }
-    Some(TroubleView {
-        what: AlertName::StoreMissing.into(),
-        says: format!("the files of its store are gone from {}", data_dir.display()),
-        remedy: "stop no other machine. Make a backup, then see docs/operate/recovery.md#replacing-a-machine"
-            .to_owned(),
-    })
+    let message = format!("the files of its store are gone from {}", data_dir.display());
+    let remedy = "stop no other machine. Make a backup, then see docs/operate/recovery.md#replacing-a-machine";
+    Some(Alert::new(AlertKind::StoreMissing, message, remedy))
 }
 
 /// Files that hang.
@@ -107,10 +101,8 @@ pub(crate) fn require_answers() -> Result<(), UnansweredFiles> {
     if paths.is_empty() { Ok(()) } else { Err(UnansweredFiles(paths)) }
 }
 
-pub(super) fn unanswered_alert() -> Option<TroubleView> {
-    Some(TroubleView {
-        what: AlertName::FileUnanswered.into(),
-        says: require_answers().err()?.to_string(),
-        remedy: "check that disk or file server. Until it answers, the last content stays in use".to_owned(),
-    })
+pub(super) fn unanswered_alert() -> Option<Alert> {
+    let message = require_answers().err()?.to_string();
+    let remedy = "check that disk or file server. Until it answers, the last content stays in use";
+    Some(Alert::new(AlertKind::FileUnanswered, message, remedy))
 }

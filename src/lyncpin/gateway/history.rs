@@ -58,13 +58,17 @@ struct Others(BTreeMap<u64, u32>);
 
 impl Others {
     fn update(&mut self, id: u64, name: &str, is_answering: bool) -> Option<Entry> {
+        let entry = |event| Entry {
+            reason: Entry::MACHINE_CONTACT.into(),
+            ..Entry::new(Kind::Node, format!("{name} {event}"))
+        };
         if !is_answering {
             let silent = self.0.get_mut(&id)?;
             *silent = silent.saturating_add(1);
-            return (*silent == SILENT_MAX).then(|| Entry::problem(Kind::Node, format!("{name} does not answer")));
+            return (*silent == SILENT_MAX).then(|| Entry { is_problem: true, ..entry("does not answer") });
         }
         let was_silent = self.0.insert(id, 0).is_some_and(|silent| silent >= SILENT_MAX);
-        was_silent.then(|| Entry::new(Kind::Node, format!("{name} answers again")))
+        was_silent.then(|| entry("answers again"))
     }
 }
 

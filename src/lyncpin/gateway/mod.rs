@@ -53,7 +53,7 @@ use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::supervision::supervisor::{Ended, Strategy, Supervisor};
 use lyncpin_node::trace::Tap;
 use lyncpin_node::transport::{Accepted, Listener, Stream};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::{Cluster, Config, WithoutQuorum};
 use lyncpin_proto::machine::alone::Mode;
 use lyncpin_site::phone_page::InnerFrontEnd;
@@ -68,7 +68,7 @@ pub use self::backend::NodeBackend;
 use self::backend::cluster_status::NodeStatusSource;
 pub use self::backend::routes;
 pub use self::backend::starting::StartingBackend;
-pub(crate) use self::backend::store_troubles::distance_remedy;
+pub(crate) use self::backend::store_alerts::distance_remedy;
 pub use self::backend::witness::WitnessBackend;
 use self::features::{Features, Prepared};
 use self::file_checks::FileChecks;
@@ -193,7 +193,7 @@ impl Gateway {
 
         let alerts =
             Arc::new(MachineAlerts::new(engines.first(), config.presence.uses_sip_certificate(), node.pair.as_ref()));
-        alerts.reported.set(AlertName::AddressBookRules, address_book_alert(&unused_rules));
+        alerts.reported.set(AlertKind::AddressBookRules, address_book_alert(&unused_rules));
         let plan =
             Supervisor::new(Strategy::OneForOne).intensity(Intensity { restarts_max: 10, ..Intensity::default() });
         let (mut plan, mut in_use) = add_links(plan, &config, options.cti_connector, &node, &alerts, &users);

@@ -4,13 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, History, Kind, Query};
 use lyncpin_node::runtime::{polls, spawn_blocking};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use tokio::time::{Instant, sleep};
 
 const WINDOW_MS: u64 = 3_600_000;
@@ -51,13 +50,13 @@ fn recent_entries(history: &History) -> Vec<Entry> {
 async fn report_from(read: impl FnOnce() -> Vec<Entry> + Send + 'static, unit: &str, alerts: &Alerts) -> ! {
     let entries = spawn_blocking(read).await.unwrap_or_default();
     loop {
-        alerts.set(AlertName::Restarts, alert(&entries, unit, wall_ms()));
+        alerts.set(AlertKind::Restarts, alert(&entries, unit, wall_ms()));
         sleep(REPORT_INTERVAL).await;
     }
 }
 
 /// `entries`: the newest first. `unit`: the machine's service in systemd.
-fn alert(entries: &[Entry], unit: &str, now_ms: u64) -> Option<TroubleView> {
+fn alert(entries: &[Entry], unit: &str, now_ms: u64) -> Option<Alert> {
     let (mut count, mut was_running, mut stall, mut cause) = (0, false, None, None);
     for entry in entries.iter().rev().filter(|entry| now_ms.abs_diff(entry.at_ms) < WINDOW_MS) {
         if entry.reason == PROCESS_STARTED && (was_running || stall.is_some()) {
@@ -67,7 +66,7 @@ fn alert(entries: &[Entry], unit: &str, now_ms: u64) -> Option<TroubleView> {
             stall = Some(&entry.says);
         }
         // Only a node that runs records anything.
-        was_running = entry.says != "stopped";
+        was_running = !entry.is_stop();
     }
     let (cause, remedy) = match cause {
         Some(cause) => (
@@ -81,10 +80,8 @@ fn alert(entries: &[Entry], unit: &str, now_ms: u64) -> Option<TroubleView> {
             format!("read the last lines before each start in `journalctl -u {unit}`, and the kernel's log"),
         ),
     };
-    (count >= RESTARTS_MIN).then(|| TroubleView {
-        what: AlertName::Restarts.into(),
-        says: format!("it had {count} unplanned restarts within an hour{cause}"),
-        remedy,
+    (count >= RESTARTS_MIN).then(|| {
+        Alert::new(AlertKind::Restarts, format!("it had {count} unplanned restarts within an hour{cause}"), remedy)
     })
 }
 
@@ -145,7 +142,7 @@ mod tests {
             };
             Entry { reason: reason.to_owned(), ..Entry::new(Kind::Node, says) }
         };
-        alert(&Vec::from_iter(events.chars().rev().map(entry)), "lyncpin", now_ms).map(|alert| alert.says)
+        alert(&Vec::from_iter(events.chars().rev().map(entry)), "lyncpin", now_ms).map(|alert| alert.message)
     }
 
     #[test]

@@ -94,12 +94,21 @@ impl Entry {
     /// The reason if a phone system refuses to monitor a user's phone.
     pub(crate) const PHONE_REFUSED: &str = "phone_refused";
 
+    /// The reason if another machine stops answering, or answers again.
+    pub const MACHINE_CONTACT: &str = "machine_contact";
+    /// The stored mark of an orderly stop. Its entry has no reason, so this word must not change.
+    pub(crate) const STOPPED: &str = "stopped";
+
     pub fn new(kind: Kind, message: impl Into<String>) -> Self {
         Self { kind, says: message.into(), ..Self::default() }
     }
 
     pub fn problem(kind: Kind, message: impl Into<String>) -> Self {
         Self { is_problem: true, ..Self::new(kind, message) }
+    }
+
+    pub fn is_stop(&self) -> bool {
+        self.says == Self::STOPPED
     }
 }
 

@@ -251,7 +251,7 @@ impl History {
     }
 
     /// Why entries are not written. They stay in memory as long as there is room.
-    pub fn trouble(&self) -> Option<String> {
+    pub fn failure(&self) -> Option<String> {
         let inner = self.shared.lock();
         let reason = inner.last_error.as_ref()?;
         let lost = if inner.lost > 0 { format!(", lost: {}", inner.lost) } else { String::new() };
@@ -270,7 +270,7 @@ impl History {
     /// Records that the node stops, and writes what waits. Later entries are ignored: they only show how the parts
     /// stop. May wait for the disk, but not longer than a second.
     pub fn close(&self) {
-        self.record(Entry::new(Kind::Node, "stopped"));
+        self.record(Entry::new(Kind::Node, Entry::STOPPED));
         let mut inner = self.shared.lock();
         inner.is_closed = true;
         self.shared.wake.notify_all();

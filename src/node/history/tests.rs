@@ -196,12 +196,12 @@ fn a_disk_that_cannot_be_written_is_reported_and_nothing_is_lost_meanwhile() {
             }
             std::thread::sleep(Duration::from_millis(10));
         }
-        panic!("{:?}", history.trouble());
+        panic!("{:?}", history.failure());
     };
-    until(&|| history.trouble().is_some_and(|reason| reason.contains("wait in memory: 1")));
+    until(&|| history.failure().is_some_and(|reason| reason.contains("wait in memory: 1")));
     assert_eq!(users(&history, &Query::default()), ["alice"]);
     fs::remove_file(&place).unwrap();
-    until(&|| history.trouble().is_none());
+    until(&|| history.failure().is_none());
     assert_eq!(users(&history, &Query::default()), ["alice"]);
     history.close();
     assert_eq!(users(&open(&place, |_| {}), &Query::default()), ["", "alice"]);

@@ -93,7 +93,7 @@ impl KeptEngine {
     }
 
     /// Why the current files are not in use. `None`: they are.
-    pub fn trouble(&self) -> Option<Arc<String>> {
+    pub fn failure(&self) -> Option<Arc<String>> {
         self.last_error.load_full()
     }
 

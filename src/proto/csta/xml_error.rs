@@ -15,48 +15,67 @@ pub const ATTRIBUTES_MAX: usize = 64;
 /// [`XmlError::Missing`] and [`XmlError::Invalid`] are well-formed documents with a known root: the session
 /// answers 200 with CSTAErrorCode `operation`/`invalidParameterValue` in the document's namespace.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}{}", self.rule(), self.position())]
 pub enum XmlError {
-    #[error("{bytes} bytes of XML are more than the limit")]
     TooLarge { bytes: usize },
-    #[error("not UTF-8 at byte {at}")]
     NotUtf8 { at: usize },
-    #[error("declared encoding is neither UTF-8 nor US-ASCII, at byte {at}")]
     Encoding { at: usize },
-    #[error("expected an XML 1.0 declaration, and only at the very start, at byte {at}")]
     Declaration { at: usize },
-    #[error("expected no document type declaration, at byte {at}")]
     Doctype { at: usize },
-    #[error("a character XML 1.0 does not allow here, at byte {at}")]
     Character { at: usize },
-    #[error("expected a character reference or one of the five predefined entities, at byte {at}")]
     Reference { at: usize },
-    #[error("expected an XML name, at byte {at}")]
     Name { at: usize },
-    #[error("expected well-formed attributes in the tag at byte {at}")]
     Attribute { at: usize },
-    #[error("expected at most {ATTRIBUTES_MAX} attributes in the tag at byte {at}")]
     TooManyAttributes { at: usize },
-    #[error("expected at most {DEPTH_MAX} nested elements, at byte {at}")]
     TooDeep { at: usize },
-    #[error("expected no `--` inside the comment at byte {at}")]
     Comment { at: usize },
-    #[error("expected the end tag of the innermost open element, at byte {at}")]
     Mismatched { at: usize },
-    #[error("the body ends inside an element or markup, at byte {at}")]
     Unclosed { at: usize },
-    #[error("expected a root element, at byte {at}")]
     NoRoot { at: usize },
-    #[error("expected one root element, a second begins at byte {at}")]
     SecondRoot { at: usize },
-    #[error("expected nothing but layout outside the root, at byte {at}")]
     OutsideRoot { at: usize },
-    #[error("{root} lacks its mandatory {child}")]
     Missing { root: String, child: &'static str, namespace: Namespace },
-    #[error("{child} in {root} has no value of its type")]
     Invalid { root: String, child: &'static str, namespace: Namespace },
 }
 
 impl XmlError {
+    /// The message without the position.
+    pub fn rule(&self) -> String {
+        match self {
+            Self::TooLarge { bytes } => format!("{bytes} bytes of XML are more than the limit"),
+            Self::NotUtf8 { .. } => "not UTF-8".into(),
+            Self::Encoding { .. } => "declared encoding is neither UTF-8 nor US-ASCII".into(),
+            Self::Declaration { .. } => "expected an XML 1.0 declaration, and only at the very start".into(),
+            Self::Doctype { .. } => "expected no document type declaration".into(),
+            Self::Character { .. } => "a character XML 1.0 does not allow here".into(),
+            Self::Reference { .. } => "expected a character reference or one of the five predefined entities".into(),
+            Self::Name { .. } => "expected an XML name".into(),
+            Self::Attribute { .. } => "expected well-formed attributes in the tag".into(),
+            Self::TooManyAttributes { .. } => format!("expected at most {ATTRIBUTES_MAX} attributes in the tag"),
+            Self::TooDeep { .. } => format!("expected at most {DEPTH_MAX} nested elements"),
+            Self::Comment { .. } => "expected no `--` inside the comment".into(),
+            Self::Mismatched { .. } => "expected the end tag of the innermost open element".into(),
+            Self::Unclosed { .. } => "the body ends inside an element or markup".into(),
+            Self::NoRoot { .. } => "expected a root element".into(),
+            Self::SecondRoot { .. } => "expected one root element, a second begins".into(),
+            Self::OutsideRoot { .. } => "expected nothing but layout outside the root".into(),
+            Self::Missing { root, child, .. } => format!("{root} lacks its mandatory {child}"),
+            Self::Invalid { root, child, .. } => format!("{child} in {root} has no value of its type"),
+        }
+    }
+
+    fn position(&self) -> String {
+        let continues_phrase = matches!(
+            self,
+            Self::NotUtf8 { .. }
+                | Self::Attribute { .. }
+                | Self::TooManyAttributes { .. }
+                | Self::Comment { .. }
+                | Self::SecondRoot { .. }
+        );
+        self.at().map(|at| format!("{} at byte {at}", if continues_phrase { "" } else { "," })).unwrap_or_default()
+    }
+
     /// Root and namespace of the document if it is well-formed and only a value is wrong; `None` if it is malformed.
     pub fn as_bad_parameter(&self) -> Option<(&str, &Namespace)> {
         match self {

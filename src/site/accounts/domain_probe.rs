@@ -3,12 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::Alerts;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::recent_attempts::Attempt;
 use lyncpin_node::supervision::spec::ChildSpec;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::UserList;
 use tokio::time::sleep;
@@ -40,26 +39,23 @@ impl DomainProbe {
         loop {
             // First, so that the node that reads the users can find a wrong password before this one sends it.
             sleep(period).await;
-            let mut trouble = self.test().await;
-            if trouble.is_some() {
+            let mut alert = self.test().await;
+            if alert.is_some() {
                 sleep(RETRY_AFTER).await;
-                trouble = self.test().await;
+                alert = self.test().await;
             }
-            if has_failed && trouble.is_none() {
+            if has_failed && alert.is_none() {
                 self.node.refusals.attempts.clear(&Attempt::PageSignIn);
             }
-            has_failed = trouble.is_some();
-            self.alerts.set(AlertName::DomainControllers, trouble);
+            has_failed = alert.is_some();
+            self.alerts.set(AlertKind::DomainControllers, alert);
         }
     }
 
-    async fn test(&self) -> Option<TroubleView> {
+    async fn test(&self) -> Option<Alert> {
         let is_read = self.users.head(Source::ActiveDirectory).is_some_and(|head| head.trouble.is_none());
         let error = self.sign_ins.accounts.probe(is_read).await.err()?;
-        Some(TroubleView {
-            what: AlertName::DomainControllers.into(),
-            says: format!("people cannot sign in with their domain account: {error}"),
-            remedy: error.remedy().to_owned(),
-        })
+        let message = format!("people cannot sign in with their domain account: {error}");
+        Some(Alert::new(AlertKind::DomainControllers, message, error.remedy()))
     }
 }

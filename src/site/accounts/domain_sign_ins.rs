@@ -1,4 +1,4 @@
-//! Domain accounts at both pages: whether a sign-in may continue, and the troubles that keep it from being checked.
+//! Domain accounts at both pages: whether a sign-in may continue, and the faults that keep it from being checked.
 //!
 //! A fact that cannot be read keeps no sign-in alive. If no domain controller answers, sign-ins continue for
 //! `sign_in_grace_s`. The start of that time is stored, so a restart or a takeover does not extend it.
@@ -6,9 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_node::clock::now_ms;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, Secret};
 use lyncpin_proto::machine::access::AccountStatus;
 use lyncpin_users::active_directory::poll::tls;
@@ -222,7 +221,7 @@ impl DomainSignIns {
         self.book.load().ok()?.unchecked_since_ms.get(check.name()).copied()
     }
 
-    /// Ends the troubles of accounts that can be read again. They have no sign-in, so no review has them.
+    /// Ends the faults of accounts that can be read again. They have no sign-in, so no review has them.
     pub(crate) async fn look_up_unreadable(&self) {
         let ids: Vec<String> = self.faults().unreadable.keys().cloned().collect();
         if !ids.is_empty() {
@@ -235,9 +234,8 @@ impl DomainSignIns {
         self.faults().lost_groups.clear();
     }
 
-    pub(crate) fn alerts(&self) -> Vec<TroubleView> {
-        let alert =
-            |says: String, hint: &str| TroubleView { what: AlertName::DomainSignIns.into(), says, remedy: hint.into() };
+    pub(crate) fn alerts(&self) -> Vec<Alert> {
+        let alert = |says: String, hint: &str| Alert::new(AlertKind::DomainSignIns, says, hint);
         let faults = self.faults();
         let lost = |cause: &Cause| alert(format!("a group gives its members no role: {cause}"), cause.remedy());
         let unreadable = faults.unreadable.values().next().map(|(account, standing)| match standing {

@@ -20,13 +20,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::TroubleView;
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{Backend, NotDone};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_users::UserList;
 use tokio::time::sleep;
@@ -61,7 +61,7 @@ impl Feature for Accounts {
         [ChildSpec::task("domain_groups", self, Self::review)].into_iter().chain(probe).collect()
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         self.domain.iter().flat_map(|domain| domain.sign_ins.alerts()).collect()
     }
 }

@@ -41,11 +41,12 @@ use std::error::Error;
 use std::sync::Arc;
 
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{NotDone, ServiceView, TroubleView};
+use lyncpin_admin::{NotDone, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::backup::{self, Snapshot};
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Config, Problem};
 use lyncpin_users::feature::Users;
 use lyncpin_users::identity::PeopleRegister;
@@ -81,7 +82,7 @@ impl Feature for Backups {
         vec![ChildSpec::task("backup", parts, |(nightly, node)| async move { nightly.run(&node).await })]
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         self.nightly.iter().filter_map(|nightly| nightly.alert()).collect()
     }
 

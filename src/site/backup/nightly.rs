@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use lyncpin_admin::{BackupView, TroubleView};
+use lyncpin_admin::BackupView;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::{utc, wall_ms};
 use lyncpin_node::disk_space::require_space;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::backup::{self, Snapshot};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Cluster, Config, create_private, files};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::sleep;
@@ -75,13 +75,12 @@ impl NightlyBackups {
         BackupView { folder, files: written_ms.len(), newest_at_ms: written_ms.last().copied() }
     }
 
-    pub fn alert(&self) -> Option<TroubleView> {
-        self.state().failure.as_ref().map(|error| TroubleView {
-            what: AlertName::Backup.into(),
-            says: format!("the nightly backup cannot be written to {}: {error}", self.folder.display()),
-            remedy: "make room on that disk, let the service write there, or name another [backup] folder; the node \
-                     retries automatically"
-                .to_owned(),
+    pub fn alert(&self) -> Option<Alert> {
+        self.state().failure.as_ref().map(|error| {
+let message = format!("the nightly backup cannot be written to {}: {error}", self.folder.display());
+let remedy = "make room on that disk, let the service write there, or name another [backup] folder; the node \
+              retries automatically";
+Alert::new(AlertKind::Backup, message, remedy)
         })
     }
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
-use lyncpin_admin::{Done, Figures, NotDone, Refusal, TroubleView};
+use lyncpin_admin::{Done, Figures, NotDone, Refusal};
 use lyncpin_node::clock::{seconds_until, utc};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
@@ -19,7 +19,7 @@ use lyncpin_node::store::{Record, part_of};
 use lyncpin_node::store::{RecordBody, Records, Unreadable};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{PreferredCertificate, ServerCertificate, TlsError, chain};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::site::{SealedSecret, SettingsFolder};
 use lyncpin_proto::config::{Config, Host};
 use lyncpin_proto::machine::restore::{Skip, Tally};
@@ -96,18 +96,16 @@ impl Feature for PageCertificate {
         vec![ChildSpec::task("page certificate", self, Self::follow)]
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         let Some(left_s) = self.left_s().filter(|left_s| *left_s < RENEWAL_OVERDUE_S) else { return Vec::new() };
-        let (what, when) = if left_s < 0 {
-            (AlertName::CertificateExpired, "has expired")
+        let (kind, when) = if left_s < 0 {
+            (AlertKind::CertificateExpired, "has expired")
         } else {
-            (AlertName::CertificateExpires, "expires soon")
+            (AlertKind::CertificateExpires, "expires soon")
         };
-        vec![TroubleView {
-            what: what.into(),
-            says: format!("the installed certificate of the pages {when}"),
-            remedy: "renew it, and run `lyncpin ctl certificate install`; with certbot, read its log".to_owned(),
-        }]
+        let message = format!("the installed certificate of the pages {when}");
+        let remedy = "renew it, and run `lyncpin ctl certificate install`; with certbot, read its log";
+        vec![Alert::new(kind, message, remedy).concerning(["page_certificate"])]
     }
 
     fn measure(&self, figures: &mut Figures) {
@@ -190,19 +188,16 @@ impl PageCertificate {
     }
 
     /// The pair's name may have changed since the installation.
-    fn other_name(&self) -> Option<TroubleView> {
+    fn other_name(&self) -> Option<Alert> {
         let certificate = self.shown.current()?;
         let pair_name = &self.pair_name;
         if certificate.covers(pair_name.as_str()) {
             return None;
         }
         let names = certificate.facts.names.join(", ");
-        Some(TroubleView {
-            what: AlertName::PageCertificate.into(),
-            says: format!("the pages' certificate is for {names}, but the pair's name is {pair_name}"),
-            remedy: "its renewal would be refused. Change the name back, or install a certificate with both names"
-                .to_owned(),
-        })
+        let message = format!("the pages' certificate is for {names}, but the pair's name is {pair_name}");
+        let remedy = "its renewal would be refused. Change the name back, or install a certificate with both names";
+        Some(Alert::new(AlertKind::PageCertificate, message, remedy))
     }
 
     fn left_s(&self) -> Option<i64> {
@@ -214,12 +209,12 @@ impl PageCertificate {
         loop {
             let failure = self.show_stored().await.err();
             let has_failed = failure.is_some();
-            let alert = failure.map(|reason| TroubleView {
-                what: AlertName::PageCertificate.into(),
-                says: format!("the installed certificate of the pages cannot be used: {reason}"),
-                remedy: "start the other node, or run `lyncpin ctl certificate install` again".to_owned(),
+            let alert = failure.map(|reason| {
+                let message = format!("the installed certificate of the pages cannot be used: {reason}");
+                let remedy = "start the other node, or run `lyncpin ctl certificate install` again";
+                Alert::new(AlertKind::PageCertificate, message, remedy)
             });
-            self.alerts.set(AlertName::PageCertificate, alert.or_else(|| self.other_name()));
+            self.alerts.set(AlertKind::PageCertificate, alert.or_else(|| self.other_name()));
             if has_failed {
                 sleep(RETRY_DELAY).await;
             } else if changes.next().await.is_none() {

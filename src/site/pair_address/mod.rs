@@ -27,7 +27,7 @@ use std::time::Duration;
 use lyncpin_admin::NotReady;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::view::WayInView;
-use lyncpin_admin::{Backend, ServiceView, TroubleView, health_checks};
+use lyncpin_admin::{Backend, ServiceView, health_checks};
 use lyncpin_cluster::dns;
 use lyncpin_cluster::timers::Timers;
 use lyncpin_node::actor::node::Node;
@@ -37,7 +37,7 @@ use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::is_own_address;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, Machine};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
@@ -121,21 +121,16 @@ impl Feature for PairAddress {
         children
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         let mut alerts = Vec::new();
         if let Some(problem) = &*self.problem.lock() {
-            alerts.push(TroubleView {
-                what: AlertName::PairAddress.into(),
-                says: format!("it cannot take the virtual IP: {problem}"),
-                remedy: "see docs/install/address.md#if-it-fails".to_owned(),
-            });
+            let message = format!("it cannot take the virtual IP: {problem}");
+            let remedy = "see docs/install/address.md#if-it-fails";
+            alerts.push(Alert::new(AlertKind::PairAddress, message, remedy));
         }
         if let Some(says) = self.second_holder.lock().clone() {
-            alerts.push(TroubleView {
-                what: AlertName::AddressInUse.into(),
-                says,
-                remedy: "give that machine another address, and exclude this one from DHCP".to_owned(),
-            });
+            let remedy = "give that machine another address, and exclude this one from DHCP";
+            alerts.push(Alert::new(AlertKind::AddressInUse, says, remedy));
         }
         alerts.extend(self.name_test.alert());
         if let Some(test) = &self.port_test {
@@ -192,7 +187,7 @@ impl PairAddress {
 
     /// Tests the other node's ports once.
     async fn closed_port(&self) -> Option<String> {
-        Some(self.port_test.as_ref()?.closed_ports().await.into_iter().next()?.says)
+        Some(self.port_test.as_ref()?.closed_ports().await.into_iter().next()?.message)
     }
 
     /// Whether the pair could begin to use this address.

@@ -11,12 +11,11 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hyper::Method;
-use lyncpin_admin::TroubleView;
 use lyncpin_admin::health_checks::{PAIR_QUERY, pair_answer};
 use lyncpin_cluster::dns;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{HttpClient, Trust};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Cluster, Config, HttpUrl, PairFolder};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
@@ -161,15 +160,15 @@ impl NameTest {
         })
     }
 
-    pub fn alert(&self) -> Option<TroubleView> {
+    pub fn alert(&self) -> Option<Alert> {
         self.failed_target().or_else(|| {
             let remedy =
                 "let the name resolve only to the virtual IP or the load balancer: docs/install/address.md".to_owned();
-            Some(TroubleView { what: AlertName::NameOfOneNode.into(), says: self.of_one_node.lock().clone()?, remedy })
+            Some(Alert::new(AlertKind::NameOfOneNode, self.of_one_node.lock().clone()?, remedy))
         })
     }
 
-    fn failed_target(&self) -> Option<TroubleView> {
+    fn failed_target(&self) -> Option<Alert> {
         self.targets.lock().iter().find_map(|target| {
             let says = target.failure().filter(|_| target.state.lock().worked_at.elapsed() > FAILS_AFTER)?;
             let remedy = if self.is_witness {
@@ -182,7 +181,7 @@ impl NameTest {
                 "check the name in DNS, and the balancer if there is one; if only the nodes cannot use the name, \
                  set test_name = false in [pair_address]"
             };
-            Some(TroubleView { what: AlertName::WayIn.into(), says, remedy: remedy.to_owned() })
+            Some(Alert::new(AlertKind::WayIn, says, remedy))
         })
     }
 

@@ -9,10 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_admin::TroubleView;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{ConnectOptions, Connector, expect_port_tests_from};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, ListenAddress, PairFolder, TrunkPeer};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -44,7 +43,7 @@ pub(super) struct PortTest {
     is_trunk_peer: bool,
     pair: ClusterNode,
     number: u32,
-    alerts: Mutex<Vec<TroubleView>>,
+    alerts: Mutex<Vec<Alert>>,
 }
 
 impl PortTest {
@@ -69,7 +68,7 @@ impl PortTest {
         Some(Self { own_ports, is_trunk_peer, pair, number: config.node.id, alerts: Mutex::default() })
     }
 
-    pub fn alerts(&self) -> Vec<TroubleView> {
+    pub fn alerts(&self) -> Vec<Alert> {
         self.alerts.lock().clone()
     }
 
@@ -84,7 +83,7 @@ impl PortTest {
         }
     }
 
-    pub async fn closed_ports(&self) -> Vec<TroubleView> {
+    pub async fn closed_ports(&self) -> Vec<Alert> {
         let mut closed = Vec::new();
         for NodeStatus { node, user_ports, .. } in NodeStatus::of_others(&self.pair).await {
             if node.service.is_some_and(|service| !service.is_stopping) {
@@ -116,18 +115,16 @@ fn host_for_others<'a>(listener: &'a ListenAddress, own: &'a str, pair_address: 
     }
 }
 
-async fn test(node: &str, UserPort { purpose, host, port }: &UserPort) -> Option<TroubleView> {
+async fn test(node: &str, UserPort { purpose, host, port }: &UserPort) -> Option<Alert> {
     let connector = Connector::new(ConnectOptions { timeout_ms: TIMEOUT_MS, ..ConnectOptions::default() }, None);
     let error = connector.connect(host, *port, false).await.err()?;
+    let message = format!("it cannot connect to {purpose} of {node} at {}: {error}", host_and_port(host, *port));
+    let remedy = format!(
+        "open port {port} in the firewall of {node}, for users and for the other node. If the nodes must not reach \
+         each other there, set test_ports = false in [pair_address]"
+    );
     // A listener that does not trust this node accepts the connection, and then resets it.
-    (error.kind() != io::ErrorKind::ConnectionReset).then(|| TroubleView {
-        what: AlertName::PortClosed.into(),
-        says: format!("it cannot connect to {purpose} of {node} at {}: {error}", host_and_port(host, *port)),
-        remedy: format!(
-            "open port {port} in the firewall of {node}, for users and for the other node. If the nodes must not reach \
-             each other there, set test_ports = false in [pair_address]"
-        ),
-    })
+    (error.kind() != io::ErrorKind::ConnectionReset).then(|| Alert::new(AlertKind::PortClosed, message, remedy))
 }
 
 #[cfg(test)]

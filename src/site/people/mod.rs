@@ -42,11 +42,12 @@ use std::time::{Duration, Instant};
 
 use futures_util::TryFutureExt;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{NotDone, Refusal, TroubleView};
+use lyncpin_admin::{NotDone, Refusal};
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::polls;
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_users::feature::Users;
 use lyncpin_users::files::DirectoryWatch;
@@ -139,7 +140,7 @@ impl Feature for People {
         vec![ChildSpec::task("people", self, Self::follow)]
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         self.questions_alert().into_iter().chain(self.rights.alert()).collect()
     }
 }

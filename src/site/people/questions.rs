@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_admin::{Done, NotDone, TroubleView};
+use lyncpin_admin::{Done, NotDone};
 use lyncpin_node::runtime::run_blocking;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::identity::{Answer, Answers, Kind, Question, QuestionsView, WaitingRows, summary};
@@ -40,12 +40,10 @@ fn all_questions(register: &Register) -> Vec<Question> {
 }
 
 impl People {
-    pub(super) fn questions_alert(&self) -> Option<TroubleView> {
-        Some(TroubleView {
-            what: AlertName::PeopleInDoubt.into(),
-            says: self.last_review.lock().held_back.clone()?,
-            remedy: "answer \"same person, or successor?\" under Users, or run `lyncpin users questions`".to_owned(),
-        })
+    pub(super) fn questions_alert(&self) -> Option<Alert> {
+        let message = self.last_review.lock().held_back.clone()?;
+        let remedy = "answer \"same person, or successor?\" under Users, or run `lyncpin users questions`";
+        Some(Alert::new(AlertKind::PeopleInDoubt, message, remedy))
     }
 
     pub(super) async fn open_questions(&self) -> Result<Vec<Question>, NotDone> {

@@ -7,10 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_admin::{NotDone, TroubleView};
+use lyncpin_admin::NotDone;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::runtime::run_blocking;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Config;
 use lyncpin_proto::config::front_desk::EVERYONE;
 use lyncpin_proto::machine::person_id::Address;
@@ -63,17 +63,15 @@ impl Rights {
         self.members.lock().clone()
     }
 
-    pub fn alert(&self) -> Option<TroubleView> {
+    pub fn alert(&self) -> Option<Alert> {
         let problems = self.problems.lock();
         if problems.is_empty() {
             return None;
         }
         let first = problems[..problems.len().min(REPORTED_MAX)].join("; ");
-        Some(TroubleView {
-            what: AlertName::PersonUnknown.into(),
-            says: format!("in [phone_page] callers_shown_to, {first}"),
-            remedy: "under Settings > Front desk, clear its box, save, and tick the right person".to_owned(),
-        })
+        let message = format!("in [phone_page] callers_shown_to, {first}");
+        let remedy = "under Settings > Front desk, clear its box, save, and tick the right person";
+        Some(Alert::new(AlertKind::PersonUnknown, message, remedy))
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use lyncpin_cti::asterisk::{self, AsteriskDriver, Finding};
 use lyncpin_node::actor::node::links::LinkMail;
+use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::{Cti, PhoneSystem, SideEffect};
 use tokio::sync::mpsc;
 
@@ -41,7 +42,12 @@ impl Findings {
         loop {
             match tokio::time::timeout(TEST_CALL_TIMEOUT, self.found.as_mut()?.recv()).await.ok()?? {
                 Finding::Advice(advice) => self.advice.push(advice),
-                Finding::NoContext(cause) => return Some(Trouble::new(cause, asterisk::CONTEXT_REMEDY)),
+                Finding::NoContext(cause) => {
+                    return Some(Trouble {
+                        alert: Some(AlertKind::DialContext),
+                        ..Trouble::new(cause, asterisk::CONTEXT_REMEDY)
+                    });
+                }
                 Finding::MissingEvents(events) if !events.is_empty() => {
                     return Some(Trouble::new(
                         format!("Asterisk does not send the events {}, so clients would miss calls", events.join(", ")),

@@ -6,10 +6,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{NotDone, Trouble, TroubleView};
+use lyncpin_admin::{NotDone, Trouble};
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::node::recent_callers::{Misfits, ringing_caller};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{CallerNumbers, Cti};
 use lyncpin_proto::csta::{Event, Failure};
 use lyncpin_proto::machine::dial_plan::{DialPlan, Origin};
@@ -70,7 +70,7 @@ impl PhoneCheck {
     }
 
     /// `None`: the callers of this link's phone system fit the dial plan.
-    pub(super) fn caller_form_alert(&self, link: &LinkEntry) -> Option<TroubleView> {
+    pub(super) fn caller_form_alert(&self, link: &LinkEntry) -> Option<Alert> {
         let Misfits { count, total, suggested } = self.node.recent_callers.misfits(link.system.as_deref())?;
         let stated = self.node.rules.load().numbers(&link.name).plan.caller_numbers();
         let problem = match stated {
@@ -83,18 +83,16 @@ impl PhoneCheck {
             let forms: Vec<&str> = suggested.into_iter().map(describe).collect();
             format!("they seem to be {}", forms.join(" or "))
         };
-        Some(TroubleView {
-            what: AlertName::CallerNumbers.into(),
-            says: format!(
-                "{count} of the last {total} callers at {} {problem}. So callers with several readings are uncertain: \
+        let message = format!(
+            "{count} of the last {total} callers at {} {problem}. So callers with several readings are uncertain: \
                  the phone page asks before a call-back, and Lync cannot call them",
-                link.name
-            ),
-            remedy: format!(
-                "{suggestion}. Find the form with a test call (docs/phone-systems/dial-plan.md#callers), or set \
+            link.name
+        );
+        let remedy = format!(
+            "{suggestion}. Find the form with a test call (docs/phone-systems/dial-plan.md#callers), or set \
                  caller_numbers in [dial_plan]"
-            ),
-        })
+        );
+        Some(Alert::new(AlertKind::CallerNumbers, message, remedy))
     }
 }
 

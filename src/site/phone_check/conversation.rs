@@ -270,10 +270,8 @@ impl NotDone {
         };
         let cause = format!("the phone system refuses: {failure}");
         let value = failure.value().unwrap_or_default();
-        if let Some(refusal) = Refusal::named(value)
-            && let Some((cause, hint)) = refusal.advice().split_once("; ")
-        {
-            return Trouble::new(cause, hint);
+        if let Some(refusal) = Refusal::named(value) {
+            return Trouble::new(refusal.advice().cause, refusal.advice().remedy);
         }
         let hint = match value {
             "invalidDeviceID" | "invalidMonitorObject" | "objectNotKnown" | "invalidCallingDeviceID" => {

@@ -18,7 +18,7 @@ use std::time::Instant;
 
 use lyncpin_admin::Refusal;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{self as admin, TroubleView};
+use lyncpin_admin::{self as admin};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::node::recent_callers::RecentCallers;
@@ -49,7 +49,7 @@ impl Feature for PhoneCheck {
         vec![ChildSpec::task("recent_callers", self.node.clone(), RecentCallers::follow)]
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         let links = &self.node.links;
         links.systems().filter_map(|system| self.caller_form_alert(links.of_system(system).next()?)).collect()
     }

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use lyncpin_admin::NotDone;
-use lyncpin_cti::asterisk::CONTEXT_REMEDY;
+use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::site::Merged;
 use lyncpin_proto::config::{Config, Cti, ListenAddress, Network, PeerName, PhonePage, Problem, Security, Sip, files};
 use lyncpin_proto::machine::user_list::Source;
@@ -84,7 +84,7 @@ impl Settings {
             }
             let trouble = tests.run(&link.name, None).await?.trouble;
             if let Some(trouble) = trouble
-                && trouble.remedy == CONTEXT_REMEDY
+                && trouble.alert == Some(AlertKind::DialContext)
             {
                 return Ok(Some(fault(&format!("cti[{n}].dial_context"), trouble.cause)));
             }

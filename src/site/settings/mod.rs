@@ -26,10 +26,11 @@ pub mod view;
 use std::sync::Arc;
 
 use lyncpin_admin::Backend;
+use lyncpin_admin::NotDone;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{NotDone, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::site::Merged;
 use lyncpin_proto::config::site::{SECTIONS, Version};
 use lyncpin_users::UserList;
@@ -59,7 +60,7 @@ pub struct Settings {
 
 /// It has no child: the process follows the versions, because a new one replaces the gateway.
 impl Feature for Settings {
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         self.process.iter().flat_map(|settings| settings.alerts(&self.name)).collect()
     }
 }

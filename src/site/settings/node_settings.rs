@@ -3,10 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lyncpin_admin::TroubleView;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::Records;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::site::{ConfigFile, Merged, SettingsFolder};
 use lyncpin_proto::config::{Checked, Problem};
 use parking_lot::Mutex;
@@ -94,11 +93,10 @@ impl NodeSettings {
     }
 
     /// `name`: this node. Viewers read alerts, so these name no values.
-    pub(crate) fn alerts(&self, name: &str) -> Vec<TroubleView> {
-        let alert =
-            |what: AlertName, says, remedy: &str| TroubleView { what: what.into(), says, remedy: remedy.into() };
+    pub(crate) fn alerts(&self, name: &str) -> Vec<Alert> {
+        let alert = |what: AlertKind, says, remedy: &str| Alert::new(what, says, remedy);
         let hint = "the previous settings stay in use; correct the setting, or restore an earlier version";
-        let mut alerts = Vec::from_iter(self.error().map(|error| alert(AlertName::SettingsUnusable, error, hint)));
+        let mut alerts = Vec::from_iter(self.error().map(|error| alert(AlertKind::SettingsUnusable, error, hint)));
         for of_node in self.differences.lock().chunk_by(|one, next| one.node == next.node) {
             let mut keys: Vec<&str> = of_node.iter().take(NAMED_MAX).map(|one| one.key.as_str()).collect();
             keys.extend((of_node.len() > NAMED_MAX).then_some("..."));
@@ -107,11 +105,11 @@ impl NodeSettings {
                 format!("the settings of {} and {} differ: {}", name.min(other), name.max(other), keys.join(", "));
             let hint =
                 "`lyncpin ctl config diff` shows the values; make the files equal, or run `lyncpin ctl config adopt`";
-            alerts.push(alert(AlertName::SettingsDiffer, message, hint));
+            alerts.push(alert(AlertKind::SettingsDiffer, message, hint));
         }
         if self.is_file_changed.load(Ordering::Relaxed) {
             let message = "the configuration file has changed, and the change is not in use".to_owned();
-            alerts.push(alert(AlertName::RestartNeeded, message, "run `lyncpin check-config`, then restart this node"));
+            alerts.push(alert(AlertKind::RestartNeeded, message, "run `lyncpin check-config`, then restart this node"));
         }
         alerts
     }

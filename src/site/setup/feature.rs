@@ -4,14 +4,15 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_admin::NotDone;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{NotDone, TroubleView};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::pair_clock::Date;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::site::SettingsFolder;
 use lyncpin_proto::config::{Cluster, Config};
 
@@ -42,7 +43,7 @@ impl Feature for Setup {
         self.renewal.iter().map(|renewal| ChildSpec::task("renewal", renewal.clone(), Renewal::run)).collect()
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         self.renewal.iter().filter_map(Renewal::alert).collect()
     }
 }

@@ -5,14 +5,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_admin::NotDone;
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::peers::{AdminRequest, request_all};
-use lyncpin_admin::{NotDone, TroubleView};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::pair_clock::Date;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, PairFile};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
@@ -46,7 +46,7 @@ pub struct Renewal {
     /// `None`: this is the witness.
     page_names: Option<Vec<String>>,
     certificates: Arc<Certificates>,
-    alert: Arc<Mutex<Option<TroubleView>>>,
+    alert: Arc<Mutex<Option<Alert>>>,
 }
 
 impl Renewal {
@@ -65,7 +65,7 @@ impl Renewal {
         })
     }
 
-    pub fn alert(&self) -> Option<TroubleView> {
+    pub fn alert(&self) -> Option<Alert> {
         self.alert.lock().clone()
     }
 
@@ -140,13 +140,12 @@ impl Renewal {
         spawn_blocking(move || write(this)).await.map_err(std::io::Error::other)?
     }
 
-    fn failure_alert(&self, reason: &RenewalError) -> Option<TroubleView> {
-        (self.credentials.days_left(PairFile::VoterCertificate, &[]) < ALERT_DAYS).then(|| TroubleView {
-            what: AlertName::VoterCertificate.into(),
-            says: format!("the certificate between the machines cannot be renewed: {reason}"),
-            remedy: "check that a node runs; otherwise join this machine again: \
-                     docs/operate/recovery.md#replacing-a-machine"
-                .to_owned(),
+    fn failure_alert(&self, reason: &RenewalError) -> Option<Alert> {
+        (self.credentials.days_left(PairFile::VoterCertificate, &[]) < ALERT_DAYS).then(|| {
+            let message = format!("the certificate between the machines cannot be renewed: {reason}");
+            let remedy = "check that a node runs; otherwise join this machine again: \
+                          docs/operate/recovery.md#replacing-a-machine";
+            Alert::new(AlertKind::VoterCertificate, message, remedy)
         })
     }
 }

@@ -23,14 +23,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use lyncpin_admin::Backend;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::http::json_body::RequestBody;
-use lyncpin_admin::{Backend, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_node::supervision::spec::ChildSpec;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::sign_on;
 use lyncpin_proto::machine::personal_phone::provided::Provided;
 use parking_lot::Mutex;
@@ -63,9 +63,9 @@ pub struct SignOn {
     /// Whether the last check of the provider has succeeded.
     is_up: AtomicBool,
     /// From the last check of the provider.
-    outage: Mutex<Option<TroubleView>>,
+    outage: Mutex<Option<Alert>>,
     /// From the last sign-in, because only that shows whether the provider accepts the client secret.
-    refusal: Mutex<Option<TroubleView>>,
+    refusal: Mutex<Option<Alert>>,
 }
 
 /// How people can sign in.
@@ -119,17 +119,13 @@ impl Feature for SignOn {
         vec![ChildSpec::task("sign_on", self, Self::run)]
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         self.outage.lock().clone().or_else(|| self.refusal.lock().clone()).into_iter().collect()
     }
 }
 
-fn alert(error: &SignOnError) -> TroubleView {
-    TroubleView {
-        what: AlertName::SignOn.into(),
-        says: format!("single sign-on fails: {error}"),
-        remedy: error.remedy().to_owned(),
-    }
+fn alert(error: &SignOnError) -> Alert {
+    Alert::new(AlertKind::SignOn, format!("single sign-on fails: {error}"), error.remedy())
 }
 
 impl SignOn {

@@ -1,12 +1,11 @@
 //! Tests whether the other machines reach each other now. The status shows a cut between them only after some seconds.
 
-use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 
 /// Lets each other node ask all machines. `None`: every request was answered.
-pub async fn find_cut(pair: &ClusterNode) -> Option<TroubleView> {
+pub async fn find_cut(pair: &ClusterNode) -> Option<Alert> {
     for (node, answer) in request_all::<Vec<String>>(pair, &AdminRequest::SilentMachines).await {
         let says = match answer {
             Ok(silent) if silent.is_empty() => continue,
@@ -14,7 +13,7 @@ pub async fn find_cut(pair: &ClusterNode) -> Option<TroubleView> {
             Err(_) => format!("{node} does not answer"),
         };
         let remedy = "check the network between the machines".to_owned();
-        return Some(TroubleView { what: AlertName::VotersApart.into(), says, remedy });
+        return Some(Alert::new(AlertKind::VotersApart, says, remedy));
     }
     None
 }

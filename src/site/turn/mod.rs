@@ -21,8 +21,7 @@ use std::time::Duration;
 
 use lyncpin_admin::feature::peers::{AdminRequest, TurnRequest, request_one};
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::stop::TURN_PREFIX;
-use lyncpin_admin::{Backend, Done, NodeCommand, NotDone, TroubleView};
+use lyncpin_admin::{Backend, Done, NodeCommand, NotDone};
 use lyncpin_node::clock::{now_ms, utc};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::polls;
@@ -32,6 +31,7 @@ use lyncpin_node::store::peers::Peers;
 use lyncpin_node::store::site::EditError;
 use lyncpin_node::store::voter::LocalVoter;
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert::{Alert, AlertKind, Labels};
 
 pub use self::record::applying_settings;
 use self::record::{PlannedStop, THIS_PROCESS, planned_stop};
@@ -92,7 +92,7 @@ impl StopTurn {
             return Err(NotDone::refused(TurnError::Length));
         }
         if let Some(cut) = contacts::find_cut(&self.pair).await {
-            return Err(NotDone::Failed(cut.says));
+            return Err(NotDone::Failed(cut.message));
         }
         let turn_s = if until_restart { UNTIL_RESTART_S } else { hold_s };
         self.request(TurnRequest::Take { process: *THIS_PROCESS, hold_s: turn_s, drain_s: Some(hold_s) }).await?;
@@ -192,7 +192,7 @@ impl StopTurn {
 }
 
 /// Shows in the status which machine has the turn to stop.
-pub fn trouble(pair: &ClusterNode) -> Option<TroubleView> {
+pub fn alert(pair: &ClusterNode) -> Option<Alert> {
     let (holder, stop) = planned_stop(pair.replica())?;
     let mut remedy = "other machines wait until it has restarted. Restart it, or run `lyncpin ctl prepare-stop \
                       --cancel` there; if it is down, run that on another machine"
@@ -200,5 +200,6 @@ pub fn trouble(pair: &ClusterNode) -> Option<TroubleView> {
     if !stop.is_overdue() {
         remedy += &format!(". New settings wait at most until {} UTC", utc(stop.drain_end_ms()));
     }
-    Some(TroubleView { what: format!("{TURN_PREFIX}{holder}"), says: format!("{holder} has the turn to stop"), remedy })
+    let texts = |labels: Labels<'_>| [format!("{} has the turn to stop", labels.of(&holder)), remedy.clone()];
+    Some(Alert::naming(AlertKind::Turn.of(&holder), pair.witness().as_deref(), texts))
 }

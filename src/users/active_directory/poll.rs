@@ -6,7 +6,7 @@ use std::time::Duration;
 use lyncpin_admin::feature::alerts::file_alert;
 use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_node::transport::{chain, library_tls};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::phone_book::Contact;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
@@ -97,7 +97,7 @@ impl Poll {
         // Err: it has panicked. The reader reports it again.
         let faults = checking.await.unwrap_or_default();
         let message = "the attribute file of Active Directory is rejected, the last good attributes stay in use";
-        self.users.alerts.set(AlertName::AttributeFile, file_alert(AlertName::AttributeFile, message, &faults));
+        self.users.alerts.set(AlertKind::AttributeFile, file_alert(AlertKind::AttributeFile, message, &faults));
     }
 
     async fn read(&mut self) {

@@ -52,6 +52,12 @@ function outcome(level, text) {
   set_text(by("import-outcome"), text);
 }
 
+/** The page has its own field for the encoding. */
+function encoding_remedy() {
+  const is_table = !/\.(vcf|vcard)$/i.test(chosen_file()?.name ?? "");
+  return `save the file as ${is_table ? '"CSV UTF-8"' : "UTF-8"}, or choose its encoding above`;
+}
+
 /** @param {Api.RowProblemView} problem */
 function row_problem({ is_warning, line, field, value, says, remedy }) {
   const is_encoding = field === "encoding";
@@ -64,7 +70,7 @@ function row_problem({ is_warning, line, field, value, says, remedy }) {
     el("b", {}, `${place}: `),
     value && !is_summary ? el("code", {}, value) : null,
     ` ${sentence(is_summary ? `${says} (${value})` : says)}`,
-    el("span.remedy", {}, for_page(is_encoding ? remedy.replace(/state its .*/, "choose its encoding above") : remedy)),
+    el("span.remedy", {}, for_page(is_encoding ? encoding_remedy() : remedy)),
   );
 }
 

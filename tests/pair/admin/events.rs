@@ -10,8 +10,8 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::{
-    AdminServer, Backend, CallView, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady,
-    Refusal, RefusalView, ServiceView, SessionView, TakeoverView, TroubleSource,
+    AdminServer, AlertSource, Backend, CallView, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone,
+    NotReady, Refusal, RefusalView, ServiceView, SessionView, TakeoverView,
 };
 use lyncpin_node::store::{Change, Claims, Command, MemoryStore, Records, Reply};
 use serde_json::Value;
@@ -68,7 +68,7 @@ impl Backend for Set {
         self.was_read.store(true, Ordering::Release);
         refusals
     }
-    fn set_admin_troubles(&self, _: TroubleSource) {}
+    fn set_admin_alerts(&self, _: AlertSource) {}
     fn cluster_name(&self) -> Option<String> {
         None
     }

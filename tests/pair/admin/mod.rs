@@ -31,8 +31,8 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::{
-    AdminServer, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady, Refusal,
-    RefusalView, SessionView, TroubleSource, hash_of,
+    AdminServer, AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady,
+    Refusal, RefusalView, SessionView, hash_of,
 };
 use lyncpin_proto::config::Admin;
 use lyncpin_users::feature::Users;
@@ -91,7 +91,7 @@ impl Backend for Counting {
     fn refusals(&self) -> Vec<RefusalView> {
         Vec::new()
     }
-    fn set_admin_troubles(&self, _: TroubleSource) {}
+    fn set_admin_alerts(&self, _: AlertSource) {}
     fn cluster_name(&self) -> Option<String> {
         None
     }

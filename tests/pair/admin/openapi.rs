@@ -8,8 +8,9 @@ use std::time::Duration;
 use lyncpin::gateway::routes::history_view::HistoryView;
 use lyncpin_admin::{
     BackupView, CallView, ClusterView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent, Readiness,
-    RefusalView, Role, SessionView, TakeoverView, TroubleView,
+    RefusalView, Role, SessionView, TakeoverView,
 };
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_site::backup::view::{RestoredView, SkippedView};
 use lyncpin_site::phone_check::view::LinkTestView;
 use lyncpin_site::phone_page::phone_view::{MissedCallView, PhoneView};
@@ -317,7 +318,7 @@ async fn every_command_result_matches_the_document() {
     let done =
         Done { done: "drained".into(), moved: 2, pause_max_ms: Some(3), drained: Some(drained), ..Done::default() };
     let ended = DrainEndedView { at_ms: 1, why: "node1 does not answer".into() };
-    let trouble = TroubleView { what: "users_file".into(), says: "x".into(), remedy: "y".into() };
+    let alert = Alert::new(AlertKind::UsersFile, "x", "y");
     let (what, reason, names) = ("accounts".into(), "removed".into(), vec!["anna".into()]);
     let skipped =
         SkippedView { what, reason, count: 1, names, subject: "x".into(), says: "x".into(), is_problem: false };
@@ -326,7 +327,7 @@ async fn every_command_result_matches_the_document() {
         ("BackupView", serde_json::to_value(BackupView::default())),
         ("Done", serde_json::to_value(done)),
         ("DrainEndedView", serde_json::to_value(ended)),
-        ("TroubleView", serde_json::to_value(trouble)),
+        ("TroubleView", serde_json::to_value(alert)),
     ] {
         document.fits(&value.unwrap(), &document.0["components"]["schemas"][name], name);
     }

@@ -23,7 +23,7 @@ fn service_changes(outputs: &[Output]) -> Vec<(&str, bool)> {
 }
 
 fn faults(site: &mut Site) -> Option<Vec<&'static str>> {
-    site.driver.take_changed_faults().map(|faults| faults.iter().map(|fault| fault.name).collect())
+    site.driver.take_changed_faults().map(|faults| faults.iter().map(|fault| fault.id.kind.code()).collect())
 }
 
 #[test]

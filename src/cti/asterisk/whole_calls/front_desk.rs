@@ -1,7 +1,7 @@
 //! The parked calls and the queues. Events of queues need a further right, so they are read once a second instead.
 //! Between two readings, the events of the callers' channels keep the lists current.
 
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::whole_call::{CallNews, FrontDesk, Queue, QueueMember, WaitingCaller};
@@ -11,7 +11,6 @@ use crate::Output;
 use crate::asterisk::block::{Action, Block};
 use crate::asterisk::channel::Channel;
 use crate::asterisk::channels::{Change, Channels};
-use crate::centre::CentreFault;
 
 /// ActionID of both lists.
 pub const FRONT_DESK: &str = "front-desk";
@@ -80,11 +79,11 @@ impl DeskReader {
 
 impl WholeCalls {
     /// Names the queues of the settings that Asterisk does not have.
-    pub fn queues_fault(&self) -> Option<CentreFault> {
+    pub fn queues_fault(&self) -> Option<Alert> {
         let missing = self.desk.missing.as_ref().filter(|missing| !missing.is_empty())?;
         let names = Vec::from_iter(missing.iter().map(|name| format!("{name:?}"))).join(" or ");
         let text = format!("Asterisk lists no queue {names}, so the phone page does not show its callers");
-        Some(CentreFault { name: AlertName::QueuesMissing.as_str(), text, remedy: QUEUES_REMEDY })
+        Some(Alert::new(AlertKind::QueuesMissing, text, QUEUES_REMEDY))
     }
 
     /// An Asterisk that has not answered the last round gets no further one.

@@ -251,7 +251,7 @@ fn the_licence_shows_why_a_user_cannot_log_on() {
         talk.send(1, &monitor());
         let outputs =
             talk.steps(json!({"licenseName": "I3_ACCESS_CLIENT", "isAvailable": false, "licenseStatus": status}));
-        assert_eq!(outputs, [answer(1, Outcome::Failed(refusal.failure())), Output::Advise(refusal.advice())]);
+        assert_eq!(outputs, [answer(1, Outcome::Failed(refusal.failure())), Output::Advise(refusal.advice().line)]);
         talk.next("5101", "Delete /connection");
     }
 }

@@ -24,7 +24,7 @@ fn service(is_in: bool) -> Output {
 }
 
 fn stays_out() -> [Output; 2] {
-    [service(false), Output::Advise(Refusal::UserOnAnotherStation.advice())]
+    [service(false), Output::Advise(Refusal::UserOnAnotherStation.advice().line)]
 }
 
 fn ended(should_reconnect: bool) -> Value {

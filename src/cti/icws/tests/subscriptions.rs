@@ -30,7 +30,7 @@ fn serve(talk: &mut Talk, is_unknown: impl Fn(&str) -> bool) -> (usize, usize) {
 }
 
 fn faults(talk: &Talk) -> Vec<&str> {
-    talk.driver.faults.values().map(|fault| fault.text.as_str()).collect()
+    talk.driver.faults.values().map(|fault| fault.message.as_str()).collect()
 }
 
 #[test]

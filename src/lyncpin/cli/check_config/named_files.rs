@@ -6,12 +6,12 @@ use std::net::{IpAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 
 use lyncpin_admin as admin;
-use lyncpin_admin::EXPIRES_SOON_S;
 use lyncpin_cti::icws::{Accounts, AccountsError};
 use lyncpin_integrations::webhooks::machine::SigningKey;
 use lyncpin_node::clock::seconds_until;
 use lyncpin_node::store;
 use lyncpin_node::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
+use lyncpin_proto::alert::EXPIRES_SOON_S;
 use lyncpin_proto::config::{Config, Cti, ListenAddress, MailSecurity, Problem, SecretError, SecretSource, files};
 use rustix::fs::{Access, access};
 
@@ -222,7 +222,7 @@ fn client_purpose(config: &Config) -> Option<Problem> {
     }
     let facts = CertificateFacts::of_file(config.sip.tls.cert.as_deref()?).ok()?;
     let alert = gateway::client_purpose_alert(&facts)?;
-    Some(Problem::warning("certificate_purpose", "sip.tls.cert").allowed(alert.says).remedy(alert.remedy))
+    Some(Problem::warning("certificate_purpose", "sip.tls.cert").allowed(alert.message).remedy(alert.remedy))
 }
 
 /// Checks the certificates that Lync pools have of their own.

@@ -6,7 +6,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use clap::Args;
-use lyncpin_admin::{ClusterView, Level, Verdict};
+use lyncpin_admin::{ClusterView, HealthStatus, Level};
 use serde_json::json;
 
 use super::call::{Call, NodeOptions};
@@ -26,8 +26,8 @@ pub struct Check {
 
 impl Check {
     pub(super) fn run(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> io::Result<ExitCode> {
-        let verdict = match Call::new(node).and_then(|call| self.ask_in_time(call)) {
-            Ok(verdict) => verdict,
+        let health = match Call::new(node).and_then(|call| self.ask_in_time(call)) {
+            Ok(health) => health,
             Err(Failed::Reason(reason)) if !as_json => {
                 writeln!(out, "LYNCPIN UNKNOWN - {}", plugin_text(&reason))?;
                 return Ok(UNKNOWN.into());
@@ -37,11 +37,11 @@ impl Check {
             }
         };
         if as_json {
-            writeln!(out, "{:#}", json!(verdict))?;
+            writeln!(out, "{:#}", json!(health))?;
         } else {
-            report(&verdict, out)?;
+            report(&health, out)?;
         }
-        Ok(ExitCode::from(match verdict.level {
+        Ok(ExitCode::from(match health.level {
             Level::Ok => 0,
             Level::Warn => 1,
             Level::Bad => 2,
@@ -49,7 +49,7 @@ impl Check {
     }
 
     /// One time-out for all requests. After it, the thread ends with the process.
-    fn ask_in_time(&self, call: Call) -> Result<Verdict, Failed> {
+    fn ask_in_time(&self, call: Call) -> Result<HealthStatus, Failed> {
         let (reply, answer) = mpsc::sync_channel(1);
         std::thread::spawn(move || drop(reply.send(ask(call))));
         let late = |_| Failed::Reason(format!("the node has not answered within {} s", self.timeout.as_secs()));
@@ -57,14 +57,14 @@ impl Check {
     }
 }
 
-fn ask(call: Call) -> Result<Verdict, Failed> {
+fn ask(call: Call) -> Result<HealthStatus, Failed> {
     let node = read(call.get("/api/v1/node")?)?;
     let cluster = call.get_if_any("/api/v1/cluster")?.map(read::<ClusterView>).transpose()?;
-    Ok(Verdict::new(&node, cluster.as_ref()))
+    Ok(HealthStatus::new(&node, cluster.as_ref()))
 }
 
-fn report(verdict: &Verdict, out: &mut impl Write) -> io::Result<()> {
-    let Verdict { level, headline, says, problems, sessions, calls, .. } = verdict;
+fn report(health: &HealthStatus, out: &mut impl Write) -> io::Result<()> {
+    let HealthStatus { level, headline, says, problems, sessions, calls, .. } = health;
     let figures = format!("sessions={sessions} calls={calls} problems={}", problems.len());
     writeln!(out, "LYNCPIN {} - {} | {figures}\n{}", level.label(), plugin_text(headline), plugin_text(says))?;
     for problem in problems {

@@ -21,7 +21,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use lyncpin_admin::{ClusterView, Done, LinkView, NodeView, RefusalView, SessionView, Verdict};
+use lyncpin_admin::{ClusterView, Done, HealthStatus, LinkView, NodeView, RefusalView, SessionView};
 use lyncpin_proto::config::write_private;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -184,7 +184,7 @@ impl Ctl {
                 let own: NodeView = read(node.clone())?;
                 let pair = cluster.clone().map(read::<ClusterView>).transpose()?;
                 if self.json {
-                    let health = Verdict::new(&own, pair.as_ref());
+                    let health = HealthStatus::new(&own, pair.as_ref());
                     return print_json(out, &json!({ "node": node, "cluster": cluster, "health": health }));
                 }
                 table::status(out, &own, pair.as_ref())?;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use lyncpin_admin::{
-    CallView, ClusterView, Finding, LinkView, NearestView, NodeView, Readiness, RefusalView, SeenNode, ServiceView,
-    SessionView, TakeoverView, Verdict,
+    AlertView, CallView, ClusterView, HealthStatus, LinkView, NearestView, NodeView, Readiness, RefusalView, SeenNode,
+    ServiceView, SessionView, TakeoverView,
 };
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::text::plural::counted;
@@ -41,8 +41,8 @@ fn version(node: &NodeView) -> String {
 }
 
 pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterView>) -> io::Result<()> {
-    let verdict = Verdict::new(node, cluster);
-    writeln!(out, "{}: {}\n{}\n", verdict.level.label(), printable(&verdict.headline), verdict.says)?;
+    let health = HealthStatus::new(node, cluster);
+    writeln!(out, "{}: {}\n{}\n", health.level.label(), printable(&health.headline), health.says)?;
     let Some(cluster) = cluster else {
         let is = if node.service.as_ref().is_some_and(|service| service.is_starting) { "starts" } else { "is alone" };
         let host = node.host.as_deref().map(|host| format!(" on {}", printable(host))).unwrap_or_default();
@@ -52,7 +52,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         teams(out, node)?;
         trunk(out, node)?;
         backup(out, node)?;
-        return problems(out, &node.name, &verdict.problems);
+        return problems(out, &node.name, &health.problems);
     };
 
     writeln!(
@@ -98,13 +98,13 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         writeln!(out, "{} takes users again: its drain ended by itself {ago} ago, because {reason}.", node.name)?;
     }
 
-    if let Some(name) = &verdict.node_to_upgrade {
+    if let Some(name) = &health.node_to_upgrade {
         writeln!(out, "{name} is drained: upgrade or restart it now.")?;
     } else {
         readiness(out, "a switchover", &cluster.ready_for_switchover)?;
         readiness(out, "an upgrade", &cluster.ready_for_upgrade)?;
     }
-    problems(out, "the pair", &verdict.problems)
+    problems(out, "the pair", &health.problems)
 }
 
 /// One machine in the first table of the status.
@@ -142,7 +142,7 @@ fn state(node: &SeenNode) -> String {
 }
 
 fn name(node: &SeenNode) -> String {
-    node.label().trim_start_matches("the ").to_owned()
+    if node.is_witness() { node.role.clone() } else { node.name.clone() }
 }
 
 /// Commands name a machine by its id.
@@ -205,8 +205,8 @@ fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 }
 
 /// Lists the problems that an administrator must fix, with their remedies.
-fn problems(out: &mut impl Write, site: &str, problems: &[Finding]) -> io::Result<()> {
-    for Finding { node, says, remedy, runbook, .. } in problems {
+fn problems(out: &mut impl Write, site: &str, problems: &[AlertView]) -> io::Result<()> {
+    for AlertView { node, says, remedy, runbook, .. } in problems {
         let whose = node.as_deref().unwrap_or(site);
         writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", printable(says), printable(remedy))?;
         if let Some(entry) = runbook {
@@ -374,7 +374,8 @@ fn bytes(bytes: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_admin::{DrainEndedView, DrainedView, TroubleView};
+    use lyncpin_admin::{DrainEndedView, DrainedView};
+    use lyncpin_proto::alert::Alert;
 
     use super::*;
 
@@ -406,22 +407,21 @@ mod tests {
     #[test]
     fn status_names_the_machine_that_may_be_stopped_and_the_faults() {
         let drained = ServiceView { is_draining: true, ..ServiceView::default() };
-        let alert =
-            |what: &str| TroubleView { what: what.into(), says: format!("{what} broken"), remedy: "fix it".into() };
+        let alert = |what: &str| Alert::new(what.to_owned(), format!("{what} broken"), "fix it");
         let ended = DrainEndedView { at_ms: 0, why: "node1 does not answer".into() };
         let back = ServiceView { is_ready: true, drain_ended: Some(ended), ..ServiceView::default() };
-        let seen = |id: u64, service: ServiceView, troubles: Vec<TroubleView>| SeenNode {
+        let seen = |id: u64, service: ServiceView, alerts: Vec<Alert>| SeenNode {
             id,
             name: format!("node{id}"),
             role: "data".into(),
             address: String::new(),
             lag: Some(0),
-            says: Some(NodeView { name: format!("node{id}"), service: Some(service), troubles, ..NodeView::default() }),
+            says: Some(NodeView { name: format!("node{id}"), service: Some(service), alerts, ..NodeView::default() }),
         };
         let cluster = ClusterView {
             nodes: vec![seen(1, drained, vec![alert("users file")]), seen(2, back, Vec::new())],
             drained: Some(DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() }),
-            troubles: vec![alert("pair")],
+            alerts: vec![alert("pair")],
             spare_failures: 1,
             ..ClusterView::default()
         };

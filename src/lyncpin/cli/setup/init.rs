@@ -9,7 +9,7 @@ use clap::Args;
 use lyncpin_admin::{NodeView, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::transport::{any_address, is_own_address, source_address};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::site::{Merged, SettingsFolder};
 use lyncpin_proto::config::{Host, Network, Pace, PairFile, PhonePage, WithoutQuorum};
 use lyncpin_site::accounts::routes::accounts::AccountView;
@@ -172,9 +172,9 @@ fn wait_for_address(address: IpAddr, call: &Call) -> Result<(), Failed> {
     let started_at = Instant::now();
     let mut reason = "keepalived has not taken it, or the firewall refuses the admin port".to_owned();
     while !(is_own_address(address) && TcpStream::connect_timeout(&page, POLL_INTERVAL).is_ok()) {
-        let troubles = read::<NodeView>(call.get("/api/v1/node")?)?.troubles;
-        if let Some(trouble) = troubles.into_iter().find(|trouble| trouble.what == AlertName::PairAddress) {
-            reason = trouble.says;
+        let alerts = read::<NodeView>(call.get("/api/v1/node")?)?.alerts;
+        if let Some(alert) = alerts.into_iter().find(|alert| alert.is(AlertKind::PairAddress)) {
+            reason = alert.message;
         }
         if started_at.elapsed() > ADDRESS_TIMEOUT {
             return Err(SetupError::AddressSilent { address, reason }.into());

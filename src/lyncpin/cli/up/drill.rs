@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
 use std::time::{Duration, Instant};
 
+use lyncpin_cluster::node::failure_detector::FENCED_LOG_LINE;
 use lyncpin_lab::load_generator::{LoadMix, LoadResults};
 use lyncpin_lab::pbx::{Entry, Occurrence, stop_server};
 use lyncpin_proto::csta::Service;
@@ -74,7 +75,7 @@ pub(super) async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> 
     let is_taken_over = matches!(fault, Fault::Kill | Fault::Freeze);
     while is_taken_over && records_moved.is_none() && hit.elapsed() < WATCHED - KILLED_AFTER {
         log.read_to_end(&mut output)?;
-        if String::from_utf8_lossy(&output).contains("a node was fenced") {
+        if String::from_utf8_lossy(&output).contains(FENCED_LOG_LINE) {
             records_moved = Some(hit.elapsed());
         }
         tokio::time::sleep(Duration::from_millis(2)).await;

@@ -1,20 +1,15 @@
 //! The administrators' view of a node that serves alone.
 
-use lyncpin_admin::TroubleView;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::history::{Entry, Kind};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 
-pub(super) fn alert(node: &Node) -> Option<TroubleView> {
-    node.serves_alone.then(|| TroubleView {
-        what: AlertName::ServesAlone.into(),
-        says: "it has no quorum and serves alone: clients sign in again, sessions are not replicated, users and \
-               accounts cannot be edited, and presence is not synchronised here"
-            .to_owned(),
-        remedy: "start the other voters, or fix the network to them; the node then rejoins by itself and keeps its \
-                 sessions"
-            .to_owned(),
-    })
+pub(super) fn alert(node: &Node) -> Option<Alert> {
+    let message = "it has no quorum and serves alone: clients sign in again, sessions are not replicated, users and \
+                   accounts cannot be edited, and presence is not synchronised here";
+    let remedy = "start the other voters, or fix the network to them; the node then rejoins by itself and keeps its \
+                  sessions";
+    node.serves_alone.then(|| Alert::new(AlertKind::ServesAlone, message, remedy))
 }
 
 pub(crate) fn history_entry() -> Entry {

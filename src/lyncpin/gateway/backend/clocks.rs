@@ -2,34 +2,31 @@
 
 use std::ops::RangeInclusive;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_node::clock::{now_ms, utc};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::cluster_node::certificates::{Dates, TlsFailure};
 use lyncpin_node::store::pair_clock::Differences;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::text::plural::counted;
 
-pub(super) fn troubles(pair: &ClusterNode) -> Vec<TroubleView> {
-    let mut troubles = clock_troubles(pair.clock_differences());
-    troubles.extend(date_troubles(&pair.certificate_dates().unwrap_or_default(), now_ms() / 1_000));
-    troubles.extend(pair.tls_failures().iter().map(|(name, failure)| tls_trouble(name, failure)));
-    troubles
+pub(super) fn alerts(pair: &ClusterNode) -> Vec<Alert> {
+    let mut alerts = clock_alerts(pair.clock_differences());
+    alerts.extend(date_alerts(&pair.certificate_dates().unwrap_or_default(), now_ms() / 1_000));
+    alerts
+        .extend(pair.tls_failures().iter().map(|(name, failure)| tls_alert(name, failure, pair.witness().as_deref())));
+    alerts
 }
 
-fn trouble(what: AlertName, says: String, remedy: &str) -> TroubleView {
-    TroubleView { what: what.into(), says, remedy: remedy.to_owned() }
-}
-
-fn clock_troubles(Differences { own_ms, pair_ms }: Differences) -> Vec<TroubleView> {
+fn clock_alerts(Differences { own_ms, pair_ms }: Differences) -> Vec<Alert> {
     let own = own_ms.map(|ms| {
         let remedy = "compare `timedatectl` on all machines, and fix NTP. No restart is needed";
-        trouble(AlertName::Clock, format!("its clock is {} the other machines", ahead_of(ms)), remedy)
+        Alert::new(AlertKind::Clock, format!("its clock is {} the other machines", ahead_of(ms)), remedy)
     });
     let pair = pair_ms.map(|ms| {
         let remedy = "if the clocks are right, it follows them by 3 minutes an hour. To set it at once, stop all \
                       machines, then start them";
-        trouble(AlertName::Clock, format!("the pair's time, which calls show, is {} the clocks", ahead_of(ms)), remedy)
+        let message = format!("the pair's time, which calls show, is {} the clocks", ahead_of(ms));
+        Alert::new(AlertKind::Clock, message, remedy)
     });
     own.into_iter().chain(pair).collect()
 }
@@ -47,7 +44,7 @@ fn ahead_of(ms: i64) -> String {
 }
 
 /// The end of this machine's own certificate is reported with those of its other certificates.
-fn date_troubles(Dates { own, authorities }: &Dates, now_s: u64) -> Vec<TroubleView> {
+fn date_alerts(Dates { own, authorities }: &Dates, now_s: u64) -> Vec<Alert> {
     let fault = |valid: &RangeInclusive<u64>| {
         if now_s < *valid.start() {
             format!("is not valid before {} UTC", utc(valid.start() * 1_000))
@@ -56,41 +53,38 @@ fn date_troubles(Dates { own, authorities }: &Dates, now_s: u64) -> Vec<TroubleV
         }
     };
     let remedy = "check the clock. If it is right, see docs/operate/certificates.md";
-    let mut troubles = Vec::new();
+    let mut alerts = Vec::new();
     if let Some(own) = own.as_ref().filter(|own| now_s < *own.start()) {
-        troubles.push(trouble(
-            AlertName::VoterCertificate,
-            format!("the certificate of [cluster] {}", fault(own)),
-            remedy,
-        ));
+        let message = format!("the certificate of [cluster] {}", fault(own));
+        alerts.push(Alert::new(AlertKind::VoterCertificate, message, remedy));
     }
     if let Some(first) = authorities.first()
         && !authorities.iter().any(|valid| valid.contains(&now_s))
     {
-        troubles.push(trouble(
-            AlertName::VoterCertificate,
-            format!("the authority of [cluster] {}", fault(first)),
-            remedy,
-        ));
+        let message = format!("the authority of [cluster] {}", fault(first));
+        alerts.push(Alert::new(AlertKind::VoterCertificate, message, remedy));
     }
-    troubles
+    alerts
 }
 
-fn tls_trouble(name: &str, failure: &TlsFailure) -> TroubleView {
+fn tls_alert(name: &str, failure: &TlsFailure, witness: Option<&str>) -> Alert {
     let renew = |machine: &str| {
         format!(
             "renew the certificate of {machine}: docs/operate/certificates.md. A witness of `lyncpin join` must join \
              again"
         )
     };
-    let remedy = match failure {
-        TlsFailure::Expired => renew(name),
-        TlsFailure::OwnExpired => renew("this machine"),
-        TlsFailure::Other(_) => {
-            "check that both machines have certificates of the same authority, each for its own node".to_owned()
-        }
-    };
-    trouble(AlertName::VoterTls, format!("TLS with {name} fails: {failure}"), &remedy)
+    let alert = Alert::naming(AlertKind::VoterTls, witness, |labels| {
+        let remedy = match failure {
+            TlsFailure::Expired => renew(labels.of(name)),
+            TlsFailure::OwnExpired => renew("this machine"),
+            TlsFailure::Other(_) => {
+                "check that both machines have certificates of the same authority, each for its own node".to_owned()
+            }
+        };
+        [format!("TLS with {} fails: {failure}", labels.of(name)), remedy]
+    });
+    alert.concerning([name])
 }
 
 #[cfg(test)]
@@ -107,7 +101,7 @@ mod tests {
     fn a_certificate_or_an_authority_outside_its_dates_is_named() {
         let says = |authorities, now_s| -> Vec<String> {
             let dates = Dates { own: Some(60..=600), authorities };
-            date_troubles(&dates, now_s).into_iter().map(|trouble| trouble.says).collect()
+            date_alerts(&dates, now_s).into_iter().map(|alert| alert.message).collect()
         };
         assert!(says(vec![0..=60, 60..=600], 100).is_empty());
         assert_eq!(

@@ -331,7 +331,7 @@ impl NodeBackend {
         loop {
             let mut cluster = cluster_view(pair, self.node()).await;
             if cluster.spare_failures > 0 {
-                cluster.troubles.extend(contacts::find_cut(pair).await);
+                cluster.alerts.extend(contacts::find_cut(pair).await);
             }
             let judged = stop::judge(&cluster, &self.name);
             if judged == Stop::Harmless || started_at.elapsed() >= TRANSIENT_MAX {

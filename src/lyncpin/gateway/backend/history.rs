@@ -3,15 +3,15 @@
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
+use lyncpin_admin::Backend;
 use lyncpin_admin::feature::peers::{AdminRequest, request_all};
-use lyncpin_admin::{Backend, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::peer_request::RequestError;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, Kind, Query, Span};
 use lyncpin_node::runtime::{run_blocking, spawn_blocking};
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 
 use super::NodeBackend;
 use super::refusals::hint_of;
@@ -22,13 +22,11 @@ use crate::gateway::routes::history_view::{
 /// Both nodes notice the loss of a third one within this time.
 const DUPLICATE_WINDOW_MS: u64 = 30_000;
 
-pub(super) fn alert(node: &Node) -> Option<TroubleView> {
-    node.history.trouble().map(|says| TroubleView {
-        what: AlertName::History.into(),
-        says,
-        remedy:
-            "make room on the disk of [node] data_dir, or let the service write there; the node retries automatically"
-                .to_owned(),
+pub(super) fn alert(node: &Node) -> Option<Alert> {
+    node.history.failure().map(|says| {
+        let remedy =
+            "make room on the disk of [node] data_dir, or let the service write there; the node retries automatically";
+        Alert::new(AlertKind::History, says, remedy)
     })
 }
 
@@ -98,15 +96,14 @@ fn merged(mut parts: Parts<Vec<Entry>>, max: usize) -> HistoryView {
 fn remove_duplicates(entries: &mut Vec<HistoryEntryView>) {
     let mut seen: Vec<(u64, String, String)> = Vec::new();
     entries.retain(|entry| {
-        if entry.kind != Kind::Node {
+        if entry.reason != Entry::MACHINE_CONTACT {
             return true;
         }
         let is_known = seen.iter().rev().take(8).any(|(at_ms, node, message)| {
             *message == entry.says && *node != entry.node && at_ms.abs_diff(entry.at_ms) < DUPLICATE_WINDOW_MS
         });
         seen.push((entry.at_ms, entry.node.clone(), entry.says.clone()));
-        // "started" is about the node itself.
-        !is_known || !entry.says.contains(" answer")
+        !is_known
     });
 }
 
@@ -159,8 +156,12 @@ mod tests {
     #[test]
     fn the_parts_of_all_nodes_are_one_list_and_a_missing_one_is_named() {
         let entry = |at_ms: u64, kind: Kind, message: &str| Entry { at_ms, ..Entry::new(kind, message) };
-        let one = vec![entry(9_000, Kind::Node, "node3 does not answer"), entry(5_000, Kind::Call, "called")];
-        let other = vec![entry(8_000, Kind::Node, "node3 does not answer"), entry(6_000, Kind::Call, "called")];
+        let lost = |at_ms| Entry {
+            reason: Entry::MACHINE_CONTACT.into(),
+            ..entry(at_ms, Kind::Node, "node3 does not answer")
+        };
+        let one = vec![lost(9_000), entry(5_000, Kind::Call, "called")];
+        let other = vec![lost(8_000), entry(6_000, Kind::Call, "called")];
         let silent = || ("node4".to_owned(), Err(RequestError::Failed("it does not answer".into())));
         let parts = || vec![("node1".to_owned(), Ok(one.clone())), ("node2".to_owned(), Ok(other.clone())), silent()];
         let all = merged(parts(), 3);

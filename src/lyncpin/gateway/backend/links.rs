@@ -4,11 +4,11 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin_admin::{LinkView, TroubleView};
+use lyncpin_admin::LinkView;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::link_status::{AskStatus, LinkCheck, LinkStatus};
 use lyncpin_node::actor::node::links::LinkEntry;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::directory::Directory;
 use lyncpin_proto::text::plural::listed;
 use tokio::time::{sleep, timeout};
@@ -94,24 +94,22 @@ async fn status_of(link: &LinkEntry) -> Option<LinkStatus> {
 }
 
 /// Faults that the contact centre reports over the CTI links.
-pub(super) fn centre_alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
-    node.centre.faults().into_iter().map(|(link, fault)| TroubleView {
-        what: fault.name.to_owned(),
-        says: format!("CTI link {link}: {}", fault.text),
-        remedy: fault.remedy.to_owned(),
-    })
+pub(super) fn centre_alerts(node: &Node) -> impl Iterator<Item = Alert> {
+    let of_link =
+        |(link, alert): (String, Alert)| Alert { message: format!("CTI link {link}: {}", alert.message), ..alert };
+    node.centre.faults().into_iter().map(of_link)
 }
 
-/// Names the links whose standby monitors have ended. The verdict only mentions that.
-pub(super) fn standby_note(node: &Node) -> Option<TroubleView> {
+/// Names the links whose standby monitors have ended. The health status only mentions that.
+pub(super) fn standby_note(node: &Node) -> Option<Alert> {
     let ended = node.links.iter().filter(|link| link.has_standby_ended());
     let names: Vec<&str> = ended.map(|link| link.name.as_str()).collect();
-    (!names.is_empty()).then(|| TroubleView {
-        what: AlertName::StandbyEnded.into(),
-        says: format!(
+    (!names.is_empty()).then(|| {
+        let message = format!(
             "A limit of monitors at {} has ended the standby monitors, so a failover shows calls later",
             listed(&names)
-        ),
-        remedy: "allow two monitors for each phone and restart both nodes, or turn `standby_monitors` off".to_owned(),
+        );
+        let remedy = "allow two monitors for each phone and restart both nodes, or turn `standby_monitors` off";
+        Alert::new(AlertKind::StandbyEnded, message, remedy)
     })
 }

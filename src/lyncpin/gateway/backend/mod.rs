@@ -10,14 +10,13 @@ pub(super) mod links;
 mod peer_requests;
 mod refusals;
 mod reload;
-mod revert_troubles;
 pub mod routes;
 mod session_summary;
 mod session_views;
 pub(super) mod starting;
-pub(super) mod store_troubles;
+pub(super) mod store_alerts;
 mod trace_target;
-mod version_troubles;
+mod voter_alerts;
 pub(super) mod witness;
 
 use std::any::{Any, TypeId};
@@ -31,14 +30,15 @@ use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady, Refusal, RefusalView,
-    ServiceView, SessionView, TroubleSource, TroubleView,
+    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady, Refusal,
+    RefusalView, ServiceView, SessionView,
 };
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{TlsClient, are_short};
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::site::Merged;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -182,23 +182,19 @@ impl Backend for NodeBackend {
 
         let mut alerts = self.alerts.all();
         alerts.extend(alone::alert(node));
-        alerts.extend(node.pair.iter().flat_map(revert_troubles::revert_troubles));
+        alerts.extend(node.pair.iter().flat_map(voter_alerts::voter_alerts));
         alerts.extend(history::alert(node));
-        alerts.extend(node.call_feed.exceeded_budget_mib().map(store_troubles::shortened_lists));
-        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
-        alerts.extend(node.pair.iter().flat_map(clocks::troubles));
-        alerts.extend(node.pair.iter().flat_map(version_troubles::version_troubles));
+        alerts.extend(node.call_feed.exceeded_budget_mib().map(store_alerts::shortened_lists));
+        alerts.extend(self.certificates.expiries().into_iter().filter_map(Alert::for_expiry));
+        alerts.extend(node.pair.iter().flat_map(clocks::alerts));
         alerts.extend(standby_note(node));
         alerts.extend(centre_alerts(node).chain(attempts::alerts(node)).chain(attempts::undelivered_events(node)));
         alerts.extend(published.alerts);
-        NodeView {
-            troubles: alerts,
-            ..cluster_status::node_view(&self.name, self.started_at, node.pair.as_ref(), Some(service))
-        }
+        NodeView { alerts, ..cluster_status::node_view(&self.name, self.started_at, node.pair.as_ref(), Some(service)) }
     }
 
-    fn set_admin_troubles(&self, source: TroubleSource) {
-        self.alerts.set_admin_troubles(source);
+    fn set_admin_alerts(&self, source: AlertSource) {
+        self.alerts.set_admin_alerts(source);
     }
 
     fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {

@@ -5,7 +5,7 @@ use lyncpin_admin::Failure;
 use lyncpin_admin::{Done, NotDone};
 use lyncpin_node::actor::node::link_status::LinkCheck;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::AlertKind;
 
 use super::NodeBackend;
 use crate::gateway::file_checks::require_answers;
@@ -45,7 +45,7 @@ impl NodeBackend {
         let (of_engines, between_voters) = reloading.await.map_err(NotDone::failed)?;
         between_voters.map_err(Failure::VoterCertificates)?;
         self.certificates.cluster_reloaded();
-        self.alerts.reported.set(AlertName::VoterCertificate, None);
+        self.alerts.reported.set(AlertKind::VoterCertificate, None);
         of_engines.map(drop).map_err(|error| Failure::Certificates(error).into())
     }
 }

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
-    Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView, ServiceView,
-    SessionView, TroubleSource,
+    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView,
+    ServiceView, SessionView,
 };
 use lyncpin_admin::{Failure, MissingVoters, NotReady};
 use lyncpin_node::store::cluster_node::ClusterNode;
@@ -18,8 +18,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::cluster_status::{NodeStatusSource, node_view};
-use super::revert_troubles::revert_troubles;
-use super::version_troubles::version_troubles;
+use super::voter_alerts::voter_alerts;
 use crate::gateway::file_checks::unanswered_alert;
 
 /// Interval between two polls of the other voters. A normal start is complete before the first one.
@@ -99,10 +98,9 @@ impl Backend for StartingBackend {
         let waits_for = if let NotReady::WaitsForVoters(missing) = &reason { Some(missing.to_string()) } else { None };
         let service =
             ServiceView { not_ready: vec![reason.to_string()], waits_for, is_starting: true, ..ServiceView::default() };
-        let mut troubles = self.pair.get().map(revert_troubles).unwrap_or_default();
-        troubles.extend(self.pair.get().into_iter().flat_map(version_troubles));
-        troubles.extend(unanswered_alert());
-        NodeView { troubles, ..node_view(&self.name, self.started_at, self.pair.get(), Some(service)) }
+        let mut alerts = self.pair.get().map(voter_alerts).unwrap_or_default();
+        alerts.extend(unanswered_alert());
+        NodeView { alerts, ..node_view(&self.name, self.started_at, self.pair.get(), Some(service)) }
     }
 
     fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
@@ -114,7 +112,7 @@ impl Backend for StartingBackend {
     }
 
     /// A starting node reports only what delays its start.
-    fn set_admin_troubles(&self, _: TroubleSource) {}
+    fn set_admin_alerts(&self, _: AlertSource) {}
 
     fn figures(&self) -> Figures {
         Figures::default()

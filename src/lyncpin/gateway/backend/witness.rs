@@ -10,8 +10,8 @@ use lyncpin_admin::backend::refusal::Refusal;
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView, SessionView,
-    TroubleSource, TroubleView,
+    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView,
+    SessionView,
 };
 use lyncpin_admin::{Failure, NotReady};
 use lyncpin_node::history::History;
@@ -19,15 +19,14 @@ use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::peers::Peers;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Config;
 use lyncpin_site::pair_address::name_test::NameTest;
 use lyncpin_site::setup::renewal::Renewal;
 use lyncpin_site::turn::StopTurn;
 
 use super::cluster_status::{NodeStatusSource, cluster_view, node_view};
-use super::revert_troubles::revert_troubles;
-use super::version_troubles::version_troubles;
+use super::voter_alerts::voter_alerts;
 use crate::gateway::alerts::MachineAlerts;
 use crate::gateway::file_checks::{FileChecks, require_answers};
 use crate::gateway::restarts;
@@ -116,7 +115,7 @@ impl WitnessBackend {
         let reloaded = reloading.await.map_err(NotDone::failed)?;
         reloaded.map_err(Failure::VoterCertificates)?;
         self.certificates.cluster_reloaded();
-        self.alerts.reported.set(AlertName::VoterCertificate, None);
+        self.alerts.reported.set(AlertKind::VoterCertificate, None);
         require_answers().map_err(NotDone::failed)?;
         Ok(Done::new("the certificates are reloaded. Other changes to the configuration file need a restart"))
     }
@@ -126,15 +125,14 @@ impl Backend for WitnessBackend {
     fn node(&self) -> NodeView {
         let mut alerts = self.alerts.all();
         alerts.extend(self.status.latest().alerts);
-        alerts.extend(revert_troubles(&self.pair));
-        alerts.extend(version_troubles(&self.pair));
-        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
-        alerts.extend(super::clocks::troubles(&self.pair));
-        NodeView { troubles: alerts, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
+        alerts.extend(voter_alerts(&self.pair));
+        alerts.extend(self.certificates.expiries().into_iter().filter_map(Alert::for_expiry));
+        alerts.extend(super::clocks::alerts(&self.pair));
+        NodeView { alerts, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
     }
 
-    fn set_admin_troubles(&self, source: TroubleSource) {
-        self.alerts.set_admin_troubles(source);
+    fn set_admin_alerts(&self, source: AlertSource) {
+        self.alerts.set_admin_alerts(source);
     }
 
     fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {

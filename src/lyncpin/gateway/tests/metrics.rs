@@ -1,8 +1,9 @@
 //! The text of the metrics, with those of all features.
 
+use lyncpin_admin::ServiceView;
 use lyncpin_admin::metrics::Scrape;
 use lyncpin_admin::{ClusterView, Figures, LinkView, NodeView};
-use lyncpin_admin::{ServiceView, TroubleView};
+use lyncpin_proto::alert::Alert;
 
 use crate::gateway::api::API;
 
@@ -69,14 +70,14 @@ fn each_metric_has_one_head_before_its_samples() {
 
 #[test]
 fn a_broken_file_is_a_figure_of_its_own_and_so_are_lists_that_differ() {
-    let trouble = |what: &str| TroubleView { what: what.into(), says: String::new(), remedy: String::new() };
+    let alert = |what: &str| Alert::new(what.to_owned(), "", "");
     let mut scrape = alone(serving());
     scrape.cluster = Some(ClusterView::default());
     let text = scrape.text(API.metrics());
     assert!(text.contains("lyncpin_input_broken{input=\"users_file\"} 0\n"), "{text}");
     assert!(text.contains("lyncpin_users_differ 0\n"), "{text}");
-    scrape.node.troubles = vec![trouble("users_file"), trouble("link_password"), trouble("link_password")];
-    scrape.cluster = Some(ClusterView { troubles: vec![trouble("users_differ")], ..ClusterView::default() });
+    scrape.node.alerts = vec![alert("users_file"), alert("link_password"), alert("link_password")];
+    scrape.cluster = Some(ClusterView { alerts: vec![alert("users_differ")], ..ClusterView::default() });
     let text = scrape.text(API.metrics());
     for sample in [
         "lyncpin_input_broken{input=\"users_file\"} 1",

@@ -3,7 +3,7 @@
 
 use actix::{Message, WeakAddr};
 use lyncpin_cti::{BoxedStream, Connecting};
-use lyncpin_proto::machine::link::Trouble;
+use lyncpin_proto::machine::link::DownReason;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -39,7 +39,7 @@ pub(super) struct Arrived {
 #[rtype(result = "()")]
 pub(super) struct Ended {
     pub(super) generation: u64,
-    pub(super) trouble: Trouble,
+    pub(super) reason: DownReason,
 }
 
 /// Dropping it closes the connection at once.
@@ -76,7 +76,7 @@ async fn run_connection(
     link: WeakAddr<LinkActor>,
 ) {
     let failure = match connecting.await {
-        Err(error) => Trouble::ConnectFailed(error.to_string().into()),
+        Err(error) => DownReason::ConnectFailed(error.to_string().into()),
         Ok(stream) => {
             let Some(address) = link.upgrade() else { return };
             if address.send(Opened { generation }).await.is_err() {
@@ -94,40 +94,40 @@ async fn run_connection(
     };
     if let Some(address) = link.upgrade() {
         // A link that has ended needs no report.
-        let _ = address.send(Ended { generation, trouble: failure }).await;
+        let _ = address.send(Ended { generation, reason: failure }).await;
     }
 }
 
 /// Waits until the link has accepted a piece before it reads the next. If the PBX floods, its own TCP window
 /// fills up.
-async fn read(generation: u64, mut stream: ReadHalf<BoxedStream>, link: &WeakAddr<LinkActor>) -> Trouble {
+async fn read(generation: u64, mut stream: ReadHalf<BoxedStream>, link: &WeakAddr<LinkActor>) -> DownReason {
     let mut piece = vec![0; READ_BYTES_MAX];
     loop {
         match stream.read(&mut piece).await {
-            Ok(0) => return Trouble::ClosedByPbx,
+            Ok(0) => return DownReason::ClosedByPbx,
             Ok(read) => {
-                let Some(address) = link.upgrade() else { return Trouble::ClosedByPbx };
+                let Some(address) = link.upgrade() else { return DownReason::ClosedByPbx };
                 let arrived = Arrived { generation, bytes: piece[..read].to_vec() };
                 if address.send(arrived).await.is_err() {
-                    return Trouble::ClosedByPbx;
+                    return DownReason::ClosedByPbx;
                 }
             }
-            Err(error) => return Trouble::Broken(error.kind()),
+            Err(error) => return DownReason::Broken(error.kind()),
         }
     }
 }
 
-async fn write(mut stream: WriteHalf<BoxedStream>, mut messages: mpsc::Receiver<Vec<u8>>) -> Trouble {
+async fn write(mut stream: WriteHalf<BoxedStream>, mut messages: mpsc::Receiver<Vec<u8>>) -> DownReason {
     let mut batch = Vec::with_capacity(BATCH_MAX);
     loop {
         if messages.recv_many(&mut batch, BATCH_MAX).await == 0 {
             // The link has dropped the connection.
-            return Trouble::ClosedByPbx;
+            return DownReason::ClosedByPbx;
         }
         let bytes = if batch.len() == 1 { batch.pop().unwrap_or_default() } else { batch.concat() };
         batch.clear();
         if let Err(error) = write_and_flush(&mut stream, &bytes).await {
-            return Trouble::Broken(error.kind());
+            return DownReason::Broken(error.kind());
         }
     }
 }

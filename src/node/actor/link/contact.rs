@@ -4,7 +4,7 @@
 use actix::prelude::*;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::handover::is_silent;
-use lyncpin_proto::machine::link::{Effect, Input, Link, Trouble};
+use lyncpin_proto::machine::link::{DownReason, Effect, Input, Link};
 
 use super::LinkActor;
 use crate::actor::node::link_status::LinkCheck;
@@ -37,7 +37,7 @@ impl Handler<LinkCheck> for LinkActor {
             LinkCheck::Probe => self.probe(Link::probe, ctx),
             LinkCheck::PingIfIdle => self.probe(Link::ping_if_idle, ctx),
             LinkCheck::CloseIfSilent if self.machine.contact().is_some_and(|contact| is_silent(contact, now)) => {
-                self.decide(Input::Closed { generation, trouble: Trouble::HeartbeatMissed }, ctx);
+                self.decide(Input::Closed { generation, reason: DownReason::HeartbeatMissed }, ctx);
             }
             LinkCheck::Retry if self.machine.may_retry_early() => self.decide(Input::Start, ctx),
             LinkCheck::RetryPasswords => self.retry_passwords(ctx),

@@ -1,8 +1,7 @@
 //! Faults of a link that is up. The node's status shows them.
 
 use lyncpin_cti::LinkFailed;
-use lyncpin_cti::centre::CentreFault;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::csta::{Failure, Outcome};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::session::SILENCE_RETRY_MS;
@@ -20,22 +19,22 @@ const SNAPSHOT_REFUSED_MS: u64 = 70_000;
 /// The open faults of one link, as reported by its driver or found by the link itself.
 #[derive(Debug, Default)]
 pub(super) struct Faults {
-    of_driver: Vec<CentreFault>,
+    of_driver: Vec<Alert>,
     /// Each ends at its time, unless it is reported again.
-    of_link: Vec<(CentreFault, Moment)>,
+    of_link: Vec<(Alert, Moment)>,
     /// The last session whose snapshot was refused. The snapshots of other phones do not end that fault.
     refused_snapshot: Option<SessionId>,
 }
 
 impl LinkActor {
-    pub(super) fn set_driver_faults(&mut self, faults: Vec<CentreFault>) {
+    pub(super) fn set_driver_faults(&mut self, faults: Vec<Alert>) {
         self.faults.of_driver = faults;
         self.publish_faults();
     }
 
     /// The link is down, and its own finding names the server from now on.
     pub(super) fn end_stop_fault(&mut self) {
-        if self.faults.of_driver.extract_if(.., |fault| fault.name == AlertName::ServerStops.as_str()).count() > 0 {
+        if self.faults.of_driver.extract_if(.., |fault| fault.is(AlertKind::ServerStops)).count() > 0 {
             self.publish_faults();
         }
     }
@@ -60,24 +59,21 @@ impl LinkActor {
             _ => "not answered the request for a standby monitor".to_owned(),
         };
         let text = format!("the phone system has {what}, so some calls would be shown late after a failover");
-        self.report_fault(
-            CentreFault { name: AlertName::StandbyMonitors.as_str(), text, remedy: STANDBY_REMEDY },
-            until,
-        );
+        self.report_fault(Alert::new(AlertKind::StandbyMonitors, text, STANDBY_REMEDY), until);
     }
 
     /// A phone system can answer heartbeats at once, and every session's MonitorStart too late.
     pub(super) fn judge_monitor_start(&mut self, result: &Result<Outcome, LinkFailed>, now: Moment) {
-        let name = AlertName::MonitorsUnanswered.as_str();
+        let kind = AlertKind::MonitorsUnanswered;
         match result {
             Err(LinkFailed::TimedOut) => {
                 let text = "the phone system does not start monitors in time, so users see no calls".to_owned();
                 // By then the session's next attempt has ended.
                 let until = now.after_ms(2 * (SILENCE_RETRY_MS + self.config.request_timeout_ms));
-                self.report_fault(CentreFault { name, text, remedy: UNANSWERED_REMEDY }, until);
+                self.report_fault(Alert::new(kind, text, UNANSWERED_REMEDY), until);
             }
-            // A refusal and a lost link have findings of their own.
-            Ok(_) | Err(LinkFailed::Lost) => self.end_faults(|fault, _| fault.name == name),
+            // A refusal and a lost link have alerts of their own.
+            Ok(_) | Err(LinkFailed::Lost) => self.end_faults(|fault, _| fault.is(kind)),
             Err(LinkFailed::NotSent) => {}
         }
     }
@@ -85,33 +81,33 @@ impl LinkActor {
     /// A phone system that lacks the service is no fault, because the session then asks for each known call.
     /// Neither is a phone that is unplugged.
     pub(super) fn judge_snapshot(&mut self, session: &SessionId, outcome: &Outcome, now: Moment) {
-        let name = AlertName::SnapshotsRefused.as_str();
+        let kind = AlertKind::SnapshotsRefused;
         let harmless = [Failure::service_not_supported(), Failure::device_out_of_service()];
         match outcome {
             Outcome::Failed(failure) if !harmless.contains(failure) && !self.phones.is_out_of_service(session) => {
                 let text = format!("the phone system refuses snapshots ({failure}), so clients may show wrong calls");
                 self.faults.refused_snapshot = Some(session.clone());
-                let fault = CentreFault { name, text, remedy: SNAPSHOT_REMEDY };
+                let fault = Alert::new(kind, text, SNAPSHOT_REMEDY);
                 self.report_fault(fault, now.after_ms(SNAPSHOT_REFUSED_MS));
             }
             _ if self.faults.refused_snapshot.as_ref() == Some(session) => {
-                self.end_faults(|fault, _| fault.name == name);
+                self.end_faults(|fault, _| fault.is(kind));
             }
             _ => {}
         }
     }
 
-    fn report_fault(&mut self, fault: CentreFault, until: Moment) {
-        if let Some((_, ends_at)) = self.faults.of_link.iter_mut().find(|(known, _)| known.name == fault.name) {
+    fn report_fault(&mut self, fault: Alert, until: Moment) {
+        if let Some((_, ends_at)) = self.faults.of_link.iter_mut().find(|(known, _)| known.id == fault.id) {
             *ends_at = until;
             return;
         }
-        tracing::warn!(link = %self.config.name, "{}", fault.text);
+        tracing::warn!(link = %self.config.name, "{}", fault.message);
         self.faults.of_link.push((fault, until));
         self.publish_faults();
     }
 
-    pub(super) fn end_faults(&mut self, has_ended: impl Fn(&CentreFault, Moment) -> bool) {
+    pub(super) fn end_faults(&mut self, has_ended: impl Fn(&Alert, Moment) -> bool) {
         let before = self.faults.of_link.len();
         self.faults.of_link.retain(|(fault, ends_at)| !has_ended(fault, *ends_at));
         if self.faults.of_link.len() < before {

@@ -5,10 +5,10 @@ use std::time::Duration;
 use actix::prelude::*;
 use lyncpin_cti::centre::CentreAsk;
 use lyncpin_cti::{LinkFailed, Output, ServiceId};
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::csta::{Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::link::{Input, LinkState, Ticket, Trouble};
+use lyncpin_proto::machine::link::{DownReason, Input, LinkState, Ticket};
 
 use super::LinkActor;
 use super::connection::{Arrived, Ended, Opened};
@@ -231,7 +231,7 @@ impl Handler<EndStandby> for LinkActor {
 
     fn handle(&mut self, _: EndStandby, ctx: &mut Self::Context) {
         self.phones.end_standby(self.clock.now());
-        self.end_faults(|fault, _| fault.name == AlertName::StandbyMonitors.as_str());
+        self.end_faults(|fault, _| fault.is(AlertKind::StandbyMonitors));
         self.after_step(ctx);
     }
 }
@@ -284,7 +284,7 @@ impl Handler<Lease> for LinkActor {
 
 impl LinkActor {
     fn on_lease_found(&mut self, ctx: &mut Context<Self>) {
-        if self.machine.last_trouble() == Some(&Trouble::CutOff) && self.machine.next_try().is_some() {
+        if self.machine.last_down_reason() == Some(&DownReason::CutOff) && self.machine.next_try().is_some() {
             // This node has closed the connection itself, so the PBX needs no back-off.
             self.step(Input::Start, ctx);
         }
@@ -309,7 +309,7 @@ impl LinkActor {
                 return;
             }
             if open.iter().any(|ticket| link.asks.contains_key(ticket)) {
-                link.step(Input::Closed { generation, trouble: Trouble::CutOff }, ctx);
+                link.step(Input::Closed { generation, reason: DownReason::CutOff }, ctx);
             }
             link.queued.set(false);
         });
@@ -345,7 +345,7 @@ impl Handler<AskStatus> for LinkActor {
             is_silent: self.machine.is_overdue(now),
             generation: self.machine.generation(),
             last_error: self.last_error(),
-            remedy: self.machine.last_trouble().map(Trouble::remedy),
+            remedy: self.machine.last_down_reason().map(DownReason::remedy),
             advice: self.advice,
             next_try_in_ms: self.machine.next_try().map(|next_try| next_try.ms_from(now)),
             sessions: self.sessions.len(),
@@ -396,8 +396,8 @@ impl Handler<Arrived> for LinkActor {
 impl Handler<Ended> for LinkActor {
     type Result = ();
 
-    fn handle(&mut self, Ended { generation, trouble }: Ended, ctx: &mut Self::Context) {
-        self.step(Input::Closed { generation, trouble }, ctx);
+    fn handle(&mut self, Ended { generation, reason }: Ended, ctx: &mut Self::Context) {
+        self.step(Input::Closed { generation, reason }, ctx);
     }
 }
 

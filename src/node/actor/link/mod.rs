@@ -38,14 +38,15 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use actix::prelude::*;
 use lyncpin_cluster::runtime::check_in_simulation;
-use lyncpin_cti::centre::{CentreFault, CentreReport};
+use lyncpin_cti::centre::CentreReport;
 use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{Connector, Driver, LinkFailed};
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::Event;
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
+use lyncpin_proto::machine::link::{DownReason, Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket};
 use lyncpin_proto::machine::party::Party;
 use tokio::sync::watch;
 
@@ -116,7 +117,7 @@ pub struct LinkActor {
     on_unreadable: Arc<dyn Fn() + Send + Sync>,
     on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>,
     faults: Faults,
-    on_faults: Box<dyn Fn(Vec<CentreFault>) + Send>,
+    on_faults: Box<dyn Fn(Vec<Alert>) + Send>,
     on_phones: OnPhones,
     /// Called if a monitored phone begins to ring for this caller.
     on_caller: Box<dyn Fn(Party<'_>) + Send>,
@@ -262,10 +263,10 @@ impl LinkActor {
                 self.phones.lose_events(now);
                 self.notify_all();
             }
-            Effect::Waiting { trouble: error } => {
+            Effect::Waiting { reason: error } => {
                 tracing::warn!(link = %self.config.name, trouble = %error, "logged in, but the link cannot serve yet");
             }
-            Effect::Down { trouble: error } => {
+            Effect::Down { reason: error } => {
                 self.go_down(&error);
                 self.begin_rest(ctx);
             }
@@ -312,10 +313,10 @@ impl LinkActor {
         !self.config.address.system.facts().is_contact_centre
     }
 
-    fn go_down(&mut self, failure: &Trouble) {
+    fn go_down(&mut self, failure: &DownReason) {
         match failure {
-            Trouble::Drained => tracing::info!(link = %self.config.name, "link drained"),
-            Trouble::LoginRefused(refusal) => {
+            DownReason::Drained => tracing::info!(link = %self.config.name, "link drained"),
+            DownReason::LoginRefused(refusal) => {
                 tracing::error!(link = %self.config.name, trouble = %failure, "link down: {}", refusal.remedy());
             }
             // Such a link tries several times a second, and its loss is in the log already.
@@ -331,7 +332,7 @@ impl LinkActor {
         }
         let now = self.clock.now();
         // The machine of a crashed server closes the connection at once, however long the link has been idle.
-        let has_closed = matches!(failure, Trouble::ClosedByPbx | Trouble::Broken(ErrorKind::ConnectionReset));
+        let has_closed = matches!(failure, DownReason::ClosedByPbx | DownReason::Broken(ErrorKind::ConnectionReset));
         (self.on_loss)(if has_closed { now } else { self.received_at });
         for ticket in std::mem::take(&mut self.late_monitors) {
             self.driver.abandon(ticket, now);
@@ -376,6 +377,6 @@ impl Actor for LinkActor {
                 self.deliver(&session, FromLink::Settled { ask, result });
             }
         }
-        self.go_down(&Trouble::Drained);
+        self.go_down(&DownReason::Drained);
     }
 }

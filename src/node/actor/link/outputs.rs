@@ -5,7 +5,7 @@ use std::sync::Arc;
 use actix::prelude::*;
 use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{LinkBroken, Output};
-use lyncpin_proto::machine::link::{Input, Received, Ticket, Trouble};
+use lyncpin_proto::machine::link::{DownReason, Input, Received, Ticket};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::whole_call::CallNews;
 
@@ -51,7 +51,7 @@ impl LinkActor {
             Err(broken) => {
                 tracing::warn!(link = %self.config.name, %broken, "the PBX cannot be understood");
                 let generation = self.machine.generation();
-                return self.decide(Input::Closed { generation, trouble: Trouble::ProtocolViolated }, ctx);
+                return self.decide(Input::Closed { generation, reason: DownReason::ProtocolViolated }, ctx);
             }
         };
         for output in outputs {
@@ -93,7 +93,7 @@ impl LinkActor {
             Output::Write(bytes) | Output::WriteFor { bytes, .. } | Output::WriteToAct(bytes) => {
                 let is_written = self.write(bytes);
                 if !is_written {
-                    return Some(Input::Closed { generation, trouble: Trouble::PbxNotReading });
+                    return Some(Input::Closed { generation, reason: DownReason::PbxNotReading });
                 }
             }
             Output::Phones { phones, is_all } => (self.on_phones)(phones, is_all),

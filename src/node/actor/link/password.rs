@@ -42,7 +42,7 @@ impl LinkActor {
 
     /// Why the link is down. During a rest, also until when.
     pub(super) fn last_error(&self) -> Option<String> {
-        let error = self.machine.last_trouble()?;
+        let error = self.machine.last_down_reason()?;
         match self.rest() {
             Some(rest) => Some(format!("{error}; {rest}")),
             None => Some(error.to_string()),

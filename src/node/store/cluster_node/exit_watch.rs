@@ -23,7 +23,7 @@ impl ClusterNode {
     pub fn exit_notice(&self) -> Option<ExitNotice> {
         let exit_message = self.0.node.exit_message()?;
         let reloads = self.0.reloads.load(Ordering::Relaxed);
-        let tls = match self.certificate_trouble() {
+        let tls = match self.certificate_failure() {
             Some(_) => certificates::copied(&self.0.tls, &self.0.copies),
             None => self.0.tls.clone(),
         };

@@ -243,7 +243,7 @@ impl ClusterNode {
     }
 
     /// Why copies of the last good certificates are in use. `None`: the files themselves are.
-    pub fn certificate_trouble(&self) -> Option<String> {
+    pub fn certificate_failure(&self) -> Option<String> {
         self.0.trouble.lock().clone()
     }
 
@@ -335,6 +335,11 @@ impl ClusterNode {
     /// Changes applied on this node from now on.
     pub fn watch(&self) -> Watch {
         self.0.node.replica().watch()
+    }
+
+    /// The name of the witness.
+    pub fn witness(&self) -> Option<String> {
+        self.status().voters.into_values().find(|voter| voter.role == Role::Witness).map(|voter| voter.name)
     }
 
     pub fn status(&self) -> Status {

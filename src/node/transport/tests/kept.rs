@@ -27,7 +27,7 @@ async fn the_last_good_certificate_serves_with_the_key_as_it_is() {
         .map(|name| (name, std::fs::read_to_string(files.path(name)).unwrap()))
         .to_vec();
     let engine = begin(&options, copies(&folder)).unwrap();
-    assert!(engine.trouble().is_none());
+    assert!(engine.failure().is_none());
     files.write("certificate.pem", "");
     assert!(matches!(begin(&options, copies(&folder)), Err(TlsError::NoCertificate { .. })), "it has never served");
     copies(&folder).unwrap().last_good.serves().unwrap();
@@ -38,13 +38,13 @@ async fn the_last_good_certificate_serves_with_the_key_as_it_is() {
     for (name, text) in [("certificate.pem", other.as_str()), ("authorities.pem", "")] {
         files.write(name, text);
         let engine = begin(&options, copies(&folder)).unwrap();
-        assert!(engine.trouble().is_some_and(|why| !why.is_empty()), "{name}");
+        assert!(engine.failure().is_some_and(|why| !why.is_empty()), "{name}");
         let echo = echo(ListenOptions::default(), Some(engine.clone())).await;
         assert_alive(echo.address, &connector, true).await.unwrap();
-        assert!(engine.reload().is_err() && engine.trouble().is_some(), "{name} is broken still");
+        assert!(engine.reload().is_err() && engine.failure().is_some(), "{name} is broken still");
         good.iter().for_each(|(name, text)| files.write(name, text));
         assert_eq!(engine.reload().unwrap(), Reloaded::Changed);
-        assert!(engine.trouble().is_none());
+        assert!(engine.failure().is_none());
         assert_alive(echo.address, &connector, true).await.unwrap();
     }
 }
@@ -62,7 +62,7 @@ async fn without_its_key_a_listener_refuses_until_the_key_is_there() {
     }
     std::fs::remove_file(files.path("key.pem")).unwrap();
     let engine = begin(&options, copies(&folder)).unwrap();
-    assert!(engine.facts().is_none() && engine.trouble().is_some_and(|why| why.contains("key.pem")));
+    assert!(engine.facts().is_none() && engine.failure().is_some_and(|why| why.contains("key.pem")));
     let echo = echo(ListenOptions::default(), Some(engine.clone())).await;
     let connector = front_end(&authority);
     assert!(connector.connect("localhost", echo.address.port(), true).await.is_err());

@@ -63,10 +63,9 @@ pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
         Ok(tree) => tree,
         Err(error) => {
             let at = error.at().map(|at| text.len() - body.len() + at);
-            let reported = error.to_string();
-            let reported = reported.split(" at byte").next().unwrap_or_default().trim_end_matches(',');
+            let rule = error.rule();
             let problem = Problem::fault("syntax", "").at(at.map(|at| reader.line_at(at)));
-            return Err(vec![problem.allowed(format!("this is not valid XML: {reported}")).remedy("correct the line")]);
+            return Err(vec![problem.allowed(format!("this is not valid XML: {rule}")).remedy("correct the line")]);
         }
     };
     let rules = reader.rules(tree.root());

@@ -1,6 +1,6 @@
 //! Whether a link that is up still answers. A pair needs this earlier than missed heartbeats end the connection.
 
-use super::{Effect, Link, State, Trouble};
+use super::{DownReason, Effect, Link, State};
 use crate::id::Moment;
 
 /// The status sends no heartbeat on a link that has been idle for less than this.
@@ -63,10 +63,10 @@ impl Link {
 
     /// Whether the link is in a back-off after a fault of the network. An early attempt then locks no account.
     pub fn may_retry_early(&self) -> bool {
-        use Trouble::{Broken, ClosedByPbx, ConnectFailed, ConnectTimedOut, HeartbeatMissed};
-        let Some(trouble) = self.last_trouble() else { return false };
+        use DownReason::{Broken, ClosedByPbx, ConnectFailed, ConnectTimedOut, HeartbeatMissed};
+        let Some(reason) = self.last_down_reason() else { return false };
         let is_network =
-            matches!(trouble, ConnectFailed(_) | ConnectTimedOut | ClosedByPbx | Broken(_) | HeartbeatMissed);
+            matches!(reason, ConnectFailed(_) | ConnectTimedOut | ClosedByPbx | Broken(_) | HeartbeatMissed);
         is_network && self.next_try().is_some()
     }
 }

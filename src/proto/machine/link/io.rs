@@ -75,7 +75,7 @@ pub enum Input {
     /// The transport is connected.
     Connected { generation: u64 },
     /// The transport could not connect, or was closed.
-    Closed { generation: u64, trouble: Trouble },
+    Closed { generation: u64, reason: DownReason },
     /// The driver received a message on the connection of this generation.
     Received { generation: u64, received: Received },
     /// Send a service to the PBX and settle it within `timeout_ms`, at most the link's own `request_timeout_ms`.
@@ -163,10 +163,10 @@ impl SystemStatus {
     }
 
     /// Why a link with an unusable status does not serve.
-    pub(super) fn trouble(self) -> Trouble {
+    pub(super) fn down_reason(self) -> DownReason {
         match self {
-            Self::SwitchLost => Trouble::SwitchLost,
-            _ => Trouble::SystemNotInService,
+            Self::SwitchLost => DownReason::SwitchLost,
+            _ => DownReason::SystemNotInService,
         }
     }
 }
@@ -216,7 +216,7 @@ impl LoginRefusal {
 /// Why a link went down. The link always reconnects. After a refused password it rests first, and an
 /// administrator usually has to act.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Trouble {
+pub enum DownReason {
     /// With the system's error text: refused, unknown host, or a certificate that is not accepted.
     #[error("cannot connect: {0}")]
     ConnectFailed(Box<str>),
@@ -253,7 +253,7 @@ pub enum Trouble {
     Drained,
 }
 
-impl Trouble {
+impl DownReason {
     /// Advice for the administrator.
     pub fn remedy(&self) -> &'static str {
         match self {
@@ -323,11 +323,11 @@ pub enum Effect {
     EventsLost,
     /// The link is logged in but does not serve, for this reason. Sent once per connection.
     Waiting {
-        trouble: Trouble,
+        reason: DownReason,
     },
     /// Sessions must not use the link; everything open has been settled before this.
     Down {
-        trouble: Trouble,
+        reason: DownReason,
     },
 }
 

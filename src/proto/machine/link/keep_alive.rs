@@ -1,6 +1,6 @@
 //! Timers of a link: heartbeats, the application session's timer, and time-outs.
 
-use super::{Beat, Effect, Heartbeat, Jitter, Link, LinkRequest, LinkTiming, ServiceKind, State, Trouble};
+use super::{Beat, DownReason, Effect, Heartbeat, Jitter, Link, LinkRequest, LinkTiming, ServiceKind, State};
 use crate::id::Moment;
 use crate::machine::service_request::LinkFailed;
 
@@ -61,11 +61,11 @@ impl Link {
         match &mut self.state {
             State::Down { next_try: Some(next_try) } if *next_try <= now => effects.extend(self.connect(now)),
             State::Connecting { until } if *until <= now => {
-                effects.extend(self.lose(Trouble::ConnectTimedOut, now, jitter));
+                effects.extend(self.lose(DownReason::ConnectTimedOut, now, jitter));
             }
             State::Authenticating { until, .. } if *until <= now => effects.extend(self.login_unanswered(now, jitter)),
             State::Draining { until, .. } if *until <= now => {
-                effects.extend(self.lose(Trouble::Drained, now, jitter));
+                effects.extend(self.lose(DownReason::Drained, now, jitter));
             }
             State::Syncing { until: Some(until), .. } if *until <= now => {
                 effects.extend(self.status_overdue(now));
@@ -124,7 +124,7 @@ impl Link {
         match keep_alive.heartbeat.beat(now) {
             // A PBX that never answered a heartbeat only counts as failed if it leaves services unanswered too.
             Beat::Dead if answers_heartbeat || keep_alive.is_unresponsive => {
-                return self.lose(Trouble::HeartbeatMissed, now, jitter);
+                return self.lose(DownReason::HeartbeatMissed, now, jitter);
             }
             Beat::Dead => {
                 keep_alive.heartbeat.received(now);

@@ -1,7 +1,7 @@
 //! Log-in: from a new connection to a link in service.
 
 use super::keep_alive::KeepAlive;
-use super::{Effect, Jitter, Link, LinkRequest, State, SystemStatus, Trouble};
+use super::{DownReason, Effect, Jitter, Link, LinkRequest, State, SystemStatus};
 use crate::id::Moment;
 
 impl Link {
@@ -21,7 +21,7 @@ impl Link {
             self.quirks.ignores_login = true;
             return self.come_up(KeepAlive::new(&self.timing, now), false, now);
         }
-        self.lose(Trouble::LoginTimedOut, now, jitter)
+        self.lose(DownReason::LoginTimedOut, now, jitter)
     }
 
     pub(super) fn granted(&mut self, duration_ms: u64, resumed: bool, now: Moment) -> Vec<Effect> {
@@ -59,17 +59,17 @@ impl Link {
     /// that it is out of service, or has answered such requests before. Then the link waits, and reports this once.
     pub(super) fn status_overdue(&mut self, now: Moment) -> Vec<Effect> {
         let State::Syncing { until, is_out_of_service, .. } = &mut self.state else { return Vec::new() };
-        let trouble = if *is_out_of_service {
-            self.last_trouble.clone().unwrap_or(Trouble::SystemNotInService)
+        let reason = if *is_out_of_service {
+            self.last_down_reason.clone().unwrap_or(DownReason::SystemNotInService)
         } else if self.quirks.answers_status == Some(true) {
-            Trouble::StatusUnanswered
+            DownReason::StatusUnanswered
         } else {
             self.quirks.answers_status = Some(false);
             return self.synced(now);
         };
         *until = None;
-        self.last_trouble = Some(trouble.clone());
-        vec![Effect::Waiting { trouble }]
+        self.last_down_reason = Some(reason.clone());
+        vec![Effect::Waiting { reason }]
     }
 
     pub(super) fn status(&mut self, status: SystemStatus, now: Moment, jitter: Jitter) -> Vec<Effect> {
@@ -86,10 +86,10 @@ impl Link {
             State::Syncing { is_out_of_service, .. } => {
                 // The status is requested again with every heartbeat; the connection stays open.
                 *is_out_of_service = true;
-                self.last_trouble = Some(status.trouble());
+                self.last_down_reason = Some(status.down_reason());
                 Vec::new()
             }
-            State::Up { .. } if !serves => self.lose(status.trouble(), now, jitter),
+            State::Up { .. } if !serves => self.lose(status.down_reason(), now, jitter),
             State::Up { .. } | State::Draining { .. } if status == SystemStatus::Lossy => vec![Effect::EventsLost],
             _ => Vec::new(),
         }

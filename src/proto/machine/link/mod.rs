@@ -15,8 +15,8 @@ mod tests;
 pub use contact::Contact;
 pub use heartbeat::{Beat, Heartbeat};
 pub use io::{
-    Effect, Input, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received, SystemStatus, Ticket, Trouble,
-    Unreadable,
+    DownReason, Effect, Input, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received, SystemStatus,
+    Ticket, Unreadable,
 };
 use lyncpin_cluster::backoff::Backoff;
 pub use open::OpenAsks;
@@ -39,7 +39,7 @@ const QUICK_RETRIES_MAX: u32 = 120;
 ///            next try          Connected           Granted            status usable
 ///   Down ─────────────▶ Connecting ───▶ Authenticating ───▶ Syncing ───────────────▶ Up
 ///    ▲ ▲                    │                 │                │                     │ Drain
-///    │ └────────────────────┴─────────────────┴────────────────┴──── any trouble ────┤
+///    │ └────────────────────┴─────────────────┴────────────────┴──── any failure ────┤
 ///    │                                                                               ▼
 ///    └─────────────── open services settled and logged out, or time-out ──────── Draining
 /// ```
@@ -63,7 +63,7 @@ pub struct Link {
     /// The refusals of the password since it was last accepted.
     rest: Rest,
     /// Why the link last went down or waited. It is set during every back-off, and stays when the link is up again.
-    last_trouble: Option<Trouble>,
+    last_down_reason: Option<DownReason>,
     /// The round-trip time of the last heartbeat. It is set only while the link is logged in.
     rtt_ms: Option<u64>,
     /// The services that were sent and have no result yet: at most `outstanding_max`, each with a deadline. It is empty
@@ -150,7 +150,7 @@ impl Link {
             has_password: false,
             has_quick_restarts: false,
             rest: Rest::ALONE,
-            last_trouble: None,
+            last_down_reason: None,
             rtt_ms: None,
             open: OpenAsks::default(),
             quirks: Quirks::default(),
@@ -185,8 +185,8 @@ impl Link {
         generation == self.generation && !matches!(self.state, State::Down { .. } | State::Connecting { .. })
     }
 
-    pub fn last_trouble(&self) -> Option<&Trouble> {
-        self.last_trouble.as_ref()
+    pub fn last_down_reason(&self) -> Option<&DownReason> {
+        self.last_down_reason.as_ref()
     }
 
     pub fn next_try(&self) -> Option<Moment> {
@@ -231,7 +231,7 @@ impl Link {
             (self.open.has_all_deadlines(), V::DeadlinesDiffer),
             (is_serving || is_idle, V::OpenWithoutConnection),
             (!is_logout_wrong, V::LogoutOutOfTurn),
-            (self.next_try().is_none() || self.last_trouble.is_some(), V::BackOffWithoutReason),
+            (self.next_try().is_none() || self.last_down_reason.is_some(), V::BackOffWithoutReason),
             (is_logged_in || self.rtt_ms.is_none(), V::StaleRoundTrip),
         ];
         invariants.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, violation)| Err(violation))
@@ -243,7 +243,7 @@ impl Link {
             Input::Start => self.start(now),
             Input::Drain => self.drain(now, jitter),
             Input::Connected { generation } => self.connected(generation, now),
-            Input::Closed { generation, trouble: error } => {
+            Input::Closed { generation, reason: error } => {
                 if generation == self.generation && !matches!(self.state, State::Down { .. }) {
                     self.lose(error, now, jitter)
                 } else {
@@ -295,7 +295,7 @@ impl Link {
             }
             State::Connecting { .. } | State::Authenticating { .. } | State::Syncing { .. } => {
                 self.state = old;
-                let effects = self.lose(Trouble::Drained, now, jitter);
+                let effects = self.lose(DownReason::Drained, now, jitter);
                 self.state = State::Down { next_try: None };
                 effects
             }
@@ -310,12 +310,12 @@ impl Link {
     }
 
     /// Takes the link down from any state: settles open services, reports the reason, begins the back-off.
-    fn lose(&mut self, error: Trouble, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    fn lose(&mut self, error: DownReason, now: Moment, jitter: Jitter) -> Vec<Effect> {
         let mut effects = vec![Effect::Disconnect { generation: self.generation }];
         for ticket in self.open.take_all() {
             effects.push(Effect::Settle { ticket, result: Err(LinkFailed::Lost) });
         }
-        if matches!((&self.state, &error), (State::Syncing { .. }, Trouble::HeartbeatMissed)) {
+        if matches!((&self.state, &error), (State::Syncing { .. }, DownReason::HeartbeatMissed)) {
             // After an update, the system may no longer answer RequestSystemStatus.
             self.quirks.answers_status = None;
         }
@@ -333,9 +333,9 @@ impl Link {
         self.tries = self.tries.saturating_add(1);
 
         self.state = State::Down { next_try };
-        self.last_trouble = Some(error.clone());
+        self.last_down_reason = Some(error.clone());
         self.rtt_ms = None;
-        effects.push(Effect::Down { trouble: error });
+        effects.push(Effect::Down { reason: error });
         effects
     }
 
@@ -358,7 +358,7 @@ impl Link {
         match received {
             Received::Granted { duration_ms, resumed } => self.granted(duration_ms, resumed, now),
             Received::LoginRefused(refusal) if matches!(self.state, State::Authenticating { .. }) => {
-                self.lose(Trouble::LoginRefused(refusal), now, jitter)
+                self.lose(DownReason::LoginRefused(refusal), now, jitter)
             }
             Received::TimerReset { duration_ms } => {
                 self.heartbeat_answered(now);
@@ -367,10 +367,10 @@ impl Link {
                 }
                 Vec::new()
             }
-            Received::TimerRefused => self.lose(Trouble::SessionNotProlonged, now, jitter),
-            Received::Terminated => self.lose(Trouble::SessionTerminated, now, jitter),
+            Received::TimerRefused => self.lose(DownReason::SessionNotProlonged, now, jitter),
+            Received::Terminated => self.lose(DownReason::SessionTerminated, now, jitter),
             Received::LoggedOut if matches!(self.state, State::Draining { is_logging_out: true, .. }) => {
-                self.lose(Trouble::Drained, now, jitter)
+                self.lose(DownReason::Drained, now, jitter)
             }
             Received::Status(status) => {
                 self.heartbeat_answered(now);

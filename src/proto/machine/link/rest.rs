@@ -4,7 +4,7 @@
 
 use lyncpin_cluster::backoff::Backoff;
 
-use super::{Link, LoginRefusal, State, Trouble};
+use super::{DownReason, Link, LoginRefusal, State};
 use crate::id::Moment;
 
 /// A phone system that has just started may refuse a right password.
@@ -62,15 +62,15 @@ impl Link {
     /// The end of the rest after a refused password. [`Input::Start`](super::Input::Start) ends it early.
     pub fn rests_until(&self) -> Option<Moment> {
         let State::Down { next_try } = self.state else { return None };
-        let trouble = self.last_trouble.as_ref()?;
-        if self.may_lock_account(trouble) { next_try } else { None }
+        let reason = self.last_down_reason.as_ref()?;
+        if self.may_lock_account(reason) { next_try } else { None }
     }
 
     /// A link without a password may receive a text about somebody else's, such as that of the Cisco bridge.
-    pub(super) fn may_lock_account(&self, error: &Trouble) -> bool {
+    pub(super) fn may_lock_account(&self, error: &DownReason) -> bool {
         match error {
-            Trouble::LoginRefused(LoginRefusal::InvalidApplicationInfo) => true,
-            Trouble::LoginRefused(LoginRefusal::Application(text)) => self.has_password && is_about_password(text),
+            DownReason::LoginRefused(LoginRefusal::InvalidApplicationInfo) => true,
+            DownReason::LoginRefused(LoginRefusal::Application(text)) => self.has_password && is_about_password(text),
             _ => false,
         }
     }

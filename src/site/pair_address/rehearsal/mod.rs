@@ -12,16 +12,14 @@ use std::time::Duration;
 
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::view::WayView;
-use lyncpin_admin::{
-    ClusterView, Done, NodeCommand, NodeView, NotDone, ServiceView, TroubleView, Verdict, promises_survival,
-};
+use lyncpin_admin::{ClusterView, Done, HealthStatus, NodeCommand, NodeView, NotDone, Redundancy, ServiceView};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Incarnation, RecordBody};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::is_own_address;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Cluster;
 use lyncpin_proto::text::plural::counted;
 use parking_lot::Mutex;
@@ -156,16 +154,14 @@ impl Feature for Rehearsal {
         }
     }
 
-    fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<Alert> {
         let Some(Failure { node, cause, .. }) = self.stored().failure else { return Vec::new() };
         if node != self.name {
             return Vec::new();
         }
-        vec![TroubleView {
-            what: AlertName::Rehearsal.into(),
-            says: format!("it failed the last failover test: {cause}"),
-            remedy: "fix that, and run `lyncpin ctl rehearse` again".to_owned(),
-        }]
+        let message = format!("it failed the last failover test: {cause}");
+        let remedy = "fix that, and run `lyncpin ctl rehearse` again";
+        vec![Alert::new(AlertKind::Rehearsal, message, remedy)]
     }
 }
 
@@ -374,7 +370,7 @@ impl Rehearsal {
             let test_all = || async {
                 let (name, ports, now) = tokio::join!(test_name(), way_in.closed_port(), self.cluster());
                 let failure = name.or(ports);
-                if failure.is_none() && !promises_survival(&now) {
+                if failure.is_none() && Redundancy::of(&now) != Redundancy::Redundant {
                     return Some(new_problem(&before, &now));
                 }
                 failure
@@ -389,7 +385,7 @@ impl Rehearsal {
         let Some(backend) = self.way_in.backend.upgrade() else { return ClusterView::default() };
         let mut cluster = backend.cluster().await.unwrap_or_default();
         for node in cluster.nodes.iter_mut().flat_map(|node| &mut node.says) {
-            node.troubles.retain(|trouble| trouble.what != AlertName::Rehearsal);
+            node.alerts.retain(|alert| !alert.is(AlertKind::Rehearsal));
         }
         cluster
     }
@@ -437,8 +433,8 @@ fn services(cluster: &ClusterView) -> impl Iterator<Item = (&String, &String, &S
     })
 }
 
-fn verdict(cluster: &ClusterView) -> Verdict {
-    Verdict::new(&NodeView::default(), Some(cluster))
+fn health(cluster: &ClusterView) -> HealthStatus {
+    HealthStatus::new(&NodeView::default(), Some(cluster))
 }
 
 /// The node with the virtual IP serves, or else the one with more sessions.
@@ -449,14 +445,14 @@ fn roles(cluster: &ClusterView) -> Result<Roles, RehearsalRefusal> {
         if standby_version != serving_version {
             return Err(RehearsalRefusal::Versions);
         }
-        if promises_survival(cluster) {
+        if Redundancy::of(cluster) == Redundancy::Redundant {
             return match cluster.ready_for_switchover.reasons.first() {
                 Some(reason) => Err(RehearsalRefusal::NoPromise { reason: reason.clone() }),
                 None => Ok(Roles { serving: serving.clone(), standby: standby.clone() }),
             };
         }
     }
-    let Verdict { problems, says, .. } = verdict(cluster);
+    let HealthStatus { problems, says, .. } = health(cluster);
     Err(RehearsalRefusal::NoPromise { reason: problems.first().map_or(says, ToString::to_string) })
 }
 
@@ -465,8 +461,8 @@ fn refused_phones(cluster: &ClusterView) -> usize {
 }
 
 fn new_problem(before: &ClusterView, now: &ClusterView) -> String {
-    let known = verdict(before).problems;
-    let Verdict { problems, says, .. } = verdict(now);
+    let known = health(before).problems;
+    let HealthStatus { problems, says, .. } = health(now);
     problems.iter().find(|problem| !known.contains(problem)).map_or(says, ToString::to_string)
 }
 

@@ -168,7 +168,7 @@ async fn a_whole_column_closes_no_page_although_only_one_person_has_an_account()
     let people = imported(&staff(24, "x.test")).await;
     people.import_table(&staff(24, "x.test").replace(",m", ",kim.lee"), true, &Answers::default()).await;
     assert_eq!(people.phones_of("anna"), ["5101"]);
-    assert!(people.alerts()[0].says.contains("held back"));
+    assert!(people.alerts()[0].message.contains("held back"));
     people.answer(&answers("same", "all")).await.unwrap();
     assert!(people.list.entries().all(|entry| entry.user.person.mail.starts_with("kim.lee")));
     assert_eq!((people.phones_of("anna").len(), people.list.entries().count(), people.alerts().len()), (1, 24, 0));

@@ -168,7 +168,7 @@ impl Acceptance {
         view.is_running = false;
         view.has_passed = ended.is_ok() && failed + untried == 0;
         view.says = match ended {
-            Err(Trouble { cause, remedy }) => format!("the test has ended early, because {cause}; {remedy}"),
+            Err(Trouble { cause, remedy, .. }) => format!("the test has ended early, because {cause}; {remedy}"),
             Ok(()) if view.has_passed => "the test has passed".to_owned(),
             Ok(()) => format!(
                 "the test has not passed: {} failed, and {untried} could not be tried",

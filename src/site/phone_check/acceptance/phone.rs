@@ -49,7 +49,7 @@ impl Phone {
     }
 
     pub async fn sign_in(&self) -> Result<(), Trouble> {
-        let Trouble { cause, remedy } = match self.client.sign_in().await {
+        let Trouble { cause, remedy, .. } = match self.client.sign_in().await {
             Ok(signed_in) => {
                 self.features.get_or_init(|| signed_in.features);
                 return Ok(());

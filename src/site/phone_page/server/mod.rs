@@ -65,7 +65,7 @@ pub async fn serve_phone_page(
     copies: Option<LastGood>,
 ) -> Result<(), StartError> {
     server.phone_addresses.clear();
-    *server.slot.page_troubles.lock() = None;
+    *server.slot.page_alerts.lock() = None;
     if let Some(stop) = server.phone_stop.take() {
         stop.send_replace(true);
         stop.closed().await;
@@ -86,7 +86,7 @@ pub async fn serve_phone_page(
     *server.slot.phone_certificate.lock() = certificate.as_ref().map(Arc::downgrade).unwrap_or_default();
     let health = PageHealth::new();
     let reported = health.clone();
-    *server.slot.page_troubles.lock() = Some(Arc::new(move || reported.trouble().into_iter().collect()));
+    *server.slot.page_alerts.lock() = Some(Arc::new(move || reported.alert().into_iter().collect()));
 
     let closed = server.closing.subscribe();
     let balancers = server.balancers.clone();

@@ -32,7 +32,7 @@ impl PageCheck {
 
     async fn test(&self) -> Result<(), PageFault> {
         if let Some(engine) = self.certificate.as_ref().filter(|engine| engine.facts().is_none()) {
-            return Err(PageFault::Certificate(engine.trouble().unwrap_or_default()));
+            return Err(PageFault::Certificate(engine.failure().unwrap_or_default()));
         }
         for address in self.listeners.iter().copied().map(on_this_machine) {
             // A listener logs each connection of an address that it does not trust.

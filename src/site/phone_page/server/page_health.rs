@@ -6,8 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lyncpin_admin::view::TroubleView;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind};
 use parking_lot::Mutex;
 
 /// Longer than a takeover, during which a page has no node for its commands.
@@ -53,13 +52,11 @@ impl PageHealth {
         }
     }
 
-    pub fn trouble(&self) -> Option<TroubleView> {
+    pub fn alert(&self) -> Option<Alert> {
         let (answered_at, fault) = &*self.result.lock();
         let fault = fault.as_ref().unwrap_or(&PageFault::Thread);
-        (answered_at.elapsed() > FAILS_AFTER).then(|| TroubleView {
-            what: AlertName::PhonePage.into(),
-            says: format!("the phone page does not answer: {fault}"),
-            remedy: fault.remedy().to_owned(),
+        (answered_at.elapsed() > FAILS_AFTER).then(|| {
+            Alert::new(AlertKind::PhonePage, format!("the phone page does not answer: {fault}"), fault.remedy())
         })
     }
 }
@@ -72,7 +69,7 @@ mod tests {
     fn a_page_fails_only_after_some_time_without_a_success() {
         let says = |ago: Duration, fault| {
             let health = PageHealth { result: Mutex::new((Instant::now() - ago, fault)) };
-            health.trouble().map(|trouble| trouble.says)
+            health.alert().map(|alert| alert.message)
         };
         assert_eq!(says(Duration::ZERO, Some(PageFault::NoCommands)), None);
         assert_eq!(says(FAILS_AFTER * 2, None).unwrap(), "the phone page does not answer: its thread does not run");

@@ -370,6 +370,9 @@ fn a_refusal_has_the_contact_centres_error_name() {
     let failure = lyncpin_cti::icws::Refusal::NoClientLicense.failure();
     assert_eq!(failure, Failure::PrivateErrorCode("Cs_NoClientLicense".into()));
     for refusal in lyncpin_cti::icws::Refusal::ALL {
-        assert!(refusal.advice().starts_with(refusal.name()) && refusal.advice().contains("; "), "{refusal:?}");
+        assert!(
+            refusal.advice().line.starts_with(refusal.name()) && refusal.advice().line.contains("; "),
+            "{refusal:?}"
+        );
     }
 }

@@ -13,12 +13,13 @@ use std::time::{Duration, Instant};
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, refresh};
 use lyncpin_admin::{
-    Backend, ClusterView, Done, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert, SeenNode, ServiceView,
+    Backend, ClusterView, Done, NodeView, NotDone, Readiness, Refusal, RefusalView, SeenNode, ServiceView,
     TakeoverView, missing_links, stop,
 };
 use lyncpin_node::actor::node::last_takeover::Takeover;
 use lyncpin_node::store::cluster_node::health::StoreProblem;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
+use lyncpin_proto::alert::Tag;
 use lyncpin_proto::id::Moment;
 use lyncpin_site::node_status::NodeStatus;
 use lyncpin_site::pair_address::PairAddress;
@@ -26,7 +27,7 @@ use lyncpin_site::turn;
 use lyncpin_users::alerts::{correct_refusal_advice, users_differ};
 
 use super::NodeBackend;
-use super::store_troubles::store_troubles;
+use super::store_alerts::store_alerts;
 
 /// A voter further behind than this does not count as a spare.
 const LAG_MAX: u64 = 10_000;
@@ -48,7 +49,7 @@ pub(super) fn node_view(
         uptime_s: started_at.elapsed().as_secs(),
         voter: pair.map(ClusterNode::status),
         service,
-        troubles: Vec::new(),
+        alerts: Vec::new(),
     }
 }
 
@@ -96,10 +97,10 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
     let mut problems = pair.store_problems();
     // A machine that catches up fills its line, which then seems longer.
     problems.retain(|problem| !(is_one_behind && matches!(problem, StoreProblem::TooFar { .. })));
-    let mut alerts = store_troubles(&problems, witness);
+    let mut alerts = store_alerts(&problems, witness);
     let spare_failures = if alerts.is_empty() && !is_one_behind { spare_failures(&nodes, &status.voting) } else { 0 };
     alerts.extend(users_differ(&nodes));
-    alerts.extend(turn::trouble(pair));
+    alerts.extend(turn::alert(pair));
     let cluster = ClusterView {
         name,
         epoch,
@@ -107,7 +108,7 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
         leader: status.leader,
         ready_for_switchover: Readiness::of(against_switchover(&nodes)),
         spare_failures,
-        troubles: alerts,
+        alerts,
         nodes,
         ..ClusterView::default()
     };
@@ -132,17 +133,9 @@ pub(super) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals:
 
 /// How many voters may fail before the majority is lost. A voter that is being added does not count yet.
 fn spare_failures(nodes: &[SeenNode], voting: &BTreeSet<u64>) -> usize {
-    let mut kept_out: BTreeSet<&str> = BTreeSet::new();
-    for node in nodes {
-        let Some(report) = &node.says else { continue };
-        for trouble in &report.troubles {
-            if let Some((revert, machine)) = Revert::in_trouble(trouble)
-                && revert.keeps_machine_out()
-            {
-                kept_out.insert(machine);
-            }
-        }
-    }
+    let alerts = nodes.iter().filter_map(|node| node.says.as_ref()).flat_map(|report| &report.alerts);
+    let kept_out: BTreeSet<&str> =
+        alerts.filter(|alert| alert.has(Tag::KeepsOut)).filter_map(|alert| alert.id.subject.as_deref()).collect();
     let mut healthy: usize = 0;
     for node in nodes {
         if voting.contains(&node.id) && has_caught_up(node) && !kept_out.contains(node.name.as_str()) {
@@ -166,7 +159,7 @@ fn service(node: &SeenNode) -> Option<&ServiceView> {
 }
 
 fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
-    let mut reasons: Vec<String> = missing_links(nodes).into_iter().map(|missing| missing.says).collect();
+    let mut reasons: Vec<String> = missing_links(nodes).into_iter().map(|missing| missing.message).collect();
     let data: Vec<&SeenNode> = nodes.iter().filter(|node| node.role == "data").collect();
     if data.len() < 2 {
         reasons.push("there is one node only that serves users".to_owned());

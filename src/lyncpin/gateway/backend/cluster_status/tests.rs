@@ -1,3 +1,5 @@
+use lyncpin_proto::alert::{Alert, AlertKind};
+
 use super::*;
 
 fn node(id: u64, role: &str, lag: Option<u64>, not_ready: &[&str]) -> SeenNode {
@@ -24,8 +26,8 @@ fn a_healthy_cluster_is_redundant_and_ready_for_a_switchover() {
 #[test]
 fn a_machine_with_older_data_is_no_spare_although_it_answers() {
     let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[]), node(3, "witness", Some(9), &[])];
-    for (revert, spare) in [(Revert::OlderData, 0), (Revert::OtherData, 0), (Revert::Returned, 1)] {
-        nodes[0].says.as_mut().unwrap().troubles = vec![revert.trouble("node3", String::new(), String::new())];
+    for (revert, spare) in [(AlertKind::OlderData, 0), (AlertKind::OtherData, 0), (AlertKind::ReplacedIsRunning, 1)] {
+        nodes[0].says.as_mut().unwrap().alerts = vec![Alert::new(revert.of("node3"), "", "")];
         assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), spare, "{revert:?}");
     }
 }

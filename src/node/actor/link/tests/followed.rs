@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, Outcome, Service,
@@ -354,7 +355,7 @@ fn a_missing_standby_monitor_is_a_fault_until_it_is_granted() {
         follow(&rig, Purpose::Standby, &["alice"]).await;
         let _unanswered = pbx.service().await;
         let faults = rig.faults.wait_for(|faults| !faults.is_empty()).await.unwrap().clone();
-        assert!(faults[0].name == "standby_monitors" && faults[0].text.contains("not answered"), "{faults:?}");
+        assert!(faults[0].is(AlertKind::StandbyMonitors) && faults[0].message.contains("not answered"), "{faults:?}");
 
         let mut faults = rig.faults.clone();
         let renewing = async {

@@ -384,7 +384,10 @@ fn monitors_that_time_out_are_a_fault_until_one_is_granted() {
         rig.invoke_within("alice", 1, monitor("5101"), 300);
         let _unanswered = pbx.service().await;
         assert_eq!(alice.next().await, settled(1, Err(LinkFailed::TimedOut)));
-        assert_eq!(Vec::from_iter(rig.faults.borrow().iter().map(|fault| fault.name)), ["monitors_unanswered"]);
+        assert_eq!(
+            Vec::from_iter(rig.faults.borrow().iter().map(|fault| fault.id.to_string())),
+            ["monitors_unanswered"]
+        );
         rig.invoke("alice", 2, monitor("5101"));
         pbx.answer_monitor("7").await;
         assert_eq!(alice.next().await, settled(2, monitoring("7")));

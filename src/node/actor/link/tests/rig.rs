@@ -4,10 +4,10 @@ use std::collections::VecDeque;
 use std::future::Future;
 use std::time::Duration;
 
-use lyncpin_cti::centre::CentreFault;
 use lyncpin_cti::csta::app_session::{self, AppSession};
 use lyncpin_cti::csta::frame::{self, Frame, FrameReader};
 use lyncpin_cti::{BoxedStream, Connecting, CtiAddress, ServiceId};
+use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::csta::{self, DeviceRef, Document, ED3, EventBody, MonitorObject, Outcome, Payload, Service};
 use lyncpin_proto::machine::link::LoginRefusal;
@@ -60,7 +60,7 @@ pub(super) fn back_in_service(xref: &str) -> Event {
 pub(super) struct Rig {
     pub(super) link: Addr<LinkActor>,
     pub(super) state: watch::Receiver<LinkState>,
-    pub(super) faults: watch::Receiver<Vec<CentreFault>>,
+    pub(super) faults: watch::Receiver<Vec<Alert>>,
     pub(super) woken: watch::Receiver<Vec<SessionId>>,
     connections: mpsc::Receiver<DuplexStream>,
 }

@@ -48,7 +48,7 @@ impl Rig {
 
     fn closed(&mut self) -> Vec<Effect> {
         let generation = self.link.generation();
-        self.step(Input::Closed { generation, trouble: Trouble::ClosedByPbx })
+        self.step(Input::Closed { generation, reason: DownReason::ClosedByPbx })
     }
 
     fn up() -> Self {
@@ -98,12 +98,12 @@ fn a_refused_login_is_shown_and_tried_again_later() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
     rig.step(Input::Connected { generation: 1 });
-    let trouble = Trouble::LoginRefused(LoginRefusal::InvalidApplicationInfo);
+    let reason = DownReason::LoginRefused(LoginRefusal::InvalidApplicationInfo);
     assert_eq!(
         rig.received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo)),
-        [Effect::Disconnect { generation: 1 }, Effect::Down { trouble: trouble.clone() }]
+        [Effect::Disconnect { generation: 1 }, Effect::Down { reason: reason.clone() }]
     );
-    assert_eq!((rig.link.state(), rig.link.last_trouble()), (LinkState::Down, Some(&trouble)));
+    assert_eq!((rig.link.state(), rig.link.last_down_reason()), (LinkState::Down, Some(&reason)));
     assert_eq!(rig.next(), (60_000, vec![Effect::Connect { generation: 2 }]));
 }
 
@@ -114,14 +114,14 @@ fn a_login_without_an_answer_is_given_up() {
     rig.step(Input::Connected { generation: 1 });
     let (waited, effects) = rig.next();
     assert_eq!(waited, TIMING.request_timeout_ms);
-    assert_eq!(effects[1], Effect::Down { trouble: Trouble::LoginTimedOut });
+    assert_eq!(effects[1], Effect::Down { reason: DownReason::LoginTimedOut });
 }
 
 #[test]
 fn a_connect_without_an_end_is_given_up() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
-    let down = Effect::Down { trouble: Trouble::ConnectTimedOut };
+    let down = Effect::Down { reason: DownReason::ConnectTimedOut };
     assert_eq!(rig.next(), (TIMING.connect_timeout_ms, vec![Effect::Disconnect { generation: 1 }, down]));
 }
 
@@ -138,7 +138,7 @@ fn a_system_out_of_service_is_asked_repeatedly_on_the_same_connection() {
         assert_eq!((waited, effects.last()), (1_000, Some(&Effect::LinkRequest(LinkRequest::AskStatus))));
     }
     assert_eq!(rig.link.state(), LinkState::Syncing);
-    assert_eq!(rig.link.last_trouble(), Some(&Trouble::SystemNotInService));
+    assert_eq!(rig.link.last_down_reason(), Some(&DownReason::SystemNotInService));
     let report = Received::StatusReport { invoke: 4, status: SystemStatus::Usable };
     let answer = Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 4 });
     assert_eq!(rig.received(report), [answer, Effect::Up { generation: 1, resumed: false }]);
@@ -154,7 +154,7 @@ fn a_system_that_goes_out_of_service_takes_the_link_down() {
             Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 9 }),
             Effect::Disconnect { generation: 1 },
             settled(1, Err(LinkFailed::Lost)),
-            Effect::Down { trouble: Trouble::SystemNotInService },
+            Effect::Down { reason: DownReason::SystemNotInService },
         ]
     );
 }
@@ -186,7 +186,7 @@ fn a_silent_pbx_is_dead_after_three_missed_heartbeats() {
         [
             settled(1, Err(LinkFailed::TimedOut)),
             Effect::Disconnect { generation: 1 },
-            Effect::Down { trouble: Trouble::HeartbeatMissed },
+            Effect::Down { reason: DownReason::HeartbeatMissed },
         ]
     );
 }
@@ -212,20 +212,20 @@ fn the_session_is_prolonged_at_half_its_time_and_again_when_unanswered() {
     assert_eq!(rig.next(), (200, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
     assert_eq!(rig.received(Received::TimerReset { duration_ms: 1_000 }), []);
     assert_eq!(rig.next(), (500, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
-    let down = Effect::Down { trouble: Trouble::SessionNotProlonged };
+    let down = Effect::Down { reason: DownReason::SessionNotProlonged };
     assert_eq!(rig.received(Received::TimerRefused), [Effect::Disconnect { generation: 1 }, down]);
 }
 
 #[test]
 fn a_terminated_session_and_an_end_of_file_are_the_same_loss() {
-    for (input, trouble) in [
-        (Input::Received { generation: 1, received: Received::Terminated }, Trouble::SessionTerminated),
-        (Input::Closed { generation: 1, trouble: Trouble::ClosedByPbx }, Trouble::ClosedByPbx),
+    for (input, reason) in [
+        (Input::Received { generation: 1, received: Received::Terminated }, DownReason::SessionTerminated),
+        (Input::Closed { generation: 1, reason: DownReason::ClosedByPbx }, DownReason::ClosedByPbx),
     ] {
         let mut rig = Rig::up();
         rig.step(ask(5));
         let lost = settled(5, Err(LinkFailed::Lost));
-        assert_eq!(rig.step(input), [Effect::Disconnect { generation: 1 }, lost, Effect::Down { trouble }]);
+        assert_eq!(rig.step(input), [Effect::Disconnect { generation: 1 }, lost, Effect::Down { reason }]);
     }
 }
 
@@ -240,7 +240,7 @@ fn late_input_of_an_old_generation_is_dropped() {
     }
     rig.step(Input::Connected { generation: 2 });
     let before = rig.link.state();
-    assert_eq!(rig.step(Input::Closed { generation: 1, trouble: Trouble::ClosedByPbx }), []);
+    assert_eq!(rig.step(Input::Closed { generation: 1, reason: DownReason::ClosedByPbx }), []);
     assert_eq!(rig.step(Input::Connected { generation: 1 }), [Effect::Disconnect { generation: 1 }]);
     let granted = Received::Granted { duration_ms: 0, resumed: false };
     assert_eq!(rig.step(Input::Received { generation: 1, received: granted }), []);
@@ -302,7 +302,7 @@ fn jitter_takes_up_to_half_of_the_back_off_away() {
     for (random, waited) in [(0, 50), (500, 75), (1000, 100)] {
         let mut link = Link::new(TIMING);
         link.step(Input::Start, Moment(0), Jitter::NONE);
-        let closed = Input::Closed { generation: 1, trouble: Trouble::ClosedByPbx };
+        let closed = Input::Closed { generation: 1, reason: DownReason::ClosedByPbx };
         link.step(closed, Moment(0), Jitter::from_random(random));
         assert_eq!(link.next_try(), Some(Moment(waited)));
     }
@@ -343,7 +343,7 @@ fn a_drained_link_finishes_logs_out_and_stays_down() {
     );
     assert_eq!(
         rig.received(Received::LoggedOut),
-        [Effect::Disconnect { generation: 1 }, Effect::Down { trouble: Trouble::Drained }]
+        [Effect::Disconnect { generation: 1 }, Effect::Down { reason: DownReason::Drained }]
     );
     assert_eq!((rig.link.state(), rig.link.deadline()), (LinkState::Down, None));
     assert_eq!(rig.step(Input::Start), [Effect::Connect { generation: 2 }]);
@@ -370,7 +370,7 @@ fn draining_ends_even_if_the_pbx_does_not_answer() {
 fn a_drain_before_login_just_stops() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
-    let down = Effect::Down { trouble: Trouble::Drained };
+    let down = Effect::Down { reason: DownReason::Drained };
     assert_eq!(rig.step(Input::Drain), [Effect::Disconnect { generation: 1 }, down]);
     assert_eq!(rig.link.deadline(), None);
     let mut rig = Rig::new();
@@ -392,10 +392,10 @@ fn a_start_during_the_drain_keeps_the_connection() {
 #[test]
 fn a_server_without_its_phone_system_is_left_and_named() {
     let mut rig = Rig::up();
-    let down = Effect::Down { trouble: Trouble::SwitchLost };
+    let down = Effect::Down { reason: DownReason::SwitchLost };
     assert_eq!(rig.received(Received::Status(SystemStatus::SwitchLost)), [Effect::Disconnect { generation: 1 }, down]);
-    let trouble = rig.link.last_trouble().map(ToString::to_string).unwrap_or_default();
-    assert_eq!(trouble, "the server answers, but has lost its own connection to the phone system");
+    let reason = rig.link.last_down_reason().map(ToString::to_string).unwrap_or_default();
+    assert_eq!(reason, "the server answers, but has lost its own connection to the phone system");
 }
 
 #[test]

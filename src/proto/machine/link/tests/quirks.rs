@@ -78,7 +78,7 @@ fn a_status_that_cannot_be_read_is_neither_a_heartbeat_nor_waited_for_permanentl
         assert_eq!(rig.next(), (1_000, vec![Effect::LinkRequest(LinkRequest::AskStatus)]));
         assert_eq!(rig.received(unreadable(None, false)), []);
     }
-    let down = Effect::Down { trouble: Trouble::HeartbeatMissed };
+    let down = Effect::Down { reason: DownReason::HeartbeatMissed };
     assert_eq!(rig.next(), (1_000, vec![Effect::Disconnect { generation: 1 }, down]));
 }
 
@@ -91,7 +91,7 @@ fn a_link_that_waits_for_its_phone_system_reports_the_cause_once() {
         rig.received(Received::Status(SystemStatus::Unusable));
         output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
     }
-    assert_eq!(output, [Effect::Waiting { trouble: Trouble::SystemNotInService }]);
+    assert_eq!(output, [Effect::Waiting { reason: DownReason::SystemNotInService }]);
     assert_eq!(rig.link.state(), LinkState::Syncing);
     assert_eq!(rig.received(Received::Status(SystemStatus::Usable)), [up(1)]);
 }
@@ -105,8 +105,8 @@ fn a_status_that_was_answered_before_is_waited_for_until_heartbeats_are_missed()
     while rig.link.state() == LinkState::Syncing {
         output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
     }
-    let trouble = Trouble::HeartbeatMissed;
-    let lost = [Effect::Disconnect { generation: 2 }, Effect::Down { trouble }];
+    let reason = DownReason::HeartbeatMissed;
+    let lost = [Effect::Disconnect { generation: 2 }, Effect::Down { reason }];
     assert_eq!(output.split_last_chunk().unwrap().1, &lost);
     // Since an update it may no longer answer: after one more such connection, the link serves without a status.
     rig.next();
@@ -137,7 +137,7 @@ fn without_application_sessions_a_reported_status_is_enough() {
 fn a_system_out_of_service_does_not_replace_the_login() {
     let mut rig = Rig::connected();
     rig.received(Received::StatusReport { invoke: 7, status: SystemStatus::Unusable });
-    let down = Effect::Down { trouble: Trouble::LoginTimedOut };
+    let down = Effect::Down { reason: DownReason::LoginTimedOut };
     assert_eq!(rig.next().1, [Effect::Disconnect { generation: 1 }, down]);
 }
 
@@ -152,7 +152,7 @@ fn an_idle_system_that_never_answered_a_heartbeat_is_not_given_up() {
     // It is given up if it leaves services unanswered too.
     rig.step(ask(1));
     let ended = (0..20).flat_map(|_| rig.next().1).find(|effect| matches!(effect, Effect::Down { .. }));
-    assert_eq!(ended, Some(Effect::Down { trouble: Trouble::HeartbeatMissed }));
+    assert_eq!(ended, Some(Effect::Down { reason: DownReason::HeartbeatMissed }));
 }
 
 #[test]

@@ -4,33 +4,31 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
-use lyncpin_admin::TroubleView;
 use lyncpin_cluster::timers::Timers;
 use lyncpin_node::disk_space::require_space;
 use lyncpin_node::store::cluster_node::health::StoreProblem;
-use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::alert::{Alert, AlertKind, Labels};
 use lyncpin_proto::text::plural::listed;
 
-/// One trouble for each machine's own problem, and one for each kind of lost packets.
-pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -> Vec<TroubleView> {
+/// One alert for each machine's own problem, and one for each kind of lost packets.
+pub(super) fn store_alerts(problems: &[StoreProblem], witness: Option<&str>) -> Vec<Alert> {
     let is_witness = |name: &str| Some(name) == witness;
-    let mut troubles = Vec::new();
-    let mut ways = Vec::new();
+    let cannot_store = |spares_nodes| if spares_nodes { AlertKind::WitnessCannotStore } else { AlertKind::CannotStore };
+    let mut alerts = Vec::new();
+    let mut lossy = Vec::new();
     let mut cuts = Vec::new();
     let mut farthest = None;
-    let mut spares_nodes = true;
     for problem in problems {
         let (name, reason, remedy) = match problem {
             StoreProblem::DiskHangs(name) => (name, "its disk hangs", "check the disk of its data folder: `iostat -x`"),
             StoreProblem::DiskFails(name) => (name, "its disk fails or is full", "check `df` and `dmesg` there"),
             StoreProblem::Stalled(name) => (name, "they wait for seconds", "check the disks, and the network to it"),
             StoreProblem::LargePacketsLost { from, to } => {
-                spares_nodes &= is_witness(from) || is_witness(to);
-                ways.push(format!("from {from} to {to}"));
+                lossy.push([from, to]);
                 continue;
             }
             StoreProblem::AllPacketsLost { from, to } => {
-                cuts.push(format!("from {from} to {to}"));
+                cuts.push([from, to]);
                 continue;
             }
             StoreProblem::TooFar { from, to, round_trip } => {
@@ -38,38 +36,37 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
                 continue;
             }
         };
-        troubles.push(cannot_store(is_witness(name), format!("{name} cannot store changes: {reason}"), remedy));
+        let texts = |labels: Labels<'_>| [format!("{} cannot store changes: {reason}", labels.of(name)), remedy.into()];
+        alerts.push(Alert::naming(cannot_store(is_witness(name)), witness, texts).concerning([name]));
     }
 
-    if !ways.is_empty() {
+    let of_paths = |kind: AlertKind, fault: &str, paths: &[[&String; 2]], remedy: &str| {
+        let alert = Alert::naming(kind, witness, |labels| {
+            let paths = paths.iter().map(|[from, to]| format!("from {} to {}", labels.of(from), labels.of(to)));
+            [format!("{fault} {}", listed(&Vec::from_iter(paths))), remedy.to_owned()]
+        });
+        alert.concerning(paths.concat())
+    };
+    if !lossy.is_empty() {
+        let kind = cannot_store(lossy.iter().all(|[from, to]| is_witness(from) || is_witness(to)));
         let remedy =
             "correct the MTU of the machines and of the network between them; test it with `ping -M do -s 1472`";
-        troubles.push(cannot_store(spares_nodes, format!("large packets are lost {}", listed(&ways)), remedy));
+        alerts.push(of_paths(kind, "large packets are lost", &lossy, remedy));
     }
     if !cuts.is_empty() {
-        troubles.push(TroubleView {
-            what: AlertName::VotersApart.into(),
-            says: format!("there is no connection {}", listed(&cuts)),
-            remedy: "check the firewall, the routes and the MTU between them. Stop no machine until then".to_owned(),
-        });
+        let remedy = "check the firewall, the routes and the MTU between them. Stop no machine until then";
+        alerts.push(of_paths(AlertKind::VotersApart, "there is no connection", &cuts, remedy));
     }
     if let Some((round_trip, from, to)) = farthest {
-        troubles.push(TroubleView {
-            what: AlertName::VotersFar.into(),
-            says: format!(
-                "the round trip between {from} and {to} takes {} ms, which is too long for the pace",
-                round_trip.as_millis()
-            ),
-            remedy: distance_remedy(round_trip),
+        let alert = Alert::naming(AlertKind::VotersFar, witness, |labels| {
+            let (from, to, ms) = (labels.of(from), labels.of(to), round_trip.as_millis());
+            let message =
+                format!("the round trip between {from} and {to} takes {ms} ms, which is too long for the pace");
+            [message, distance_remedy(round_trip)]
         });
+        alerts.push(alert.concerning([from, to]));
     }
-    troubles
-}
-
-/// `spares_nodes`: the problem concerns only the witness.
-fn cannot_store(spares_nodes: bool, says: String, remedy: &str) -> TroubleView {
-    let what = if spares_nodes { AlertName::WitnessCannotStore } else { AlertName::CannotStore };
-    TroubleView { what: what.into(), says, remedy: remedy.to_owned() }
+    alerts
 }
 
 pub(crate) fn distance_remedy(round_trip: Duration) -> String {
@@ -80,25 +77,21 @@ pub(crate) fn distance_remedy(round_trip: Duration) -> String {
     }
 }
 
-pub(crate) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
+pub(crate) fn full_disk(data_dir: &Path) -> Option<Alert> {
     let error = require_space(data_dir, 0).err()?;
     if error.kind() != ErrorKind::StorageFull {
         return None;
     }
-    Some(TroubleView {
-        what: AlertName::DiskFull.into(),
-        says: format!("{error} in {}", data_dir.display()),
-        remedy: "free some space there. With a full disk, this machine stops and cannot start".to_owned(),
-    })
+    let message = format!("{error} in {}", data_dir.display());
+    let remedy = "free some space there. With a full disk, this machine stops and cannot start";
+    Some(Alert::new(AlertKind::DiskFull, message, remedy))
 }
 
-/// The verdict shows this as information, because it is the normal state of a busy site.
-pub(super) fn shortened_lists(budget_mib: usize) -> TroubleView {
-    TroubleView {
-        what: AlertName::CallListsShortened.into(),
-        says: format!("The longest lists of past calls are shortened to fit the site's budget of {budget_mib} MiB"),
-        remedy: "no action is needed. For longer lists, see docs/install/sizing.md#past-calls".to_owned(),
-    }
+/// The health status shows this as information, because it is the normal state of a busy site.
+pub(super) fn shortened_lists(budget_mib: usize) -> Alert {
+    let message = format!("The longest lists of past calls are shortened to fit the site's budget of {budget_mib} MiB");
+    let remedy = "no action is needed. For longer lists, see docs/install/sizing.md#past-calls";
+    Alert::new(AlertKind::CallListsShortened, message, remedy)
 }
 
 #[cfg(test)]
@@ -106,8 +99,8 @@ mod tests {
     use super::*;
 
     fn worded(problems: &[StoreProblem]) -> Vec<String> {
-        let troubles = store_troubles(problems, Some("node3"));
-        troubles.iter().map(|trouble| format!("{}: {}", trouble.what, trouble.says)).collect()
+        let alerts = store_alerts(problems, Some("node3"));
+        alerts.iter().map(|alert| format!("{}: {}", alert.id, alert.message)).collect()
     }
 
     #[test]
@@ -123,15 +116,15 @@ mod tests {
             to: "node3".into(),
             round_trip: Duration::from_millis(ms),
         };
-        let [trouble] = &store_troubles(&[far(120), far(160)], None)[..] else { panic!("one trouble") };
-        assert!(trouble.says.contains("takes 160 ms") && trouble.remedy.starts_with("set pace = \"wan\""));
-        assert!(store_troubles(&[far(400)], None)[0].remedy.starts_with("use a nearer machine"));
+        let [alert] = &store_alerts(&[far(120), far(160)], None)[..] else { panic!("one alert") };
+        assert!(alert.message.contains("takes 160 ms") && alert.remedy.starts_with("set pace = \"wan\""));
+        assert!(store_alerts(&[far(400)], None)[0].remedy.starts_with("use a nearer machine"));
     }
 
     #[test]
     fn a_disk_without_free_space_is_named() {
         // No block of /proc is ever free.
-        assert_eq!(full_disk(Path::new("/proc")).unwrap().says, "less than 64 MB are free in /proc");
+        assert_eq!(full_disk(Path::new("/proc")).unwrap().message, "less than 64 MB are free in /proc");
         assert_eq!(full_disk(&std::env::temp_dir()), None);
     }
 
