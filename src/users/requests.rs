@@ -55,7 +55,7 @@ fn key(entry: &ListedEntry, column: UserColumn) -> Option<String> {
         UserColumn::User => sort_key(&person.name).or_else(|| sort_key(appearance.sip.trim_start_matches("sip:"))),
         UserColumn::Line => sort_key(&appearance.line),
         UserColumn::Device => sort_key(&appearance.device),
-        UserColumn::Source => Some(format!("{:?}", entry.source)),
+        UserColumn::Source => serde_json::to_string(&entry.source).ok(),
     }
 }
 
