@@ -134,31 +134,31 @@ pub fn run(cli: Cli) -> ExitCode {
         }
         Command::Replay { seed, scenario, dir, program } => replay(seed, scenario.as_deref(), &dir, program),
         Command::Report { folder } => or_two(&folder.display().to_string(), write_report(&folder)),
-        Command::Check { history } => or_two(&history.display().to_string(), print_verdict(&history)),
+        Command::Check { history } => or_two(&history.display().to_string(), print_result(&history)),
     }
 }
 
-fn or_two(what: &str, result: Result<ExitCode, impl std::fmt::Display>) -> ExitCode {
+fn or_two(description: &str, result: Result<ExitCode, impl std::fmt::Display>) -> ExitCode {
     result.unwrap_or_else(|error| {
-        eprintln!("chaos: {what}: {error}");
+        eprintln!("chaos: {description}: {error}");
         ExitCode::from(2)
     })
 }
 
-fn print_verdict(history: &Path) -> Result<ExitCode, OpenError> {
-    let verdict = judge(&History::open(history)?);
-    println!("{verdict}");
-    Ok(ExitCode::from(verdict.exit_code()))
+fn print_result(history: &Path) -> Result<ExitCode, OpenError> {
+    let result = judge(&History::open(history)?);
+    println!("{result}");
+    Ok(ExitCode::from(result.exit_code()))
 }
 
 fn write_report(folder: &Path) -> Result<ExitCode, OpenError> {
     let history = History::open(&folder.join("history.jsonl"))?;
-    let verdict = judge(&history);
+    let result = judge(&history);
     let page = folder.join("report.html");
-    std::fs::write(&page, report::html(&history, &verdict))?;
-    std::fs::write(folder.join("verdict.json"), serde_json::to_string_pretty(&verdict).map_err(std::io::Error::from)?)?;
+    std::fs::write(&page, report::html(&history, &result))?;
+    std::fs::write(folder.join("verdict.json"), serde_json::to_string_pretty(&result).map_err(std::io::Error::from)?)?;
     println!("{}", page.display());
-    Ok(ExitCode::from(verdict.exit_code()))
+    Ok(ExitCode::from(result.exit_code()))
 }
 
 /// The folders of the runs with this seed, sorted by name.

@@ -194,14 +194,14 @@ impl fmt::Display for Proof {
         let Self { mutant, broken, profile, seeds, seeds_max, seconds } = self;
         let ran = seeds.len();
         let profile = profile.name();
-        let Some(Violation { invariant, what }) = broken else {
+        let Some(Violation { invariant, description }) = broken else {
             return write!(f, "{mutant}: SURVIVED {ran} seeds of {profile} ({seconds:.1} s)");
         };
         let seed = seeds.last().copied().unwrap_or_default();
-        let what = what.chars().take(160).collect::<String>();
+        let description = description.chars().take(160).collect::<String>();
         write!(
             f,
-            "{mutant}: {invariant} broken in {profile} seed {seed}, {ran} of at most {seeds_max} ({seconds:.1} s): {what}"
+            "{mutant}: {invariant} broken in {profile} seed {seed}, {ran} of at most {seeds_max} ({seconds:.1} s): {description}"
         )
     }
 }

@@ -11,7 +11,7 @@ use clap::Args;
 
 use crate::live::{Live, Profile, free_folder};
 use crate::tally::{Tally, time};
-use crate::verdict::Verdict;
+use crate::verdict::RunResult;
 
 /// Approximate time for sign-in, healing and convergence in a live run.
 const AROUND_FAULTS_S: u64 = 15;
@@ -153,8 +153,8 @@ impl Watch<'_> {
             let name = scenarios[run as usize % scenarios.len()].name;
             let seed = self.first_seed + run / scenarios.len() as u64;
             let (code, folder) = self.live.make(name, seed);
-            let came_of_it = match Verdict::open(&folder) {
-                Ok(verdict) => verdict.first_reason().unwrap_or_else(|| "green".to_owned()),
+            let came_of_it = match RunResult::open(&folder) {
+                Ok(result) => result.first_reason().unwrap_or_else(|| "green".to_owned()),
                 Err(error) => format!("no verdict: {error}"),
             };
             if code == 0
@@ -191,7 +191,7 @@ impl Watch<'_> {
         let broken = outcomes.iter().filter_map(|outcome| {
             let first = outcome.violations.first()?;
             Some(Unkept {
-                what: format!("{} broken: {}", first.invariant, first.what),
+                description: format!("{} broken: {}", first.invariant, first.description),
                 again: format!("chaos story {} --profile {}", outcome.seed, profile.name()),
             })
         });

@@ -6,7 +6,7 @@ use std::{fmt, fs, io};
 
 use serde::{Deserialize, Serialize};
 
-use crate::verdict::{Outcome, Verdict};
+use crate::verdict::{Outcome, RunResult};
 
 /// The file with the results of a batch of simulated seeds.
 pub(crate) const SIMULATED: &str = "simulated.json";
@@ -25,7 +25,8 @@ pub struct Simulated {
 /// A broken invariant, or a run that proves nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unkept {
-    pub what: String,
+    #[serde(rename = "what")]
+    pub description: String,
     /// The command that repeats it.
     pub again: String,
 }
@@ -88,20 +89,20 @@ impl Tally {
         inside.iter().filter(|path| path.is_dir()).try_for_each(|path| self.add(path))
     }
 
-    fn count(&mut self, folder: &Path, verdict: Verdict) {
-        let row = self.scenarios.entry(verdict.scenario.clone()).or_default();
-        match verdict.outcome {
+    fn count(&mut self, folder: &Path, result: RunResult) {
+        let row = self.scenarios.entry(result.scenario.clone()).or_default();
+        match result.outcome {
             Outcome::Green => row.green += 1,
             Outcome::Red => row.red += 1,
             Outcome::Invalid => row.invalid += 1,
         }
-        row.lasted_ms += verdict.lasted_ms;
-        row.acknowledged += verdict.operations.acknowledged;
-        let pauses = verdict.recoveries.iter().map(|recovery| recovery.max_ms);
+        row.lasted_ms += result.lasted_ms;
+        row.acknowledged += result.operations.acknowledged;
+        let pauses = result.recoveries.iter().map(|recovery| recovery.max_ms);
         row.longest_pause_ms = pauses.fold(row.longest_pause_ms, u64::max);
-        self.products.insert(verdict.product.clone());
-        if let Some(what) = verdict.first_reason() {
-            self.unkept.insert(folder.to_owned(), Unkept { what, again: verdict.replay });
+        self.products.insert(result.product.clone());
+        if let Some(description) = result.first_reason() {
+            self.unkept.insert(folder.to_owned(), Unkept { description, again: result.replay });
         }
     }
 
@@ -189,8 +190,8 @@ impl fmt::Display for Tally {
         if self.products.len() > 1 {
             writeln!(f, "These runs are of {} builds of the product.", self.products.len())?;
         }
-        for (folder, Unkept { what, again }) in &self.unkept {
-            writeln!(f, "\n{}\n  {what}\n  again: {again}", folder.display())?;
+        for (folder, Unkept { description, again }) in &self.unkept {
+            writeln!(f, "\n{}\n  {description}\n  again: {again}", folder.display())?;
         }
         for folder in &self.unfinished {
             writeln!(f, "\n{}\n  no verdict: it could not be made, or is under way", folder.display())?;
@@ -222,7 +223,7 @@ mod tests {
         put(&dir.join("two/kill-1"), "verdict.json", &run(3_000));
         put(&dir.join("copy/kill-1"), "verdict.json", &run(3_000));
         put(&dir.join("two/kill-2"), BEGUN, &"");
-        let broken = vec![Unkept { what: "I5".to_owned(), again: "chaos story 7".to_owned() }];
+        let broken = vec![Unkept { description: "I5".to_owned(), again: "chaos story 7".to_owned() }];
         put(&dir.join("two/sim-1"), SIMULATED, &Simulated { profile: "fence".to_owned(), from: 1, seeds: 400, broken });
         let tally = Tally::of(&[dir.clone(), dir.join("one")]).expect("it can be read");
         fs::remove_dir_all(&dir).expect("ours");
@@ -237,7 +238,7 @@ mod tests {
     fn a_scenario_that_was_proven_once_may_have_invalid_runs_as_well() {
         let with = |green| Tally {
             scenarios: [("kill".to_owned(), Row { green, invalid: 1, ..Row::default() })].into(),
-            unkept: [(PathBuf::new(), Unkept { what: String::new(), again: String::new() })].into(),
+            unkept: [(PathBuf::new(), Unkept { description: String::new(), again: String::new() })].into(),
             ..Tally::default()
         };
         assert_eq!((with(1).exit_code(), with(0).exit_code()), (0, 3));

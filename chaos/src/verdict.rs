@@ -11,7 +11,7 @@ use crate::check::presence::CHANGES_MIN;
 use crate::check::trunk::USES_MIN;
 use crate::check::{self, Finding, Recovery};
 use crate::fault::Kind;
-use crate::history::{Done, FaultSeen, History, Phase, What};
+use crate::history::{Done, FaultSeen, History, Phase, EntryKind};
 
 /// A run with fewer operations proves nothing.
 const OPERATIONS_PER_S_MIN: u64 = 50;
@@ -35,7 +35,7 @@ pub enum Outcome {
 
 /// The result of a run. It is written as JSON to `verdict.json`, and as text through `Display`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Verdict {
+pub struct RunResult {
     pub outcome: Outcome,
     pub scenario: String,
     pub seed: u64,
@@ -104,7 +104,7 @@ fn dark_us(history: &History, from_us: u64, to_us: u64) -> u64 {
     faults.map(dark).sum()
 }
 
-pub(crate) fn judge(history: &History) -> Verdict {
+pub(crate) fn judge(history: &History) -> RunResult {
     let operations = Operations::of(history);
     let findings = check::all(history);
     let invalid = too_little(history, &operations, &findings);
@@ -116,11 +116,11 @@ pub(crate) fn judge(history: &History) -> Verdict {
     };
     let History { run, entries } = history;
     let begun_us = history.phase_at(Phase::Calm).unwrap_or(0);
-    let stalls = entries.iter().filter(|entry| entry.at_us > begun_us).map(|entry| match entry.what {
-        What::Stall { us } => us,
+    let stalls = entries.iter().filter(|entry| entry.at_us > begun_us).map(|entry| match entry.kind {
+        EntryKind::Stall { us } => us,
         _ => 0,
     });
-    Verdict {
+    RunResult {
         outcome,
         scenario: run.scenario.clone(),
         seed: run.seed,
@@ -183,15 +183,15 @@ fn too_little(history: &History, operations: &Operations, findings: &[Finding]) 
     if history.run.scenario == "watched-phones" {
         reasons.extend(check::watched::too_little(history, observed("I28")));
     }
-    let has = |wanted: fn(&What) -> bool| history.entries.iter().any(|entry| wanted(&entry.what));
-    let has_browser = has(|what| matches!(what, What::Page(crate::history::PageSeen::InBrowser { .. })));
+    let has = |wanted: fn(&EntryKind) -> bool| history.entries.iter().any(|entry| wanted(&entry.kind));
+    let has_browser = has(|entry_kind| matches!(entry_kind, EntryKind::Page(crate::history::PageSeen::InBrowser { .. })));
     if history.run.scenario.starts_with("address") && !has_browser {
         reasons.push("the person in the browser has not finished".to_owned());
     }
-    if !has(|what| matches!(what, What::Asked(_))) {
+    if !has(|entry_kind| matches!(entry_kind, EntryKind::Asked(_))) {
         reasons.push("the PBX's account is empty".to_owned());
     }
-    if !has(|what| matches!(what, What::Compared { .. })) {
+    if !has(|entry_kind| matches!(entry_kind, EntryKind::Compared { .. })) {
         reasons.push("the views were never compared".to_owned());
     }
     reasons
@@ -226,7 +226,7 @@ fn no_takeover(history: &History, faults: &[FaultSeen]) -> Vec<String> {
     reasons
 }
 
-impl Verdict {
+impl RunResult {
     /// Reads the verdict from a run's folder.
     pub(crate) fn open(folder: &Path) -> io::Result<Self> {
         Ok(serde_json::from_slice(&fs::read(folder.join("verdict.json"))?)?)
@@ -243,7 +243,7 @@ impl Verdict {
             self.findings.iter().flat_map(|finding| finding.breaches.iter().map(move |breach| (&finding.id, breach)));
         let first = breaches.min_by_key(|(_, breach)| breach.at_us);
         let reason =
-            first.map(|(id, breach)| format!("{id} broken at {:.1} s: {}", breach.at_us as f64 / 1e6, breach.what));
+            first.map(|(id, breach)| format!("{id} broken at {:.1} s: {}", breach.at_us as f64 / 1e6, breach.description));
         reason.or_else(|| self.invalid.first().map(|cause| format!("proves nothing: {cause}")))
     }
 
@@ -257,7 +257,7 @@ impl Verdict {
     }
 }
 
-impl fmt::Display for Verdict {
+impl fmt::Display for RunResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let label = match self.outcome {
             Outcome::Green => "GREEN",
@@ -296,7 +296,7 @@ impl fmt::Display for Verdict {
                 (observed, breaches) => {
                     writeln!(f, "  {:<4} BROKEN  {observed:>8} looked at  {}", finding.id, finding.title)?;
                     for breach in breaches.iter().take(5) {
-                        writeln!(f, "         at {:>9.3} s  {}", breach.at_us as f64 / 1e6, breach.what)?;
+                        writeln!(f, "         at {:>9.3} s  {}", breach.at_us as f64 / 1e6, breach.description)?;
                     }
                     if breaches.len() > 5 {
                         writeln!(f, "         and {} more", breaches.len() - 5)?;
@@ -329,9 +329,9 @@ mod tests {
 
     #[test]
     fn a_run_that_did_enough_and_broke_nothing_is_green() {
-        let verdict = judge(&enough().history());
-        assert_eq!((verdict.outcome, verdict.invalid.clone()), (Outcome::Green, Vec::new()), "{verdict}");
-        assert_eq!((verdict.exit_code(), verdict.operations.acknowledged), (0, 1_201));
+        let result = judge(&enough().history());
+        assert_eq!((result.outcome, result.invalid.clone()), (Outcome::Green, Vec::new()), "{result}");
+        assert_eq!((result.exit_code(), result.operations.acknowledged), (0, 1_201));
     }
 
     #[test]
@@ -347,9 +347,9 @@ mod tests {
 
     #[test]
     fn a_breach_makes_it_red_and_names_the_invariant() {
-        let verdict = judge(&enough().refused("10001", 481).history());
-        assert_eq!((verdict.outcome, verdict.exit_code()), (Outcome::Red, 1));
-        assert!(verdict.to_string().contains("I1   BROKEN"), "{verdict}");
+        let result = judge(&enough().refused("10001", 481).history());
+        assert_eq!((result.outcome, result.exit_code()), (Outcome::Red, 1));
+        assert!(result.to_string().contains("I1   BROKEN"), "{result}");
     }
 
     #[test]
@@ -365,16 +365,16 @@ mod tests {
     #[test]
     fn a_run_that_did_too_little_is_invalid_with_a_reason() {
         let assert_reason = |history: History, wanted: &str| {
-            let verdict = judge(&history);
-            assert_eq!(verdict.outcome, Outcome::Invalid, "{verdict}");
-            assert!(verdict.invalid.iter().any(|why| why.contains(wanted)), "{wanted}: {:?}", verdict.invalid);
+            let result = judge(&history);
+            assert_eq!(result.outcome, Outcome::Invalid, "{result}");
+            assert!(result.invalid.iter().any(|why| why.contains(wanted)), "{wanted}: {:?}", result.invalid);
         };
         assert_reason(History::default(), "empty");
         assert_reason(Golden::default().asked_ok("10001").history(), "fewer than 1000");
         let mut slow = enough().history();
         slow.entries
             .iter_mut()
-            .filter(|entry| matches!(entry.what, What::Phase { phase: Phase::Calm }))
+            .filter(|entry| matches!(entry.kind, EntryKind::Phase { phase: Phase::Calm }))
             .for_each(|entry| entry.at_us = 0);
         slow.entries.iter_mut().skip(1).for_each(|entry| entry.at_us += 60_000_000);
         assert_reason(slow, "operations/s");
@@ -382,19 +382,19 @@ mod tests {
         lost.run.lost = 1;
         assert_reason(lost, "lost");
         let mut toothless = enough().history();
-        toothless.entries.retain(|e| !matches!(&e.what, What::Fault { turn: FaultTurn::Bit(_), .. }));
+        toothless.entries.retain(|e| !matches!(&e.kind, EntryKind::Fault { turn: FaultTurn::Bit(_), .. }));
         assert_reason(toothless, "did anything");
         let mut unmoved = enough().history();
-        unmoved.entries.retain(|e| !matches!(&e.what, What::Asked(asked) if asked.node == 2));
+        unmoved.entries.retain(|e| !matches!(&e.kind, EntryKind::Asked(asked) if asked.node == 2));
         assert_reason(unmoved, "changed its owner");
         let mut elsewhere = enough().history();
-        elsewhere.entries.retain(|e| !matches!(&e.what, What::Asked(asked) if asked.node == 1));
+        elsewhere.entries.retain(|e| !matches!(&e.kind, EntryKind::Asked(asked) if asked.node == 1));
         assert_reason(elsewhere, "owned a session");
         let unknown = (0..400).fold(enough(), |golden, n| {
             golden.dialled("10001", &format!("+{n}"), Done::Unknown("no answer".to_owned()))
         });
         let mut unknown = unknown.history();
-        unknown.entries.retain(|entry| !matches!(entry.what, What::Phase { phase: Phase::Convergence }));
+        unknown.entries.retain(|entry| !matches!(entry.kind, EntryKind::Phase { phase: Phase::Convergence }));
         assert_reason(unknown, "unknown");
         assert_reason(enough().fault(Kind::Intruders, &[]).intruder(0, false).history(), "fewer than 200");
     }

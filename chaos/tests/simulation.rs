@@ -30,8 +30,8 @@ fn a_run_signs_users_in_makes_calls_and_keeps_its_promises() {
 fn a_violated_invariant_of_a_state_machine_fails_the_run() {
     let violate = || check_in_simulation("link", "pbx", || Err(LinkViolation::BackOffWithoutReason));
     let outcome = run_beside(&Plan::of(1, Profile::Mixed), false, violate);
-    let what = "link pbx violates: a back-off has a reason".to_owned();
-    assert_eq!((outcome.seed, outcome.violations), (1, vec![Violation { invariant: "state".to_owned(), what }]));
+    let description = "link pbx violates: a back-off has a reason".to_owned();
+    assert_eq!((outcome.seed, outcome.violations), (1, vec![Violation { invariant: "state".to_owned(), description }]));
 }
 
 #[cfg(feature = "mutants")]

@@ -113,11 +113,11 @@ fn main() {
     println!("records, ms of processor, MB on the disk, MB of log: {reply}");
     println!("| restarted  | until the last has its records and a quorum, ms | processor of one voter, ms |");
     println!("|------------|-------------------------------------------------|---------------------------:|");
-    for what in ["all three", "a follower", "the leader"] {
+    for description in ["all three", "a follower", "the leader"] {
         let mut took = Vec::new();
         for _ in 0..times {
             let leader = cluster.leader();
-            let which = match what {
+            let which = match description {
                 "all three" => vec![0, 1, 2],
                 "a follower" => vec![1 - leader],
                 _ => vec![leader],
@@ -127,6 +127,6 @@ fn main() {
         took.sort_unstable();
         let all: Vec<u128> = took.iter().map(|(took, _)| took.as_millis()).collect();
         let cpu_ms = took.iter().map(|(_, cpu_ms)| *cpu_ms).max().unwrap_or_default();
-        println!("| {what:<10} | {} of {all:?} | {cpu_ms} |", all[all.len() / 2]);
+        println!("| {description:<10} | {} of {all:?} | {cpu_ms} |", all[all.len() / 2]);
     }
 }

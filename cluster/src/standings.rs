@@ -1,7 +1,7 @@
 //! Decides whether a voter's store still belongs to the cluster. A machine can be reverted to an earlier state of its
 //! disk, and only the other voters can notice that.
 //!
-//! | the voter | proof | its [`Fate`] |
+//! | the voter | proof | its [`ExclusionReason`] |
 //! |---|---|---|
 //! | lacks an entry that it has acknowledged | the leader's record of its answers | `Older` |
 //! | has an id that its machine has given up | the lineage of a majority | `Older` |
@@ -31,20 +31,20 @@ const REMEMBERED: Duration = Duration::from_secs(3);
 /// One voter's history. Two voters exchange theirs while they do not work together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Standing {
+pub struct VoterState {
     pub(crate) lineage: Lineage,
     /// The voters that have this history and work together now, as far as the sender has proof.
     pub(crate) supporters: BTreeSet<u64>,
     /// From a leader that has a quorum without the receiver: an entry that the receiver has acknowledged and lost.
     pub(crate) lost: Option<LogId>,
-    /// The sender has a [`Fate`].
+    /// The sender has an [`ExclusionReason`].
     pub(crate) is_out: bool,
 }
 
 /// Why a voter must not use its store any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Fate {
+pub enum ExclusionReason {
     /// The others have all that it has, and more.
     Older,
     /// It has the only copy of committed changes.
@@ -55,7 +55,8 @@ pub enum Fate {
 /// A fate, and the members of the cluster that has decided it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exclusion {
-    pub fate: Fate,
+    #[serde(rename = "fate")]
+    pub exclusion_reason: ExclusionReason,
     pub members: BTreeMap<u64, Voter>,
 }
 
@@ -69,15 +70,15 @@ pub enum PeerProblem {
     Returned(Voter),
 }
 
-impl Standing {
+impl VoterState {
     /// The fate of the voter `id`, which has this lineage and whose log ends at `last_index`.
-    pub(crate) fn decides(&self, id: u64, lineage: &Lineage, last_index: Option<u64>) -> Option<Fate> {
+    pub(crate) fn decides(&self, id: u64, lineage: &Lineage, last_index: Option<u64>) -> Option<ExclusionReason> {
         if self.lineage.has_left(id) {
-            return (!mutant(Mutant::ReplacedLivesOn)).then_some(Fate::Replaced);
+            return (!mutant(Mutant::ReplacedLivesOn)).then_some(ExclusionReason::Replaced);
         }
         // A clone has the same id. So the leader's word is not enough: the voter checks its own log.
         if self.lost.is_some_and(|lost| last_index < Some(lost.index)) {
-            return Some(Fate::Older);
+            return Some(ExclusionReason::Older);
         }
         let machines: BTreeSet<&str> = lineage.members.values().map(|voter| voter.name.as_str()).collect();
         let others = self.supporters.iter().filter(|other| **other != id && !lineage.has_left(**other)).count();
@@ -86,15 +87,15 @@ impl Standing {
             return None;
         }
         if lineage.contradicts(&self.lineage) {
-            return Some(Fate::Diverged);
+            return Some(ExclusionReason::Diverged);
         }
-        self.lineage.former(id).map(|_| Fate::Older)
+        self.lineage.former(id).map(|_| ExclusionReason::Older)
     }
 }
 
 /// This voter's findings about the stores of all voters.
 #[derive(Default)]
-pub(crate) struct Standings {
+pub(crate) struct VoterStates {
     state: Mutex<State>,
     excluded: Notify,
 }
@@ -119,7 +120,7 @@ pub(crate) struct Older {
     pub catches_up: bool,
 }
 
-impl Standings {
+impl VoterStates {
     pub fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock()
     }
@@ -194,42 +195,42 @@ mod tests {
     const REPLACED: &[(u64, &str)] = &[(11, "d"), (2, "b"), (3, "c")];
     const REJOINED: &[(u64, &str)] = &[(11, "a"), (2, "b"), (3, "c")];
 
-    fn standing(lineage: Lineage, supporters: &[u64]) -> Standing {
-        Standing { lineage, supporters: supporters.iter().copied().collect(), ..Standing::default() }
+    fn voter_state(lineage: Lineage, supporters: &[u64]) -> VoterState {
+        VoterState { lineage, supporters: supporters.iter().copied().collect(), ..VoterState::default() }
     }
 
     #[test]
     fn only_two_other_machines_outvote_a_history() {
         let own = lineage("1111", &[THREE]);
-        let fate = |terms, supporters: &[u64]| standing(lineage(terms, &[THREE]), supporters).decides(1, &own, Some(3));
-        assert_eq!(fate("112", &[2, 3]), Some(Fate::Diverged));
-        assert_eq!([fate("112", &[2]), fate("112", &[1, 2]), fate("11112", &[2, 3])], [None; 3]);
+        let exclusion_reason = |terms, supporters: &[u64]| voter_state(lineage(terms, &[THREE]), supporters).decides(1, &own, Some(3));
+        assert_eq!(exclusion_reason("112", &[2, 3]), Some(ExclusionReason::Diverged));
+        assert_eq!([exclusion_reason("112", &[2]), exclusion_reason("112", &[1, 2]), exclusion_reason("11112", &[2, 3])], [None; 3]);
         let first_alone = lineage("12", &[&[(1, "a")]]);
-        assert_eq!(standing(first_alone.clone(), &[1]).decides(2, &own, Some(3)), None);
-        assert_eq!(standing(own, &[2, 3]).decides(1, &first_alone, Some(1)), Some(Fate::Diverged));
+        assert_eq!(voter_state(first_alone.clone(), &[1]).decides(2, &own, Some(3)), None);
+        assert_eq!(voter_state(own, &[2, 3]).decides(1, &first_alone, Some(1)), Some(ExclusionReason::Diverged));
     }
 
     #[test]
     fn a_replaced_machine_supports_no_history() {
         let (old, new) = (lineage("112", &[THREE]), lineage("1111", &[THREE, REPLACED]));
-        assert_eq!(standing(old.clone(), &[1, 3]).decides(2, &new, Some(3)), None);
-        assert_eq!(standing(new.clone(), &[]).decides(1, &old, Some(2)), Some(Fate::Replaced));
-        assert_eq!(standing(new, &[11, 2]).decides(3, &old, Some(2)), Some(Fate::Diverged));
+        assert_eq!(voter_state(old.clone(), &[1, 3]).decides(2, &new, Some(3)), None);
+        assert_eq!(voter_state(new.clone(), &[]).decides(1, &old, Some(2)), Some(ExclusionReason::Replaced));
+        assert_eq!(voter_state(new, &[11, 2]).decides(3, &old, Some(2)), Some(ExclusionReason::Diverged));
     }
 
     #[test]
     fn a_machine_that_returns_to_its_former_id_has_older_data() {
-        let fate = |supporters: &[u64]| {
-            standing(lineage("1111", &[THREE, REJOINED]), supporters).decides(1, &lineage("11", &[THREE]), Some(1))
+        let exclusion_reason = |supporters: &[u64]| {
+            voter_state(lineage("1111", &[THREE, REJOINED]), supporters).decides(1, &lineage("11", &[THREE]), Some(1))
         };
-        assert_eq!([fate(&[2, 3]), fate(&[])], [Some(Fate::Older), None]);
+        assert_eq!([exclusion_reason(&[2, 3]), exclusion_reason(&[])], [Some(ExclusionReason::Older), None]);
     }
 
     #[test]
     fn a_voter_that_has_the_entry_does_not_leave_for_its_clone() {
         let own = lineage("11", &[THREE]);
-        let of_leader = Standing { lost: Some(entry(1, 5)), ..standing(own.clone(), &[2, 3]) };
-        assert_eq!([4, 5].map(|last| of_leader.decides(1, &own, Some(last))), [Some(Fate::Older), None]);
+        let of_leader = VoterState { lost: Some(entry(1, 5)), ..voter_state(own.clone(), &[2, 3]) };
+        assert_eq!([4, 5].map(|last| of_leader.decides(1, &own, Some(last))), [Some(ExclusionReason::Older), None]);
     }
 
     #[test]

@@ -52,7 +52,7 @@ pub enum Kind {
     /// Tests the way to the receiver, and reports whether the sender can store.
     Probe = 20,
     /// Compares the histories of two voters.
-    Standing = 21,
+    VoterState = 21,
     /// The response, with the request's id.
     Answer = 64,
     /// The response to an unknown kind.
@@ -78,7 +78,7 @@ impl Kind {
         Self::Membership,
         Self::StopNotice,
         Self::Probe,
-        Self::Standing,
+        Self::VoterState,
         Self::Answer,
         Self::NotKnown,
         Self::Failed,

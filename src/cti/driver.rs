@@ -32,7 +32,7 @@ pub enum Output {
     WriteToAct(Vec<u8>),
     /// An event that cannot be parsed, with its monitor if that is readable. The session's view of its calls
     /// is then outdated.
-    EventUnreadable { xref: Option<String>, what: Unreadable },
+    EventUnreadable { xref: Option<String>, error: Unreadable },
     /// Phones with the names that the phone system has for them. `is_all`: it names no others.
     Phones { phones: Vec<NamedPhone>, is_all: bool },
     /// The link serves, but an administrator should change a setting of the phone system.

@@ -304,8 +304,8 @@ impl Pair {
     }
 
     /// Runs `lyncpin ctl` for one voter, and waits for its end. `Err`: it failed, with what it printed.
-    pub async fn ctl(&self, id: u32, what: &str) -> io::Result<()> {
-        self.ctl_output(id, what).await.map(drop)
+    pub async fn ctl(&self, id: u32, arguments: &str) -> io::Result<()> {
+        self.ctl_output(id, arguments).await.map(drop)
     }
 
     /// The number of sessions that a node serves.
@@ -314,13 +314,13 @@ impl Pair {
         status["node"]["service"]["sessions"].as_u64().ok_or_else(|| io::Error::other(format!("voter {id} is no node")))
     }
 
-    async fn ctl_output(&self, id: u32, what: &str) -> io::Result<Vec<u8>> {
+    async fn ctl_output(&self, id: u32, arguments: &str) -> io::Result<Vec<u8>> {
         let mut command = self.ctl_command(id);
-        command.args(what.split(' '));
+        command.args(arguments.split(' '));
         let run = spawn_blocking(move || command.output()).await.map_err(io::Error::other)??;
         match run.status.success() {
             true => Ok(run.stdout),
-            false => Err(io::Error::other(format!("ctl {what}: {}", String::from_utf8_lossy(&run.stderr).trim()))),
+            false => Err(io::Error::other(format!("ctl {arguments}: {}", String::from_utf8_lossy(&run.stderr).trim()))),
         }
     }
 }

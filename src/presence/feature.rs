@@ -68,8 +68,8 @@ impl Feature for Presence {
             alerts.push(Alert::new(AlertKind::PresenceRules, message, remedy));
         }
         alerts.extend(self.state.get().pools.into_iter().flat_map(|pool| self.alerts_of(pool)));
-        for (what, says, hint) in self.state.notices().lines() {
-            alerts.push(Alert::new(what, says, hint));
+        for (description, sentence, hint) in self.state.notices().lines() {
+            alerts.push(Alert::new(description, sentence, hint));
         }
         alerts
     }

@@ -57,7 +57,7 @@ fn differ<'a>(lists: impl Iterator<Item = (&'a str, usize, &'a String, bool)>) -
 /// Two nodes with different users files, or with different users: a user who is in one list only is served there
 /// and refused by the other node.
 pub fn users_differ(nodes: &[SeenNode]) -> Option<Alert> {
-    let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.says.as_ref()?.service.as_ref()?)));
+    let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.status.as_ref()?.service.as_ref()?)));
     let services = Vec::from_iter(services);
     if let Some((counts, newest)) = files_that_differ(&services) {
         let message = format!(
@@ -105,8 +105,8 @@ mod tests {
 
     fn seen(id: u64, service: Option<ServiceView>) -> SeenNode {
         let name = format!("node{id}");
-        let says = Some(NodeView { name: name.clone(), service, ..NodeView::default() });
-        SeenNode { id, name, role: String::new(), address: String::new(), lag: Some(0), says }
+        let message = Some(NodeView { name: name.clone(), service, ..NodeView::default() });
+        SeenNode { id, name, role: String::new(), address: String::new(), lag: Some(0), status: message }
     }
 
     #[test]

@@ -47,7 +47,8 @@ pub struct EnteredUser {
 pub struct FieldProblemView {
     /// The field's name in `EnteredUser`.
     pub field: String,
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
     pub remedy: String,
 }
 
@@ -145,7 +146,8 @@ pub struct RowProblemView {
     pub field: String,
     #[schema(required)]
     pub value: Option<String>,
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
     pub remedy: String,
 }
 
@@ -156,7 +158,7 @@ impl RowProblemView {
             line: problem.line,
             field: problem.key.clone(),
             value: problem.value.clone(),
-            says: problem.allowed.clone(),
+            message: problem.allowed.clone(),
             remedy: problem.remedy.clone(),
         }
     }

@@ -63,11 +63,11 @@ impl Site {
 
     /// Names of the services that the office's phone system received.
     fn asked(&self) -> Vec<String> {
-        let name = |what: Occurrence| match what {
+        let name = |description: Occurrence| match description {
             Occurrence::Service { service, .. } => Some(service.name().to_owned()),
             _ => None,
         };
-        self.runtime.block_on(history(&self.office)).into_iter().filter_map(|entry| name(entry.what)).collect()
+        self.runtime.block_on(history(&self.office)).into_iter().filter_map(|entry| name(entry.kind)).collect()
     }
 }
 

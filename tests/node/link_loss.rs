@@ -295,7 +295,7 @@ impl Storm {
         let mut at_pbx: BTreeMap<String, (usize, usize)> = BTreeMap::new();
         let (mut services, mut monitors) = (0, 0);
         for entry in self.lab.history().await {
-            let Occurrence::Service { service, did, .. } = entry.what else { continue };
+            let Occurrence::Service { service, did, .. } = entry.kind else { continue };
             services += 1;
             monitors += usize::from(matches!(service, Service::MonitorStart { .. }));
             if let Some(key) = key(&service) {
@@ -329,7 +329,7 @@ impl Storm {
     async fn links_of_devices(&self) -> BTreeMap<String, Vec<String>> {
         let mut links: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for entry in self.lab.history().await {
-            if let Occurrence::Service { link, service: Service::MonitorStart { object, .. }, .. } = entry.what
+            if let Occurrence::Service { link, service: Service::MonitorStart { object, .. }, .. } = entry.kind
                 && let MonitorObject::Device(device) = object
             {
                 links.entry(device).or_default().push(link);

@@ -139,9 +139,9 @@ fn checked_scrape() -> String {
         let signed_in = (sum("lyncpin_sign_ins_total"), sum("lyncpin_sign_in_refusals_total"));
         assert_eq!(signed_in, (2.0, 1.0), "{text}");
         assert!(found["lyncpin_events_total"] >= 4.0, "originated, delivered, established, held: {text}");
-        for (what_for, days) in [("sip", 300.0), ("cluster", 300.0), ("admin", 300.0)] {
-            let left = found[format!("lyncpin_certificate_expiry_seconds{{use=\"{what_for}\"}}").as_str()];
-            assert!(left > days * 86_400.0 && left < 20.0 * 366.0 * 86_400.0, "{what_for}: {left}");
+        for (purpose, days) in [("sip", 300.0), ("cluster", 300.0), ("admin", 300.0)] {
+            let left = found[format!("lyncpin_certificate_expiry_seconds{{use=\"{purpose}\"}}").as_str()];
+            assert!(left > days * 86_400.0 && left < 20.0 * 366.0 * 86_400.0, "{purpose}: {left}");
         }
         drop(api);
         lab.gateway.stop().await;

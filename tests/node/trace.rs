@@ -11,7 +11,7 @@ use std::time::Duration;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::AdminServer;
 use lyncpin_node::client::Phase;
-use lyncpin_node::trace::{Capture, Line, Way, What};
+use lyncpin_node::trace::{Capture, Line, Direction, LineKind};
 
 use crate::support::gateway::{Lab, Plan};
 use crate::support::http::{TOKEN, admin_settings};
@@ -133,7 +133,7 @@ fn checked_trace() -> Traced {
 
         let mut follower = Follower::start(address, &["user10001", "--json", "--pcap", file.to_str().unwrap()]);
         let first = follower.until(|line| line.contains("begun")).await;
-        let What::Begun { users, devices, served_by, shows_numbers, .. } = read(&first[0]).what else {
+        let LineKind::Begun { users, devices, served_by, shows_numbers, .. } = read(&first[0]).kind else {
             panic!("first")
         };
         assert_eq!((users, devices), (vec!["user10001@contoso.com".to_owned()], vec!["10001".to_owned()]));
@@ -151,21 +151,21 @@ fn checked_trace() -> Traced {
         let lines: Vec<Line> = follower.until(is_bye).await.iter().map(|line| read(line)).collect();
         let mut seen = Vec::new();
         for line in &lines {
-            let (way, summary, text) = match &line.what {
-                What::Sip { way, summary, text, peer, local, .. } => {
+            let (direction, summary, text) = match &line.kind {
+                LineKind::Sip { direction, summary, text, peer, local, .. } => {
                     assert!(text.contains("user10001@contoso.com"), "hers alone: {text}");
                     assert_eq!(local.unwrap(), lab.gateway.addresses()[0]);
                     assert!(peer.ip().is_loopback() && peer.port() != local.unwrap().port());
-                    (way, format!("sip {summary}"), text)
+                    (direction, format!("sip {summary}"), text)
                 }
-                What::Cti { way, link, summary, text } => {
+                LineKind::Cti { direction, link, summary, text } => {
                     assert_eq!(link, "cm0");
-                    (way, format!("cti {summary}"), text)
+                    (direction, format!("cti {summary}"), text)
                 }
                 other => panic!("{other:?}"),
             };
             assert!(!text.contains("2065550100") && !text.contains("4255551"), "numbers are masked: {text}");
-            seen.push(format!("{} {summary}", if *way == Way::In { '<' } else { '>' }));
+            seen.push(format!("{} {summary}", if *direction == Direction::In { '<' } else { '>' }));
         }
         // The far end may answer the call before the gateway has responded to MakeCall, so these are two sequences.
         let sequences = [
@@ -198,7 +198,7 @@ fn checked_trace() -> Traced {
         let node = lab.gateway.node().clone();
         until("no trace runs", || node.tap.traces() == 0 && !node.tap.is_open()).await;
 
-        let sip_messages = lines.iter().filter(|line| matches!(line.what, What::Sip { .. })).count();
+        let sip_messages = lines.iter().filter(|line| matches!(line.kind, LineKind::Sip { .. })).count();
         let traced = Traced { pcap: std::fs::read(file).unwrap(), sip_messages, call_id: alice.call_id().to_string() };
         drop(api);
         lab.gateway.stop().await;
@@ -294,8 +294,8 @@ fn tshark_reads_every_capture_as_sip() {
         ("127.0.0.1:35011", "127.0.0.1:49155"),
     ];
     for (flow, (local, peer)) in (1..).zip(ends) {
-        for (way, body_bytes) in [(Way::In, 10), (Way::Out, 70_000), (Way::In, 1)] {
-            let start = if way == Way::In { "INFO sip:rccgw@contoso.com SIP/2.0" } else { "SIP/2.0 200 OK" };
+        for (direction, body_bytes) in [(Direction::In, 10), (Direction::Out, 70_000), (Direction::In, 1)] {
+            let start = if direction == Direction::In { "INFO sip:rccgw@contoso.com SIP/2.0" } else { "SIP/2.0 200 OK" };
             let text = format!(
                 "{start}\r\nVia: SIP/2.0/TLS 192.0.2.10;branch=z9hG4bK1\r\nFrom: <sip:a@contoso.com>;tag=1\r\n\
                  To: <sip:b@contoso.com>;tag=2\r\nCall-ID: {flow}\r\nCSeq: 1 INFO\r\nContent-Type: text/plain\r\n\
@@ -303,8 +303,8 @@ fn tshark_reads_every_capture_as_sip() {
                 "x".repeat(body_bytes)
             );
             let (local, peer) = (Some(local.parse().unwrap()), peer.parse().unwrap());
-            let what = What::Sip { way, flow, local, peer, is_secure: true, summary: String::new(), text };
-            capture.take(&Line { at_us: 1_700_000_000_000_000 + flow, what }).unwrap();
+            let kind = LineKind::Sip { direction, flow, local, peer, is_secure: true, summary: String::new(), text };
+            capture.take(&Line { at_us: 1_700_000_000_000_000 + flow, kind }).unwrap();
         }
     }
     drop(capture);

@@ -177,8 +177,8 @@ impl Page {
     }
 
     /// Polls until the response is as expected, and returns it.
-    fn until(&self, path: &str, what: &str, is_expected: impl Fn(&Value) -> bool) -> Value {
-        WAIT_FOR_PAGE.block_until(what, || {
+    fn until(&self, path: &str, description: &str, is_expected: impl Fn(&Value) -> bool) -> Value {
+        WAIT_FOR_PAGE.block_until(description, || {
             let body = self.send(Request::get(self.address, path))?;
             anyhow::ensure!(is_expected(&body), "{body}");
             anyhow::Ok(body)

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use lyncpin_node::client::{Spread, Unanswered};
-use lyncpin_node::trace::{Line, What};
+use lyncpin_node::trace::{Line, LineKind};
 
 use crate::support::pair::{self, PATIENCE, Pair, until};
 use crate::support::retry::insist;
@@ -48,12 +48,12 @@ fn a_node_is_killed_and_no_user_signs_in_again() {
 /// A user is traced at both nodes. The owner's trace must show every message, including those that arrived at the
 /// other node, and only it shows the services to the PBX.
 fn the_owner_shows_all(one: &[Line], two: &[Line]) {
-    let What::Begun { node, served_by, .. } = &one[0].what else { panic!("{:?}", one[0]) };
+    let LineKind::Begun { node, served_by, .. } = &one[0].kind else { panic!("{:?}", one[0]) };
     let (owner, other) = if served_by.contains(node) { (one, two) } else { (two, one) };
     let count = |lines: &[Line], wanted: &str| {
-        let is_meant = |line: &&Line| match &line.what {
-            What::Sip { summary, .. } => wanted.strip_prefix("sip ") == Some(summary),
-            What::Cti { summary, .. } => wanted.strip_prefix("cti ") == Some(summary),
+        let is_meant = |line: &&Line| match &line.kind {
+            LineKind::Sip { summary, .. } => wanted.strip_prefix("sip ") == Some(summary),
+            LineKind::Cti { summary, .. } => wanted.strip_prefix("cti ") == Some(summary),
             _ => false,
         };
         lines.iter().filter(is_meant).count()

@@ -155,8 +155,8 @@ impl Node {
     }
 
     /// Blocks the thread, and so every simulated peer on it.
-    pub fn until(&self, what: &str, holds: impl Fn() -> bool) {
-        WAIT.every_ms(20).block_until(what, holds);
+    pub fn until(&self, description: &str, holds: impl Fn() -> bool) {
+        WAIT.every_ms(20).block_until(description, holds);
     }
 
     pub fn until_logged(&self, words: &str) {

@@ -14,7 +14,7 @@ use lyncpin_lab::accounts;
 use lyncpin_lab::pair::{Addresses, Settings, WITNESS, config_of};
 use lyncpin_lab::pbx::{Entry, Reply, Request};
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, Spread, UserOptions};
-use lyncpin_node::trace::{Line, What};
+use lyncpin_node::trace::{Line, LineKind};
 use tempfile::TempDir;
 use tokio::net::{TcpListener, TcpStream};
 
@@ -216,9 +216,9 @@ impl Pair {
     }
 
     /// Runs `lyncpin ctl` at one node. Returns whether it succeeded, and its output.
-    pub async fn ctl(&self, id: u32, what: &[&str]) -> (bool, serde_json::Value) {
+    pub async fn ctl(&self, id: u32, description: &[&str]) -> (bool, serde_json::Value) {
         let mut command = self.ctl_command(id);
-        command.arg("--json").args(what);
+        command.arg("--json").args(description);
         let run = tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap();
         let output = serde_json::from_slice(&run.stdout).unwrap_or_else(|why| panic!("{why}: {run:?}"));
         (run.status.success(), output)
@@ -241,14 +241,14 @@ impl Pair {
     pub async fn until_ctl(
         &self,
         id: u32,
-        what: &[&str],
+        description: &[&str],
         is_wanted: impl Fn(&serde_json::Value) -> bool,
     ) -> serde_json::Value {
         let probe = async || {
-            let (_, output) = self.ctl(id, what).await;
+            let (_, output) = self.ctl(id, description).await;
             if is_wanted(&output) { Ok(output) } else { Err(format!("{output:#}")) }
         };
-        WAIT_FOR_CTL.until_async(format!("{what:?} at node {id} is as wanted"), probe).await
+        WAIT_FOR_CTL.until_async(format!("{description:?} at node {id} is as wanted"), probe).await
     }
 
     /// Starts a trace of a user at one node, and collects its lines until the SIP message with the summary `last`.
@@ -260,7 +260,7 @@ impl Pair {
         let read = |line: std::io::Result<String>| serde_json::from_str(&line.unwrap()).unwrap();
         let (first, lines) = tokio::task::spawn_blocking(move || (lines.next().map(read), lines)).await.unwrap();
         tokio::task::spawn_blocking(move || {
-            let is_last = |line: &Line| matches!(&line.what, What::Sip { summary, .. } if summary == last);
+            let is_last = |line: &Line| matches!(&line.kind, LineKind::Sip { summary, .. } if summary == last);
             let all = first.into_iter().chain(lines.map(read)).take_while(|line| !is_last(line)).collect();
             child.kill().unwrap();
             child.wait().unwrap();

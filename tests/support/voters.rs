@@ -95,7 +95,7 @@ impl Phones {
 
     /// Every number that was dialled, once for each time.
     pub async fn dialled(&self) -> Vec<String> {
-        let number = |entry: Entry| match entry.what {
+        let number = |entry: Entry| match entry.kind {
             Occurrence::Service { service: Service::MakeCall { called, .. }, did: Did::Ok | Did::Call(_), .. } => {
                 Some(called)
             }
@@ -201,8 +201,8 @@ impl Voters {
     }
 
     /// Runs `lyncpin ctl` for one voter. It must succeed.
-    pub async fn order(&self, id: u32, what: &str) {
-        self.pair.ctl(id, what).await.unwrap();
+    pub async fn order(&self, id: u32, arguments: &str) {
+        self.pair.ctl(id, arguments).await.unwrap();
     }
 
     pub fn spawn(&self, id: u32) {

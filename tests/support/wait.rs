@@ -16,13 +16,13 @@ pub const WAIT: Wait = Wait { patience: PATIENCE, interval: Duration::from_milli
 pub const WAIT_FOR_CTL: Wait = WAIT.every_ms(100).at_most_s(120);
 
 /// [`Wait::until`] with the usual pace.
-pub async fn until<P: Probe>(what: impl Display, probe: impl FnMut() -> P) -> P::Value {
-    WAIT.until(what, probe).await
+pub async fn until<P: Probe>(description: impl Display, probe: impl FnMut() -> P) -> P::Value {
+    WAIT.until(description, probe).await
 }
 
 /// [`Wait::until_async`] with the usual pace.
-pub async fn until_async<P: Probe>(what: impl Display, probe: impl AsyncFnMut() -> P) -> P::Value {
-    WAIT.until_async(what, probe).await
+pub async fn until_async<P: Probe>(description: impl Display, probe: impl AsyncFnMut() -> P) -> P::Value {
+    WAIT.until_async(description, probe).await
 }
 
 /// How often to poll, and for how long.
@@ -45,38 +45,38 @@ impl Wait {
         Self { patience: Duration::from_secs(seconds), ..self }
     }
 
-    /// Returns the value of the first probe that succeeds. `what` describes the awaited state.
-    pub async fn until<P: Probe>(self, what: impl Display, mut probe: impl FnMut() -> P) -> P::Value {
-        self.until_erased(&what, &mut probe).await
+    /// Returns the value of the first probe that succeeds. `description` describes the awaited state.
+    pub async fn until<P: Probe>(self, description: impl Display, mut probe: impl FnMut() -> P) -> P::Value {
+        self.until_erased(&description, &mut probe).await
     }
 
     /// Compiled once for each type of result, and not for each caller.
-    async fn until_erased<P: Probe>(self, what: &dyn Display, probe: &mut dyn FnMut() -> P) -> P::Value {
-        self.until_async(what, async || probe()).await
+    async fn until_erased<P: Probe>(self, description: &dyn Display, probe: &mut dyn FnMut() -> P) -> P::Value {
+        self.until_async(description, async || probe()).await
     }
 
     /// As [`Self::until`], for a probe that awaits. Each probe has the whole patience.
-    pub async fn until_async<P: Probe>(self, what: impl Display, mut probe: impl AsyncFnMut() -> P) -> P::Value {
+    pub async fn until_async<P: Probe>(self, description: impl Display, mut probe: impl AsyncFnMut() -> P) -> P::Value {
         let began = Instant::now();
         loop {
             let is_last = began.elapsed() >= self.patience;
-            let Ok(probed) = timeout(self.patience, probe()).await else { self.fail(&what, "the check hangs") };
+            let Ok(probed) = timeout(self.patience, probe()).await else { self.fail(&description, "the check hangs") };
             match probed.outcome() {
                 Ok(value) => return value,
-                Err(seen) if is_last => self.fail(&what, seen),
+                Err(seen) if is_last => self.fail(&description, seen),
                 Err(_) => sleep(self.pause_after(began.elapsed())).await,
             }
         }
     }
 
     /// As [`Self::until`], for a test without a runtime.
-    pub fn block_until<P: Probe>(self, what: impl Display, mut probe: impl FnMut() -> P) -> P::Value {
+    pub fn block_until<P: Probe>(self, description: impl Display, mut probe: impl FnMut() -> P) -> P::Value {
         let began = Instant::now();
         loop {
             let is_last = began.elapsed() >= self.patience;
             match probe().outcome() {
                 Ok(value) => return value,
-                Err(seen) if is_last => self.fail(&what, seen),
+                Err(seen) if is_last => self.fail(&description, seen),
                 Err(_) => std::thread::sleep(self.pause_after(began.elapsed())),
             }
         }
@@ -86,8 +86,8 @@ impl Wait {
         (waited / 4).min(PAUSE_MAX).max(self.interval)
     }
 
-    fn fail(self, what: &dyn Display, seen: impl Display) -> ! {
-        panic!("not within {:?}: {what}\n{seen}", self.patience)
+    fn fail(self, description: &dyn Display, seen: impl Display) -> ! {
+        panic!("not within {:?}: {description}\n{seen}", self.patience)
     }
 }
 

@@ -31,8 +31,8 @@ const IMPURE: &[&str] = &[
 /// Besides these, each module that is named `machine`.
 const PURE: &[&str] = &["src/proto/sip/", "src/proto/csta/", "src/proto/lync_presence/", "src/proto/id.rs"];
 
-fn fail_if_any(what: &str, found: &[String]) {
-    assert!(found.is_empty(), "{what}:\n  {}\n", found.join("\n  "));
+fn fail_if_any(description: &str, found: &[String]) {
+    assert!(found.is_empty(), "{description}:\n  {}\n", found.join("\n  "));
 }
 
 fn product() -> Vec<&'static Source> {

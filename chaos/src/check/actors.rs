@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked, alone, watched};
 use crate::fault::Kind;
-use crate::history::{Entry, FaultSeen, History, PAGE_CALL, StoreOp, StoreResult, WatchedSeen, What};
+use crate::history::{Entry, FaultSeen, History, PAGE_CALL, StoreOp, StoreResult, WatchedSeen, EntryKind};
 
 /// One process of one node: node, and number of its start.
 type Actor = (u32, u32);
@@ -111,15 +111,15 @@ pub fn check(history: &History) -> Checked {
     let page_calls = history.operations().filter(|(_, operation)| operation.op == PAGE_CALL);
     let on_page: BTreeSet<&str> = page_calls.map(|(_, operation)| operation.user.as_str()).collect();
 
-    for &Entry { at_us, ref what } in &history.entries {
-        let asked = match what {
-            What::Watched(WatchedSeen::Visited { user }) => {
+    for &Entry { at_us, ref kind } in &history.entries {
+        let asked = match kind {
+            EntryKind::Watched(WatchedSeen::Visited { user }) => {
                 only_watched.remove(user.as_str());
                 continue;
             }
-            What::Asked(asked) => asked,
+            EntryKind::Asked(asked) => asked,
             // A new session may start at any node.
-            What::SignedIn { user, .. } | What::SignedOut { user } => {
+            EntryKind::SignedIn { user, .. } | EntryKind::SignedOut { user } => {
                 sessions.remove(&(user.as_str(), None));
                 continue;
             }
@@ -202,8 +202,8 @@ pub fn check(history: &History) -> Checked {
 fn check_writers(history: &History) -> Checked {
     let mut keys: BTreeMap<&str, BTreeMap<u64, (u64, u64)>> = BTreeMap::new();
     for entry in &history.entries {
-        if let What::Store { key, op: StoreOp::Write { writer, .. }, result: StoreResult::Version(version), .. } =
-            &entry.what
+        if let EntryKind::Store { key, op: StoreOp::Write { writer, .. }, result: StoreResult::Version(version), .. } =
+            &entry.kind
         {
             keys.entry(key).or_default().insert(*version, (*writer, entry.at_us));
         }
@@ -225,7 +225,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{StoreOp, StoreResult, WatchedSeen, What};
+    use crate::history::{StoreOp, StoreResult, WatchedSeen, EntryKind};
 
     #[test]
     fn a_takeover_and_a_return_as_a_new_incarnation_are_good() {
@@ -317,10 +317,10 @@ mod tests {
         let user = || "30001".to_owned();
         let watched = Golden::default()
             .pbx_asked((1, 1), "10001")
-            .add(What::Watched(WatchedSeen::Call { user: user(), number: "1".to_owned() }));
+            .add(EntryKind::Watched(WatchedSeen::Call { user: user(), number: "1".to_owned() }));
         let returned = |golden: Golden| golden.looked((1, 1), "30001").looked((2, 1), "30001").looked((1, 1), "30001");
         broken(check, &returned(watched.clone()), "came from node 1");
-        holds(check, &returned(watched.add(What::Watched(WatchedSeen::Visited { user: user() }))));
+        holds(check, &returned(watched.add(EntryKind::Watched(WatchedSeen::Visited { user: user() }))));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! I4: within 5 s after the last fault, clients, PBX and operator's view show the same calls.
 
 use super::{Breach, Checked, stalled_us};
-use crate::history::{History, Phase, What};
+use crate::history::{History, Phase, EntryKind};
 
 const WITHIN_US: u64 = 5_000_000;
 
@@ -9,8 +9,8 @@ pub fn check(history: &History) -> Checked {
     let compared: Vec<_> = history
         .entries
         .iter()
-        .filter_map(|entry| match &entry.what {
-            What::Compared { users, differ } => Some((entry.at_us, *users, differ)),
+        .filter_map(|entry| match &entry.kind {
+            EntryKind::Compared { users, differ } => Some((entry.at_us, *users, differ)),
             _ => None,
         })
         .collect();
@@ -35,7 +35,7 @@ pub fn check(history: &History) -> Checked {
 mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
-    use crate::history::{Difference, What};
+    use crate::history::{Difference, EntryKind};
 
     #[test]
     fn a_difference_that_goes_away_in_time_is_good() {
@@ -49,7 +49,7 @@ mod tests {
             operator: Some(vec!["connected".to_owned()]),
             ..Difference::default()
         };
-        let ghost = Golden::default().kill(1).healed(1).add(What::Compared { users: 10, differ: vec![differ] });
+        let ghost = Golden::default().kill(1).healed(1).add(EntryKind::Compared { users: 10, differ: vec![differ] });
         broken(check, &ghost, "the operator sees [\"connected\"]");
     }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::{Breach, Checked, stalled_us};
-use crate::history::{AloneSeen, Done, Entry, History, Message, Phase, Standing, What};
+use crate::history::{AloneSeen, Done, Entry, History, Message, Phase, ServingMode, EntryKind};
 
 /// The invariants that judge the history as it is. The others judge [`with_lost_dialogs_excused`].
 pub const INVARIANTS: [&str; 5] = ["I22", "I23", "I24", "I25", "I26"];
@@ -21,7 +21,7 @@ const FOUND_OUT_US: u64 = 5_000_000;
 struct Period {
     from_us: u64,
     to_us: u64,
-    nodes: [Standing; 2],
+    nodes: [ServingMode; 2],
 }
 
 impl Period {
@@ -32,8 +32,8 @@ impl Period {
 }
 
 fn seen(history: &History) -> impl Iterator<Item = (u64, &AloneSeen)> {
-    history.entries.iter().filter_map(|entry| match &entry.what {
-        What::Alone(seen) => Some((entry.at_us, seen)),
+    history.entries.iter().filter_map(|entry| match &entry.kind {
+        EntryKind::Alone(seen) => Some((entry.at_us, seen)),
         _ => None,
     })
 }
@@ -42,9 +42,9 @@ fn seen(history: &History) -> impl Iterator<Item = (u64, &AloneSeen)> {
 fn periods(history: &History) -> Vec<Period> {
     let mut periods: Vec<Period> = Vec::new();
     for (at_us, seen) in seen(history) {
-        let AloneSeen::Node { node, standing } = seen else { continue };
+        let AloneSeen::Node { node, mode } = seen else { continue };
         let mut nodes = periods.last().map(|last| last.nodes).unwrap_or_default();
-        nodes[usize::from(*node == 2)] = *standing;
+        nodes[usize::from(*node == 2)] = *mode;
         if let Some(last) = periods.last_mut() {
             last.to_us = at_us;
         }
@@ -56,12 +56,12 @@ fn periods(history: &History) -> Vec<Period> {
 /// Whether the nodes of this run may serve alone, and none did.
 pub fn was_never_alone(history: &History) -> bool {
     let periods = periods(history);
-    !periods.is_empty() && periods.iter().all(|period| !period.nodes.contains(&Standing::Alone))
+    !periods.is_empty() && periods.iter().all(|period| !period.nodes.contains(&ServingMode::Alone))
 }
 
 /// Whether this node served alone at about this time. Its observer notices a change a little late.
 pub(super) fn was_alone(history: &History, node: u32, at_us: u64) -> bool {
-    let is_it = |period: &Period| period.nodes[usize::from(node == 2)] == Standing::Alone;
+    let is_it = |period: &Period| period.nodes[usize::from(node == 2)] == ServingMode::Alone;
     periods(history).iter().any(|period| is_it(period) && period.from_us < at_us + BALANCER_US && at_us < period.to_us)
 }
 
@@ -77,7 +77,7 @@ struct Excuse {
 /// One for each time from when users depend on a node that is alone until no node is alone, or until they depend on one
 /// again. A quorum in between has replicated their new dialogs, so the next node that is alone must end those, too.
 fn excuses(periods: &[Period]) -> Vec<Excuse> {
-    let is_alone = |period: &Period| period.nodes.contains(&Standing::Alone);
+    let is_alone = |period: &Period| period.nodes.contains(&ServingMode::Alone);
     let is_same_time = |before: &Period, after: &Period| before.is_last_resort() || !after.is_last_resort();
     let times_alone = periods.split(|period| !is_alone(period)).flat_map(|periods| periods.chunk_by(is_same_time));
     let excuse = |alone: &[Period]| {
@@ -93,7 +93,7 @@ fn excuses(periods: &[Period]) -> Vec<Excuse> {
 
 fn has_relapse(periods: &[Period]) -> bool {
     (0..2).any(|node| {
-        let times_alone = periods.split(|period| period.nodes[node] != Standing::Alone);
+        let times_alone = periods.split(|period| period.nodes[node] != ServingMode::Alone);
         times_alone.filter(|periods| !periods.is_empty()).count() > 1
     })
 }
@@ -101,9 +101,9 @@ fn has_relapse(periods: &[Period]) -> bool {
 /// Whether the other node takes the users while the one that was alone in `last` still replicates their dialogs.
 fn is_overtaken(last: &Period, periods: &[Period]) -> bool {
     let mut later = periods.iter().filter(|period| period.from_us >= last.to_us);
-    let Some(next) = later.find(|period| period.nodes.contains(&Standing::Paired)) else { return false };
+    let Some(next) = later.find(|period| period.nodes.contains(&ServingMode::Paired)) else { return false };
     last.is_last_resort()
-        && std::iter::zip(last.nodes, next.nodes).any(|change| change == (Standing::Alone, Standing::Out))
+        && std::iter::zip(last.nodes, next.nodes).any(|change| change == (ServingMode::Alone, ServingMode::Out))
 }
 
 /// The dialogs that users have lost with an excuse.
@@ -142,42 +142,42 @@ pub fn with_lost_dialogs_excused(history: &History) -> Cow<'_, History> {
     }
     let mut losses = Losses::default();
     let (mut entries, mut first_tags) = (Vec::with_capacity(history.entries.len()), BTreeMap::new());
-    for Entry { at_us, mut what } in history.entries.iter().cloned() {
+    for Entry { at_us, mut kind } in history.entries.iter().cloned() {
         let is_excused = excuses.iter().any(|excuse| excuse.during_us.contains(&at_us));
         // If the balancer changes nodes, each may accept a copy of one INVITE. The client keeps the first dialog.
-        if let What::Message(message) = &what
+        if let EntryKind::Message(message) = &kind
             && let Some(tag) = gateway_tag(message)
             && *first_tags.entry(message.call_id.clone()).or_insert_with(|| tag.to_owned()) != tag
             && is_excused
         {
             continue;
         }
-        let lost_by = match &mut what {
-            What::SignedIn { user, .. } => {
+        let lost_by = match &mut kind {
+            EntryKind::SignedIn { user, .. } => {
                 losses.without_dialog.remove(user);
                 None
             }
             _ if !is_excused => None,
-            What::Broke { user, rule, .. }
+            EntryKind::Broke { user, rule, .. }
                 if matches!(rule.as_str(), "DialogDenied" | "ByeReceived")
                     && losses.excuse(&excuses, at_us, user, rule == "ByeReceived") =>
             {
                 Some(user.clone())
             }
-            What::Operation(operation)
+            EntryKind::Operation(operation)
                 if matches!(operation.result, Done::Failed(481, _))
                     && losses.excuse(&excuses, at_us, &operation.user, false) =>
             {
                 operation.result = Done::Unknown("the dialog is lost".to_owned());
                 Some(operation.user.clone())
             }
-            What::Message(message) if message.status == Some(481) => continue,
+            EntryKind::Message(message) if message.status == Some(481) => continue,
             // A replicated session resumes until the node that has its successor has rejoined. It only reads.
-            What::Asked(asked) if asked.session.is_none() && is_reading(&asked.service) => continue,
+            EntryKind::Asked(asked) if asked.session.is_none() && is_reading(&asked.service) => continue,
             _ => None,
         };
-        entries.extend(lost_by.map(|user| Entry { at_us, what: What::SignedOut { user } }));
-        entries.push(Entry { at_us, what });
+        entries.extend(lost_by.map(|user| Entry { at_us, kind: EntryKind::SignedOut { user } }));
+        entries.push(Entry { at_us, kind });
     }
     Cow::Owned(History { run: history.run.clone(), entries })
 }
@@ -239,8 +239,8 @@ pub fn is_last_resort(history: &History) -> Checked {
     });
     for period in periods(history) {
         let unused = match period.nodes {
-            [Standing::Alone, Standing::Paired] => 1,
-            [Standing::Paired | Standing::Alone, Standing::Alone] => 2,
+            [ServingMode::Alone, ServingMode::Paired] => 1,
+            [ServingMode::Paired | ServingMode::Alone, ServingMode::Alone] => 2,
             _ => continue,
         };
         let settled = period.from_us + BALANCER_US..period.to_us;
@@ -248,9 +248,9 @@ pub fn is_last_resort(history: &History) -> Checked {
         {
             observed += 1;
             if asked.node == unused {
-                let what =
+                let description =
                     format!("{} came from node {unused}, while the nodes were {:?}", asked.service, period.nodes);
-                breaches.push(Breach::at(at_us, what));
+                breaches.push(Breach::at(at_us, description));
             }
         }
     }
@@ -263,12 +263,12 @@ pub fn no_dialog_continues(history: &History) -> Checked {
     let mut started_at: BTreeMap<&str, u64> = BTreeMap::new();
     let (mut observed, mut breaches) = (0, Vec::new());
     for entry in &history.entries {
-        let answer = match &entry.what {
-            What::SignedIn { call_id, .. } => {
+        let answer = match &entry.kind {
+            EntryKind::SignedIn { call_id, .. } => {
                 started_at.insert(call_id, entry.at_us);
                 continue;
             }
-            What::Message(message) if !message.is_from_client && message.status.is_some() => message,
+            EntryKind::Message(message) if !message.is_from_client && message.status.is_some() => message,
             _ => continue,
         };
         // The observer sees a node rejoin a little late.
@@ -278,11 +278,11 @@ pub fn no_dialog_continues(history: &History) -> Checked {
         let Some(began_us) = started_at.get(answer.call_id.as_str()) else { continue };
         let is_then = |then: &&Period| then.from_us <= *began_us && *began_us < then.to_us;
         let then = periods.iter().find(is_then).filter(|then| then.to_us <= period.from_us);
-        if then.is_some_and(|then| then.nodes == [Standing::Paired; 2]) {
+        if then.is_some_and(|then| then.nodes == [ServingMode::Paired; 2]) {
             observed += 1;
             if answer.status.is_some_and(|status| (200..300).contains(&status)) {
-                let what = format!("{} of the replicated dialog {} was accepted", answer.method, answer.call_id);
-                breaches.push(Breach::at(entry.at_us, what));
+                let description = format!("{} of the replicated dialog {} was accepted", answer.method, answer.call_id);
+                breaches.push(Breach::at(entry.at_us, description));
             }
         }
     }
@@ -314,13 +314,13 @@ fn judge(history: &History, is_good: impl Fn(&AloneSeen) -> Option<bool>) -> Che
 
 #[cfg(test)]
 mod tests {
-    use super::Standing::{Alone, Out, Paired};
+    use super::ServingMode::{Alone, Out, Paired};
     use super::*;
     use crate::check::golden::{Golden, broken, holds};
 
-    fn with(golden: Golden, nodes: [Standing; 2]) -> Golden {
-        let standings = (1..).zip(nodes);
-        standings.fold(golden, |golden, (node, standing)| golden.add(What::Alone(AloneSeen::Node { node, standing })))
+    fn with(golden: Golden, nodes: [ServingMode; 2]) -> Golden {
+        let modes = (1..).zip(nodes);
+        modes.fold(golden, |golden, (node, mode)| golden.add(EntryKind::Alone(AloneSeen::Node { node, mode })))
     }
 
     fn whole() -> Golden {
@@ -372,7 +372,7 @@ mod tests {
 
     #[test]
     fn an_idle_user_who_misses_a_call_is_seen() {
-        let called = |has_seen| whole().add(What::Alone(AloneSeen::Called { user: "10001".into(), has_seen }));
+        let called = |has_seen| whole().add(EntryKind::Alone(AloneSeen::Called { user: "10001".into(), has_seen }));
         holds(users_are_served, &called(true).phase(Phase::Healing));
         broken(users_are_served, &called(false).phase(Phase::Healing), "has not seen a call");
     }
@@ -395,7 +395,7 @@ mod tests {
 
     #[test]
     fn a_passed_health_check_is_seen() {
-        let checked = |has_passed| whole().add(What::Alone(AloneSeen::HealthCheck { node: 1, has_passed }));
+        let checked = |has_passed| whole().add(EntryKind::Alone(AloneSeen::HealthCheck { node: 1, has_passed }));
         holds(is_last_resort, &checked(false));
         broken(is_last_resort, &checked(true), "passes the health check");
     }
@@ -411,7 +411,7 @@ mod tests {
     fn a_missing_session_and_a_second_one_are_seen() {
         let has = |sessions: &[&str]| {
             let sessions = sessions.iter().map(ToString::to_string).collect();
-            whole().add(What::Alone(AloneSeen::Sessions { user: "10001".into(), dialog: "t1".into(), sessions }))
+            whole().add(EntryKind::Alone(AloneSeen::Sessions { user: "10001".into(), dialog: "t1".into(), sessions }))
         };
         holds(each_has_one_session, &has(&["t1"]));
         for sessions in [&[][..], &["t0"], &["t0", "t1"]] {

@@ -3,38 +3,38 @@
 
 use super::{Breach, Checked};
 use crate::fault::Kind;
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 pub fn check(history: &History) -> Checked {
     let bounds = &history.run.bounds;
     let (mut observed, mut breaches) = (0, Vec::new());
     for entry in &history.entries {
-        if let What::Endless { ms, bytes } = &entry.what {
+        if let EntryKind::Endless { ms, bytes } = &entry.kind {
             observed += 1;
-            for (what, is, max) in [("ms", *ms, bounds.endless_ms_max), ("bytes", *bytes, bounds.endless_bytes_max)] {
+            for (description, is, max) in [("ms", *ms, bounds.endless_ms_max), ("bytes", *bytes, bounds.endless_bytes_max)] {
                 if is > max {
                     breaches.push(Breach::at(
                         entry.at_us,
-                        format!("an endless request was accepted for {is} {what}; at most {max}"),
+                        format!("an endless request was accepted for {is} {description}; at most {max}"),
                     ));
                 }
             }
         }
-        if let What::SlowReader { requests, answers } = &entry.what
+        if let EntryKind::SlowReader { requests, answers } = &entry.kind
             && answers != requests
         {
             breaches.push(Breach::at(entry.at_us, format!("a slow reader received {answers} of {requests} answers")));
         }
-        let What::Sample { node, rss_bytes, files, threads, log_bytes } = &entry.what else { continue };
+        let EntryKind::Sample { node, rss_bytes, files, threads, log_bytes } = &entry.kind else { continue };
         observed += 1;
-        for (what, is, max) in [
+        for (description, is, max) in [
             ("bytes of memory", *rss_bytes, bounds.rss_bytes_max),
             ("open files", *files, bounds.files_max),
             ("threads", *threads, bounds.threads_max),
             ("bytes of log", *log_bytes, bounds.log_bytes_max),
         ] {
             if is > max {
-                breaches.push(Breach::at(entry.at_us, format!("node {node} has {is} {what}; at most {max}")));
+                breaches.push(Breach::at(entry.at_us, format!("node {node} has {is} {description}; at most {max}")));
             }
         }
     }
@@ -65,7 +65,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::What;
+    use crate::history::EntryKind;
 
     #[test]
     fn a_flood_that_costs_little_is_good() {
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn a_request_without_an_end_is_cut_off_in_time_and_before_it_is_large() {
-        let endless = |ms, bytes| Golden::default().add(What::Endless { ms, bytes });
+        let endless = |ms, bytes| Golden::default().add(EntryKind::Endless { ms, bytes });
         holds(check, &endless(10_100, 200_000));
         broken(check, &endless(14_000, 200_000), "accepted for 14000 ms");
         broken(check, &endless(900, 64 << 20), "bytes; at most");
@@ -83,7 +83,7 @@ mod tests {
 
     #[test]
     fn a_slow_reader_that_misses_answers_is_seen() {
-        let read = |answers| Golden::default().sample(1, 1 << 20, 90).add(What::SlowReader { requests: 9, answers });
+        let read = |answers| Golden::default().sample(1, 1 << 20, 90).add(EntryKind::SlowReader { requests: 9, answers });
         holds(check, &read(9));
         broken(check, &read(4), "4 of 9 answers");
     }

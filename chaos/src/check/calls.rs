@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{Done, History, What};
+use crate::history::{Done, History, EntryKind};
 
 /// The node has no quorum, or the session's owner is away: nothing was done. Any other 500
 /// leaves the outcome unknown.
@@ -17,9 +17,9 @@ fn requests(history: &History) -> Vec<(&str, u64, usize)> {
     let mut users: BTreeMap<&str, &str> = BTreeMap::new();
     let mut flows: BTreeMap<(&str, u32), (u64, BTreeSet<u64>)> = BTreeMap::new();
     for entry in &history.entries {
-        match &entry.what {
-            What::SignedIn { user, call_id, .. } => drop(users.insert(call_id, user)),
-            What::Message(sent) if sent.is_from_client && sent.status.is_none() => {
+        match &entry.kind {
+            EntryKind::SignedIn { user, call_id, .. } => drop(users.insert(call_id, user)),
+            EntryKind::Message(sent) if sent.is_from_client && sent.status.is_none() => {
                 let (last_us, flows) = flows.entry((&sent.call_id, sent.cseq)).or_default();
                 *last_us = entry.at_us;
                 flows.insert(sent.flow);

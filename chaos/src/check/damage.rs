@@ -1,25 +1,25 @@
 //! I10: a damaged store causes no wrong response. Its node moves the store aside, reports that, and serves again.
 
 use super::{Breach, Checked, calls, dialog, sessions};
-use crate::history::{By, History, What};
+use crate::history::{By, History, EntryKind};
 
 pub fn check(history: &History) -> Checked {
     let damages: Vec<_> = history.faults().into_iter().filter(|fault| fault.kind.damages_store()).collect();
     let Some(first_us) = damages.iter().map(|fault| fault.began_us).min() else { return (0, Vec::new()) };
     let mut breaches = Vec::new();
-    for (check, what) in
+    for (check, description) in
         [(sessions::check as fn(&History) -> Checked, "I1"), (calls::check, "I2"), (dialog::check, "I6")]
     {
         let wrong = check(history).1.into_iter().filter(|breach| breach.at_us >= first_us);
         breaches.extend(
-            wrong.map(|breach| Breach::at(breach.at_us, format!("after the damage ({what}): {}", breach.what))),
+            wrong.map(|breach| Breach::at(breach.at_us, format!("after the damage ({description}): {}", breach.description))),
         );
     }
     for fault in &damages {
         for node in &fault.nodes {
             let output = |shown: bool| {
                 history.entries.iter().any(|entry| {
-                    matches!(&entry.what, What::Notice { fault: of, node: at, shown: is, by: By::Service, .. }
+                    matches!(&entry.kind, EntryKind::Notice { fault: of, node: at, shown: is, by: By::Service, .. }
                         if of == &fault.fault && at == node && *is == shown)
                 })
             };

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 /// Client rules that are not checked here: a takeover explains the violation, or another invariant covers it.
 const ELSEWHERE: [&str; 10] = [
@@ -34,10 +34,10 @@ pub fn check(history: &History) -> Checked {
     let mut dialogs: BTreeMap<&str, Dialog> = BTreeMap::new();
     let (mut observed, mut breaches) = (0, Vec::new());
     for entry in &history.entries {
-        let What::Message(message) = &entry.what else { continue };
+        let EntryKind::Message(message) = &entry.kind else { continue };
         observed += 1;
         let mut breach =
-            |what: String| breaches.push(Breach::at(entry.at_us, format!("dialog {}: {what}", message.call_id)));
+            |description: String| breaches.push(Breach::at(entry.at_us, format!("dialog {}: {description}", message.call_id)));
         let dialog = dialogs.entry(&message.call_id).or_default();
         // From is the sender of the request: the gateway in its requests and in the client's
         // responses, otherwise the client.
@@ -72,7 +72,7 @@ pub fn check(history: &History) -> Checked {
         }
     }
     for entry in &history.entries {
-        let What::Broke { user, rule, detail } = &entry.what else { continue };
+        let EntryKind::Broke { user, rule, detail } = &entry.kind else { continue };
         // The client refuses a request that arrives late on another connection. Its content is checked above.
         let is_passed = rule == "CSeqBackwards";
         if !is_passed && !rule.starts_with("Call: ") && !ELSEWHERE.contains(&rule.as_str()) {

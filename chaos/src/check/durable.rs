@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{Done, History, Operation, What};
+use crate::history::{Done, History, Operation, EntryKind};
 
 pub fn check(history: &History) -> Checked {
     let (mut observed, mut breaches) = (0, Vec::new());
@@ -12,11 +12,11 @@ pub fn check(history: &History) -> Checked {
         let mut sessions: BTreeMap<&str, (&str, bool)> = BTreeMap::new();
         for entry in &history.entries {
             let is_after = fault.healed_us.is_some_and(|healed| entry.at_us > healed);
-            match &entry.what {
-                What::SignedIn { user, call_id, .. } if entry.at_us < fault.began_us => {
+            match &entry.kind {
+                EntryKind::SignedIn { user, call_id, .. } if entry.at_us < fault.began_us => {
                     sessions.insert(user, (call_id, false));
                 }
-                What::SignedIn { user, call_id, .. } => {
+                EntryKind::SignedIn { user, call_id, .. } => {
                     if let Some((old, false)) = sessions.get(user.as_str())
                         && old != call_id
                     {
@@ -27,8 +27,8 @@ pub fn check(history: &History) -> Checked {
                         sessions.remove(user.as_str());
                     }
                 }
-                What::SignedOut { user } => drop(sessions.remove(user.as_str())),
-                What::Operation(operation) if is_after && operation.start_us > fault.began_us => {
+                EntryKind::SignedOut { user } => drop(sessions.remove(user.as_str())),
+                EntryKind::Operation(operation) if is_after && operation.start_us > fault.began_us => {
                     if let Some((_, is_back)) = sessions.get_mut(operation.user.as_str()) {
                         *is_back |= matches!(operation.result, Done::Ok | Done::Failed(0, _));
                     }

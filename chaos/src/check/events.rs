@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{Asked, FaultSeen, History, What};
+use crate::history::{Asked, FaultSeen, History, EntryKind};
 
 /// A fault excuses missing events until this long after its end, if later events cover them.
 const EXCUSED_US: u64 = 5_000_000;
@@ -40,9 +40,9 @@ pub fn check(history: &History) -> Checked {
     let faults = history.faults();
     let has_previous_release = faults.iter().any(|fault| fault.kind.replaces_program());
     for entry in &history.entries {
-        match &entry.what {
-            What::SignedIn { user, .. } => drop(watched.insert(user)),
-            What::SignedOut { user } => {
+        match &entry.kind {
+            EntryKind::SignedIn { user, .. } => drop(watched.insert(user)),
+            EntryKind::SignedOut { user } => {
                 watched.remove(user.as_str());
                 calls.retain(|key, call| {
                     let is_left = key.0 == user && !call.is_over();
@@ -53,25 +53,25 @@ pub fn check(history: &History) -> Checked {
                 });
                 left.insert((user, ""));
             }
-            What::PbxEvent { user, call, .. } | What::Event { user, call, .. } if left.contains(&(user, call)) => {}
-            What::PbxEvent { user, event, call, .. } if watched.contains(user.as_str()) => {
+            EntryKind::PbxEvent { user, call, .. } | EntryKind::Event { user, call, .. } if left.contains(&(user, call)) => {}
+            EntryKind::PbxEvent { user, event, call, .. } if watched.contains(user.as_str()) => {
                 calls.entry((user, call)).or_default().sent.push((entry.at_us, event));
             }
             // Events without a call come from the gateway itself, except those about a phone's features.
-            What::Event { user, event, call, .. } if !call.is_empty() || FEATURES.contains(&event.as_str()) => {
+            EntryKind::Event { user, event, call, .. } if !call.is_empty() || FEATURES.contains(&event.as_str()) => {
                 calls.entry((user, call)).or_default().received.push((entry.at_us, event));
             }
-            What::Asked(Asked { user: Some(user), service, .. })
+            EntryKind::Asked(Asked { user: Some(user), service, .. })
                 if service == "GetForwarding" && has_previous_release =>
             {
                 calls.entry((user, "")).or_default().readings.push(entry.at_us);
             }
-            What::Compared { differ, .. } if differ.is_empty() => agreed_us = Some(entry.at_us),
+            EntryKind::Compared { differ, .. } if differ.is_empty() => agreed_us = Some(entry.at_us),
             // Reconciliation reports the current state, not the events before it. The calls of a simulation are
             // simple, so their events must be in order.
-            What::Broke { rule, .. }
+            EntryKind::Broke { rule, .. }
                 if rule == "Call: OutOfOrder" && !history.run.is_simulated && is_excused(&faults, entry.at_us) => {}
-            What::Broke { user, rule, detail } if rule.starts_with("Call: ") || rule == "WrongXref" => {
+            EntryKind::Broke { user, rule, detail } if rule.starts_with("Call: ") || rule == "WrongXref" => {
                 breaches.push(Breach::at(entry.at_us, format!("user {user}: {detail}")));
             }
             _ => {}
@@ -79,9 +79,9 @@ pub fn check(history: &History) -> Checked {
     }
     let observed = calls.values().map(|call| call.sent.len()).sum();
     for ((user, id), call) in &calls {
-        compare(call, &faults, agreed_us, |at_us, what| {
+        compare(call, &faults, agreed_us, |at_us, description| {
             let of_call = if id.is_empty() { String::new() } else { format!(", call {id}") };
-            breaches.push(Breach::at(at_us, format!("user {user}{of_call}: {what}")));
+            breaches.push(Breach::at(at_us, format!("user {user}{of_call}: {description}")));
         });
     }
     (observed, breaches)
@@ -124,8 +124,8 @@ fn compare(call: &OneCall, faults: &[FaultSeen], agreed_us: Option<u64>, mut bre
             None if is_excused(faults, *at_us) => {}
             None => {
                 let is_known = call.sent.iter().any(|(_, sent)| sent == event);
-                let what = if is_known { "came twice or late" } else { "was never sent by the PBX" };
-                breach(*at_us, format!("{event} {what}"));
+                let description = if is_known { "came twice or late" } else { "was never sent by the PBX" };
+                breach(*at_us, format!("{event} {description}"));
             }
         }
     }

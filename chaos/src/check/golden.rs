@@ -4,7 +4,7 @@ use super::Checked;
 use crate::fault::Kind;
 use crate::history::{
     Asked, By, Difference, Done, Entry, FaultTurn, History, Message, OPERATOR, Operation, Phase, Run, StoreOp,
-    StoreResult, What,
+    StoreResult, EntryKind,
 };
 
 #[derive(Clone, Default)]
@@ -25,7 +25,7 @@ pub fn holds(check: fn(&History) -> Checked, golden: &Golden) {
 /// Asserts that a check finds a breach with this text.
 pub fn broken(check: fn(&History) -> Checked, golden: &Golden, expected: &str) {
     let (_, breaches) = check(&golden.history());
-    assert!(breaches.iter().any(|breach| breach.what.contains(expected)), "{expected:?} is not among {breaches:?}");
+    assert!(breaches.iter().any(|breach| breach.description.contains(expected)), "{expected:?} is not among {breaches:?}");
 }
 
 impl Golden {
@@ -33,9 +33,9 @@ impl Golden {
         History::new(self.run.clone(), self.entries.clone())
     }
 
-    pub fn add(mut self, what: What) -> Self {
+    pub fn add(mut self, kind: EntryKind) -> Self {
         self.now_us += 2_000;
-        self.entries.push(Entry { at_us: self.now_us, what });
+        self.entries.push(Entry { at_us: self.now_us, kind });
         self
     }
 
@@ -60,17 +60,17 @@ impl Golden {
     }
 
     pub fn phase(self, phase: Phase) -> Self {
-        self.add(What::Phase { phase })
+        self.add(EntryKind::Phase { phase })
     }
 
     pub fn health(self, node: u32, serves: bool) -> Self {
-        self.add(What::Health { node, serves })
+        self.add(EntryKind::Health { node, serves })
     }
 
     pub fn fault(mut self, name: Kind, nodes: &[u32]) -> Self {
         self.faults += 1;
         let (fault, nodes) = (self.faults, nodes.to_vec());
-        self.add(What::Fault { fault, name, nodes: nodes.clone(), turn: FaultTurn::Began }).add(What::Fault {
+        self.add(EntryKind::Fault { fault, name, nodes: nodes.clone(), turn: FaultTurn::Began }).add(EntryKind::Fault {
             fault,
             name,
             nodes,
@@ -83,7 +83,7 @@ impl Golden {
     }
 
     pub fn healed(self, fault: u32) -> Self {
-        self.add(What::Fault { fault, name: Kind::Kill, nodes: Vec::new(), turn: FaultTurn::Healed })
+        self.add(EntryKind::Fault { fault, name: Kind::Kill, nodes: Vec::new(), turn: FaultTurn::Healed })
     }
 
     pub fn notice(self, fault: u32, node: u32, shown: bool) -> Self {
@@ -91,21 +91,21 @@ impl Golden {
     }
 
     pub fn notice_by(self, by: By, fault: u32, node: u32, shown: bool) -> Self {
-        self.add(What::Notice { fault, node, shown, how: "seen".to_owned(), by })
+        self.add(EntryKind::Notice { fault, node, shown, how: "seen".to_owned(), by })
     }
 
     pub fn signed_in(self, user: &str, call_id: &str, tag: &str) -> Self {
-        self.add(What::SignedIn { user: user.to_owned(), call_id: call_id.to_owned(), tag: tag.to_owned() })
+        self.add(EntryKind::SignedIn { user: user.to_owned(), call_id: call_id.to_owned(), tag: tag.to_owned() })
     }
 
     pub fn signed_out(self, user: &str) -> Self {
-        self.add(What::SignedOut { user: user.to_owned() })
+        self.add(EntryKind::SignedOut { user: user.to_owned() })
     }
 
     fn operation(self, user: &str, number: Option<&str>, took_ms: u64, result: Done) -> Self {
         let op = if number.is_some() { "MakeCall" } else { "GetDoNotDisturb" };
         let start_us = self.now_us + 1;
-        self.wait_ms(took_ms).add(What::Operation(Operation {
+        self.wait_ms(took_ms).add(EntryKind::Operation(Operation {
             user: user.to_owned(),
             op: op.to_owned(),
             number: number.map(str::to_owned),
@@ -133,11 +133,11 @@ impl Golden {
     }
 
     pub fn broke(self, user: &str, rule: &str) -> Self {
-        self.add(What::Broke { user: user.to_owned(), rule: rule.to_owned(), detail: rule.to_owned() })
+        self.add(EntryKind::Broke { user: user.to_owned(), rule: rule.to_owned(), detail: rule.to_owned() })
     }
 
     pub fn pbx_dials(self, node: u32, user: &str, number: &str) -> Self {
-        self.add(What::Asked(Asked {
+        self.add(EntryKind::Asked(Asked {
             node,
             incarnation: 1,
             user: Some(user.to_owned()),
@@ -155,7 +155,7 @@ impl Golden {
     pub fn pbx_asked_in(self, (node, incarnation): (u32, u32), user: &str, session: Option<&str>) -> Self {
         let (user, session) = (Some(user.to_owned()), session.map(str::to_owned));
         let service = "HoldCall".to_owned();
-        self.add(What::Asked(Asked { node, incarnation, user, session, service, number: None, was_done: true }))
+        self.add(EntryKind::Asked(Asked { node, incarnation, user, session, service, number: None, was_done: true }))
     }
 
     pub fn looked(self, actor: (u32, u32), user: &str) -> Self {
@@ -172,21 +172,21 @@ impl Golden {
 
     fn pbx_received(self, service: &str, (node, incarnation): (u32, u32), user: &str) -> Self {
         let (user, service) = (Some(user.to_owned()), service.to_owned());
-        self.add(What::Asked(Asked { node, incarnation, user, session: None, service, number: None, was_done: true }))
+        self.add(EntryKind::Asked(Asked { node, incarnation, user, session: None, service, number: None, was_done: true }))
     }
 
     pub fn pbx_event(self, user: &str, event: &str, call: &str) -> Self {
-        self.add(What::PbxEvent { user: user.to_owned(), event: event.to_owned(), call: call.to_owned(), on: None })
+        self.add(EntryKind::PbxEvent { user: user.to_owned(), event: event.to_owned(), call: call.to_owned(), on: None })
     }
 
     /// The PBX has switched "do not disturb" on or off.
     pub fn sets_do_not_disturb(self, user: &str, on: bool) -> Self {
         let (user, event, call) = (user.to_owned(), "DoNotDisturbEvent".to_owned(), String::new());
-        self.add(What::PbxEvent { user, event, call, on: Some(on) })
+        self.add(EntryKind::PbxEvent { user, event, call, on: Some(on) })
     }
 
     pub fn client_event(self, user: &str, event: &str, call: &str) -> Self {
-        self.add(What::Event { user: user.to_owned(), cseq: 1, event: event.to_owned(), call: call.to_owned() })
+        self.add(EntryKind::Event { user: user.to_owned(), cseq: 1, event: event.to_owned(), call: call.to_owned() })
     }
 
     pub fn compared(self, differ: &[&str]) -> Self {
@@ -195,24 +195,24 @@ impl Golden {
             client: vec!["c1".to_owned()],
             ..Difference::default()
         };
-        self.add(What::Compared { users: 10, differ: differ.iter().map(one).collect() })
+        self.add(EntryKind::Compared { users: 10, differ: differ.iter().map(one).collect() })
     }
 
     pub fn intruder(self, bytes_back: u64, got_in: bool) -> Self {
-        self.add(What::Intruder { manner: "no certificate".to_owned(), bytes_back, got_in })
+        self.add(EntryKind::Intruder { manner: "no certificate".to_owned(), bytes_back, got_in })
     }
 
     pub fn sample(self, node: u32, rss_bytes: u64, files: u64) -> Self {
-        self.add(What::Sample { node, rss_bytes, files, threads: 10, log_bytes: 1_000 })
+        self.add(EntryKind::Sample { node, rss_bytes, files, threads: 10, log_bytes: 1_000 })
     }
 
     pub fn stalled_ms(self, ms: u64) -> Self {
-        self.add(What::Stall { us: ms * 1000 })
+        self.add(EntryKind::Stall { us: ms * 1000 })
     }
 
     pub fn store(mut self, (start_us, end_us): (u64, u64), op: StoreOp, result: StoreResult) -> Self {
-        let what = What::Store { node: 1, key: "k".to_owned(), start_us, op, result };
-        self.entries.push(Entry { at_us: end_us, what });
+        let kind = EntryKind::Store { node: 1, key: "k".to_owned(), start_us, op, result };
+        self.entries.push(Entry { at_us: end_us, kind });
         self
     }
 
@@ -225,7 +225,7 @@ impl Golden {
         rest: (u64, &str, &str, u64),
     ) -> Self {
         let (flow, from_tag, to_tag, digest) = rest;
-        self.add(What::Message(Message {
+        self.add(EntryKind::Message(Message {
             call_id: call_id.to_owned(),
             is_from_client,
             flow,
@@ -280,7 +280,7 @@ impl Golden {
     }
 
     fn last_message(mut self, change: impl FnOnce(&mut Message)) -> Self {
-        if let Some(Entry { what: What::Message(last), .. }) = self.entries.last_mut() {
+        if let Some(Entry { kind: EntryKind::Message(last), .. }) = self.entries.last_mut() {
             change(last);
         }
         self

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked, stalled_us};
 use crate::fault::Kind;
-use crate::history::{Done, FaultSeen, History, What};
+use crate::history::{Done, FaultSeen, History, EntryKind};
 
 /// A fault counts only if every other one ended this long before it. The other node's link is steady by then.
 const CALM_US: u64 = 3_000_000;
@@ -57,11 +57,11 @@ impl During<'_> {
         let by_us = began_us + ms * 1000 + stalled_us(self.history, *began_us, began_us + ms * 1000);
         let (mut signed_in, mut acting) = (BTreeSet::new(), BTreeMap::new());
         for entry in self.history.entries.iter().take_while(|entry| entry.at_us <= by_us) {
-            match &entry.what {
-                What::SignedIn { user, .. } if entry.at_us < *began_us => drop(signed_in.insert(user)),
-                What::SignedOut { user } => drop(signed_in.remove(user)),
+            match &entry.kind {
+                EntryKind::SignedIn { user, .. } if entry.at_us < *began_us => drop(signed_in.insert(user)),
+                EntryKind::SignedOut { user } => drop(signed_in.remove(user)),
                 // The next owner starts its monitor before it has the session.
-                What::Asked(asked) if asked.service != "MonitorStart" => {
+                EntryKind::Asked(asked) if asked.service != "MonitorStart" => {
                     acting.extend(asked.user.as_ref().map(|user| (user, asked.node)));
                 }
                 _ => {}
@@ -70,8 +70,8 @@ impl During<'_> {
         for (user, node) in acting.into_iter().filter(|(user, _)| signed_in.contains(user)) {
             *observed += 1;
             if nodes.contains(&node) {
-                let what = format!("{}: user {user} is still at node {node} after {ms} ms", kind.text());
-                breaches.push(Breach::at(by_us, what));
+                let description = format!("{}: user {user} is still at node {node} after {ms} ms", kind.text());
+                breaches.push(Breach::at(by_us, description));
             }
         }
     }
@@ -80,10 +80,10 @@ impl During<'_> {
     fn sign_ins_work(&self, from_us: u64, (observed, breaches): &mut Checked) {
         let mut invited = BTreeMap::new();
         let mut breach =
-            |at_us, what: String| breaches.push(Breach::at(at_us, format!("{}: {what}", self.fault.kind.text())));
+            |at_us, description: String| breaches.push(Breach::at(at_us, format!("{}: {description}", self.fault.kind.text())));
         for entry in self.history.entries.iter().take_while(|entry| entry.at_us < self.until_us) {
-            match &entry.what {
-                What::Operation(operation) if operation.start_us >= from_us => {
+            match &entry.kind {
+                EntryKind::Operation(operation) if operation.start_us >= from_us => {
                     match (&*operation.op, &operation.result) {
                         ("INVITE" | "RequestSystemStatus", Done::Ok) => {
                             invited.insert(&operation.user, operation.start_us);
@@ -94,7 +94,7 @@ impl During<'_> {
                         _ => {}
                     }
                 }
-                What::SignedIn { user, .. } => {
+                EntryKind::SignedIn { user, .. } => {
                     let Some(since_us) = invited.remove(user) else { continue };
                     *observed += 1;
                     let mut asked = self
@@ -115,9 +115,9 @@ impl During<'_> {
         let mut sessions: BTreeMap<(&str, Option<&str>), (u32, usize)> = BTreeMap::new();
         let moves_max = if self.fault.kind == Kind::LinkFlaps { 1 } else { MOVES_MAX };
         for entry in self.history.entries.iter().take_while(|entry| entry.at_us < self.until_us) {
-            match &entry.what {
-                What::SignedIn { user, .. } | What::SignedOut { user } => drop(sessions.remove(&(user.as_str(), None))),
-                What::Asked(asked) if asked.service != "MonitorStart" => {
+            match &entry.kind {
+                EntryKind::SignedIn { user, .. } | EntryKind::SignedOut { user } => _ = sessions.remove(&(user.as_str(), None)),
+                EntryKind::Asked(asked) if asked.service != "MonitorStart" => {
                     let Some(user) = asked.user.as_deref() else { continue };
                     let (node, moves) = sessions.entry((user, asked.session.as_deref())).or_insert((asked.node, 0));
                     if std::mem::replace(node, asked.node) == asked.node || entry.at_us < self.fault.began_us {
@@ -125,9 +125,9 @@ impl During<'_> {
                     }
                     *moves += 1;
                     if *moves == moves_max + 1 {
-                        let what =
+                        let description =
                             format!("{}: the session of user {user} moved {moves} times", self.fault.kind.text());
-                        breaches.push(Breach::at(entry.at_us, what));
+                        breaches.push(Breach::at(entry.at_us, description));
                     }
                 }
                 _ => {}
@@ -141,7 +141,7 @@ impl During<'_> {
         let during =
             self.history.entries.iter().filter(|entry| (self.fault.began_us..self.until_us).contains(&entry.at_us));
         for entry in during {
-            if let What::Health { node, serves: true } = &entry.what
+            if let EntryKind::Health { node, serves: true } = &entry.kind
                 && self.fault.nodes.contains(node)
             {
                 breaches
@@ -156,7 +156,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{Done, Operation, What};
+    use crate::history::{Done, Operation, EntryKind};
 
     fn at_node_1(kind: Kind) -> Golden {
         Golden::default().signed_in("10001", "a", "t").looked((1, 1), "10001").fault(kind, &[1])
@@ -184,7 +184,7 @@ mod tests {
         let (user, op, result) = ("10002".to_owned(), "INVITE".to_owned(), Done::Ok);
         let invite = Operation { user, op, number: None, call: None, cseq: 1, start_us: 6_000_000, result };
         let invited =
-            || Golden::default().fault(Kind::LinkRefused, &[1]).wait_ms(6_000).add(What::Operation(invite.clone()));
+            || Golden::default().fault(Kind::LinkRefused, &[1]).wait_ms(6_000).add(EntryKind::Operation(invite.clone()));
         holds(check, &invited().monitored((2, 1), "10002").signed_in("10002", "b", "t").healed(1));
         broken(check, &invited().signed_in("10002", "b", "t").healed(1), "at a node without a link");
     }

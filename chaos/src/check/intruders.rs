@@ -1,7 +1,7 @@
 //! I12: a client without permission gets nothing: no effect, no session, no byte.
 
 use super::{Breach, Checked};
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 /// With fewer attempts a run proves nothing.
 pub const ATTEMPTS_MIN: usize = 200;
@@ -9,7 +9,7 @@ pub const ATTEMPTS_MIN: usize = 200;
 pub fn check(history: &History) -> Checked {
     let (mut observed, mut breaches) = (0, Vec::new());
     for entry in &history.entries {
-        let What::Intruder { manner, bytes_back, got_in } = &entry.what else { continue };
+        let EntryKind::Intruder { manner, bytes_back, got_in } = &entry.kind else { continue };
         observed += 1;
         if *got_in {
             breaches.push(Breach::at(entry.at_us, format!("an intruder got in: {manner}")));

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, StoreOp, StoreResult, What};
+use crate::history::{History, StoreOp, StoreResult, EntryKind};
 
 struct Call {
     start_us: u64,
@@ -30,14 +30,14 @@ impl Call {
 pub fn check(history: &History) -> Checked {
     let mut keys: BTreeMap<&str, Vec<Call>> = BTreeMap::new();
     for entry in &history.entries {
-        if let What::Store { key, start_us, op, result, .. } = &entry.what {
+        if let EntryKind::Store { key, start_us, op, result, .. } = &entry.kind {
             let call = Call { start_us: *start_us, end_us: entry.at_us, op: *op, result: *result };
             keys.entry(key).or_default().push(call);
         }
     }
     let mut breaches = Vec::new();
     for (key, calls) in &keys {
-        let mut breach = |call: &Call, what: String| breaches.push(Breach::at(call.end_us, format!("{key}: {what}")));
+        let mut breach = |call: &Call, description: String| breaches.push(Breach::at(call.end_us, format!("{key}: {description}")));
         check_contents(calls, &mut breach);
         check_time(calls, &mut breach);
     }

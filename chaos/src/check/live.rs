@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{Done, History, Phase, What};
+use crate::history::{Done, History, Phase, EntryKind};
 
 const WITHIN_US: u64 = 10_000_000;
 
@@ -24,7 +24,7 @@ pub fn check(history: &History) -> Checked {
     }
     let mut serves: BTreeMap<u32, (u64, bool)> = BTreeMap::new();
     for entry in &history.entries {
-        if let What::Health { node, serves: is } = &entry.what {
+        if let EntryKind::Health { node, serves: is } = &entry.kind {
             serves.insert(*node, (entry.at_us, *is));
         }
     }

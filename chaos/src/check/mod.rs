@@ -36,7 +36,7 @@ pub(crate) use recovery::{EXAMPLE_BALANCER, PAIR_ADDRESS};
 pub use recovery::{Recovery, recoveries};
 use serde::{Deserialize, Serialize};
 
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 /// The result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,12 +53,13 @@ pub struct Finding {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Breach {
     pub at_us: u64,
-    pub what: String,
+    #[serde(rename = "what")]
+    pub description: String,
 }
 
 impl Breach {
-    pub(crate) fn at(at_us: u64, what: impl Into<String>) -> Self {
-        Self { at_us, what: what.into() }
+    pub(crate) fn at(at_us: u64, description: impl Into<String>) -> Self {
+        Self { at_us, description: description.into() }
     }
 }
 
@@ -107,7 +108,7 @@ const CHECKS: &[Check] = &[
 fn stalled_us(history: &History, from_us: u64, to_us: u64) -> u64 {
     let mut stalled_us = 0;
     for entry in &history.entries {
-        let What::Stall { us } = &entry.what else { continue };
+        let EntryKind::Stall { us } = &entry.kind else { continue };
         let start_us = entry.at_us.saturating_sub(*us).max(from_us);
         let end_us = entry.at_us.min(to_us);
         stalled_us += end_us.saturating_sub(start_us);

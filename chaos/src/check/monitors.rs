@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 /// A node needs this long to receive the PBX's last messages, or to read the records that it has taken over.
 const REPORTED_WITHIN_US: u64 = 500_000;
@@ -14,7 +14,7 @@ pub fn check(history: &History) -> Checked {
     let mut observed = 0;
     let mut breaches = Vec::new();
     for entry in &history.entries {
-        let What::Unmonitored { node, users, reported } = &entry.what else { continue };
+        let EntryKind::Unmonitored { node, users, reported } = &entry.kind else { continue };
         observed += 1;
         if users.len() <= *reported {
             wrong_since.remove(node);
@@ -25,9 +25,9 @@ pub fn check(history: &History) -> Checked {
             *since = None;
             let count = users.len();
             let first = &users[0];
-            let what =
+            let description =
                 format!("node {node} has no monitor for {count} phones, such as {first}, and reports {reported}");
-            breaches.push(Breach::at(entry.at_us, what));
+            breaches.push(Breach::at(entry.at_us, description));
         }
     }
     (observed, breaches)
@@ -42,7 +42,7 @@ mod tests {
     fn reports(counts: &[usize]) -> Golden {
         let mut golden = Golden::default();
         for &reported in counts {
-            golden = golden.add(What::Unmonitored { node: 1, users: vec!["10001".to_owned()], reported }).wait_ms(300);
+            golden = golden.add(EntryKind::Unmonitored { node: 1, users: vec!["10001".to_owned()], reported }).wait_ms(300);
         }
         golden
     }

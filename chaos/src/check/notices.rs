@@ -3,7 +3,7 @@
 
 use super::{Breach, Checked, stalled_us};
 use crate::fault::Kind;
-use crate::history::{By, FaultSeen, History, OPERATOR, What};
+use crate::history::{By, FaultSeen, History, OPERATOR, EntryKind};
 
 const WITHIN_US: u64 = 5_000_000;
 /// Interval of the observations.
@@ -33,8 +33,8 @@ pub fn check(history: &History) -> Checked {
         for node in fault.shows_at() {
             observed += 1;
             let reported_us = |wanted: bool| {
-                history.entries.iter().find_map(|entry| match &entry.what {
-                    What::Notice { fault: of, node: at, shown, by: seen, .. }
+                history.entries.iter().find_map(|entry| match &entry.kind {
+                    EntryKind::Notice { fault: of, node: at, shown, by: seen, .. }
                         if *seen == by
                             && *of == fault.fault
                             && at == node
@@ -56,14 +56,14 @@ pub fn check(history: &History) -> Checked {
                 By::Metrics => format!("in /metrics {}", fault.kind.text()),
                 By::Api => format!("in the API {}", fault.kind.text()),
             };
-            let mut must = |wanted, since_us: u64, what: &str| match reported_us(wanted) {
+            let mut must = |wanted, since_us: u64, description: &str| match reported_us(wanted) {
                 Some(at) if at <= since_us + WITHIN_US + stalled_us(history, since_us, at) => {}
                 Some(at) => {
                     let late_ms = (at - since_us) / 1000;
-                    breaches.push(Breach::at(at, format!("{name} of node {node} {what} only after {late_ms} ms")));
+                    breaches.push(Breach::at(at, format!("{name} of node {node} {description} only after {late_ms} ms")));
                 }
                 None if end_us > since_us + WITHIN_US + stalled_us(history, since_us, end_us) => {
-                    breaches.push(Breach::at(since_us, format!("{name} of node {node} never {what}")));
+                    breaches.push(Breach::at(since_us, format!("{name} of node {node} never {description}")));
                 }
                 None => {}
             };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::alone::SERVES_WITHIN_US;
 use super::{Breach, Checked, stalled_us};
-use crate::history::{History, PAGE_CALL, PageSeen, What};
+use crate::history::{History, PAGE_CALL, PageSeen, EntryKind};
 
 /// With fewer observations a run proves nothing.
 pub const OBSERVED_MIN: usize = 50;
@@ -29,24 +29,24 @@ pub fn check(history: &History) -> Checked {
     for entry in &history.entries {
         let ran_us =
             |since_us: u64| (entry.at_us - since_us).saturating_sub(stalled_us(history, since_us, entry.at_us));
-        let mut breach = |what: String| breaches.push(Breach::at(entry.at_us, what));
-        match &entry.what {
-            What::Page(PageSeen::Unserved { user, since_us })
+        let mut breach = |description: String| breaches.push(Breach::at(entry.at_us, description));
+        match &entry.kind {
+            EntryKind::Page(PageSeen::Unserved { user, since_us })
                 if ran_us(*since_us) > unserved_us_max(*since_us, entry.at_us) =>
             {
                 breach(format!("the page of user {user} had no node for {} ms", ran_us(*since_us) / 1000));
             }
-            What::Page(PageSeen::InBrowser { calls, problem: Some(problem) }) => {
+            EntryKind::Page(PageSeen::InBrowser { calls, problem: Some(problem) }) => {
                 breach(format!("after {calls} calls, the page in the browser no longer works: {problem}"));
             }
-            What::Page(PageSeen::Unserved { .. } | PageSeen::InBrowser { .. }) => {}
-            What::Page(PageSeen::Sessions { user, count: 0 | 1 }) => drop(doubled.remove(user.as_str())),
-            What::Page(PageSeen::Sessions { user, count }) => {
+            EntryKind::Page(PageSeen::Unserved { .. } | PageSeen::InBrowser { .. }) => {}
+            EntryKind::Page(PageSeen::Sessions { user, count: 0 | 1 }) => drop(doubled.remove(user.as_str())),
+            EntryKind::Page(PageSeen::Sessions { user, count }) => {
                 if ran_us(*doubled.entry(user).or_insert(entry.at_us)) > REPLACED_WITHIN_US {
                     breach(format!("user {user} has {count} sessions"));
                 }
             }
-            What::Asked(asked) => {
+            EntryKind::Asked(asked) => {
                 let Some(start_us) = asked.number.as_ref().and_then(|number| clicked.get(number)) else { continue };
                 let after_us = entry.at_us.saturating_sub(*start_us);
                 if after_us > DIALLED_WITHIN_US {
@@ -69,14 +69,14 @@ mod tests {
 
     #[test]
     fn a_page_without_a_node_for_more_than_five_seconds_is_seen() {
-        let unserved = || What::Page(PageSeen::Unserved { user: "20001".into(), since_us: 0 });
+        let unserved = || EntryKind::Page(PageSeen::Unserved { user: "20001".into(), since_us: 0 });
         holds(check, &Golden::default().wait_ms(3_000).add(unserved()));
         broken(check, &Golden::default().wait_ms(6_000).add(unserved()), "had no node");
     }
 
     #[test]
     fn only_the_time_around_a_lost_quorum_has_the_longer_limit() {
-        let unserved = |since_us| What::Page(PageSeen::Unserved { user: "20001".into(), since_us });
+        let unserved = |since_us| EntryKind::Page(PageSeen::Unserved { user: "20001".into(), since_us });
         let lost = || Golden::default().fault(Kind::VotersLost, &[2, 3]).wait_ms(9_000);
         holds(check, &lost().add(unserved(0)));
         broken(check, &lost().healed(1).wait_ms(30_000).add(unserved(30_000_000)), "had no node");
@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn a_second_session_may_exist_only_for_a_moment() {
-        let sessions = |count| What::Page(PageSeen::Sessions { user: "20001".into(), count });
+        let sessions = |count| EntryKind::Page(PageSeen::Sessions { user: "20001".into(), count });
         let doubled = || Golden::default().add(sessions(2)).wait_ms(1_500);
         holds(check, &doubled().add(sessions(1)).wait_ms(1_500).add(sessions(2)));
         broken(check, &doubled().add(sessions(2)), "has 2 sessions");
@@ -95,7 +95,7 @@ mod tests {
         let dialled_after = |ms| {
             let (user, op, number) = ("20001".into(), PAGE_CALL.into(), Some("1900".into()));
             let call = Operation { user, op, number, call: None, cseq: 0, start_us: 0, result: Done::Ok };
-            Golden::default().add(What::Operation(call)).wait_ms(ms).pbx_dials(1, "20001", "1900")
+            Golden::default().add(EntryKind::Operation(call)).wait_ms(ms).pbx_dials(1, "20001", "1900")
         };
         holds(check, &dialled_after(8_000));
         broken(check, &dialled_after(11_000), "after the click");

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
 use crate::fault::Kind;
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 pub(super) const SHOWN_WITHIN_US: u64 = 500_000;
 
@@ -31,17 +31,17 @@ pub(super) fn calls_are_shown(history: &History, is_promised: impl Fn(u64) -> bo
     let mut rings = Vec::new();
     let mut shown = BTreeMap::new();
     for entry in &history.entries {
-        match &entry.what {
-            What::SignedIn { user, .. } => _ = signed_in.insert(user),
-            What::SignedOut { user } => _ = signed_in.remove(user),
-            What::PbxEvent { user, event, call, .. } => {
+        match &entry.kind {
+            EntryKind::SignedIn { user, .. } => _ = signed_in.insert(user),
+            EntryKind::SignedOut { user } => _ = signed_in.remove(user),
+            EntryKind::PbxEvent { user, event, call, .. } => {
                 // An outgoing call has other events before this one.
                 let is_ring = calls.insert((user, call)) && event == "DeliveredEvent";
                 if is_ring && is_promised(entry.at_us) && signed_in.contains(user) {
                     rings.push((entry.at_us, user, call));
                 }
             }
-            What::Event { user, call, .. } => _ = shown.entry((user, call)).or_insert(entry.at_us),
+            EntryKind::Event { user, call, .. } => _ = shown.entry((user, call)).or_insert(entry.at_us),
             _ => {}
         }
     }

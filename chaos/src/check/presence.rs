@@ -3,7 +3,7 @@
 
 use super::{Breach, Checked, stalled_us};
 use crate::fault::Kind;
-use crate::history::{History, PresenceSeen, What};
+use crate::history::{History, PresenceSeen, EntryKind};
 
 /// With fewer changes a run proves nothing.
 pub const CHANGES_MIN: usize = 100;
@@ -13,7 +13,7 @@ pub fn check(history: &History) -> Checked {
     let (mut observed, mut breaches) = (0, Vec::new());
     let limit_us = WITHIN_US * history.run.slack.max(1);
     for entry in &history.entries {
-        let What::Presence(seen) = &entry.what else { continue };
+        let EntryKind::Presence(seen) = &entry.kind else { continue };
         let at_us = entry.at_us;
         match seen {
             PresenceSeen::Agreed { user, start_us } => {
@@ -21,8 +21,8 @@ pub fn check(history: &History) -> Checked {
                 let took_us = at_us.saturating_sub(*start_us);
                 if took_us > limit_us && took_us > limit_us + stalled_us(history, *start_us, at_us) {
                     let took_ms = took_us / 1000;
-                    let what = format!("both sides show the change of person {user} only after {took_ms} ms");
-                    breaches.push(Breach::at(at_us, what));
+                    let description = format!("both sides show the change of person {user} only after {took_ms} ms");
+                    breaches.push(Breach::at(at_us, description));
                 }
             }
             PresenceSeen::Lost { user, start_us, shows } => {
@@ -35,16 +35,16 @@ pub fn check(history: &History) -> Checked {
                 let is_restart =
                     |kind: Kind| matches!(kind, Kind::PoolRestart | Kind::PoolLoss) || kind.replaces_program();
                 let restarts = history.faults().iter().filter(|fault| is_restart(fault.kind)).count() as u64;
-                for (what, sent, changes, more) in [
+                for (description, sent, changes, more) in [
                     ("publications", publications, at_centre, people * (1 + restarts)),
                     ("statuses", sets, in_lync, *people),
                 ] {
                     if *sent > changes + more {
                         let allowed = format!("{changes} changes on the other side and {more} comparisons");
-                        breaches.push(Breach::at(at_us, format!("{sent} {what} were sent for {allowed}")));
+                        breaches.push(Breach::at(at_us, format!("{sent} {description} were sent for {allowed}")));
                     }
                 }
-                let complaint = |what: &String| Breach::at(at_us, format!("the Lync pool found a fault: {what}"));
+                let complaint = |description: &String| Breach::at(at_us, format!("the Lync pool found a fault: {description}"));
                 breaches.extend(complaints.iter().map(complaint));
             }
         }
@@ -57,15 +57,15 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{History, PresenceSeen, What};
+    use crate::history::{History, PresenceSeen, EntryKind};
 
     fn agreed(golden: Golden, start_us: u64) -> Golden {
-        golden.add(What::Presence(PresenceSeen::Agreed { user: "7".to_owned(), start_us }))
+        golden.add(EntryKind::Presence(PresenceSeen::Agreed { user: "7".to_owned(), start_us }))
     }
 
     fn counted(golden: Golden, sets: u64, publications: u64) -> Golden {
         let (people, at_centre, in_lync, complaints) = (10, 100, 200, Vec::new());
-        agreed(golden, 0).add(What::Presence(PresenceSeen::Counted {
+        agreed(golden, 0).add(EntryKind::Presence(PresenceSeen::Counted {
             people,
             at_centre,
             in_lync,
@@ -86,7 +86,7 @@ mod tests {
     #[test]
     fn a_lost_change_is_seen() {
         let (user, shows) = ("7".to_owned(), "\"Available\" and 9500".to_owned());
-        let lost = Golden::default().add(What::Presence(PresenceSeen::Lost { user, start_us: 0, shows }));
+        let lost = Golden::default().add(EntryKind::Presence(PresenceSeen::Lost { user, start_us: 0, shows }));
         broken(check, &lost, "a change of person 7 is lost");
     }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 /// The PBX of a live run has a clock of its own, with a resolution of 1 ms.
 const CLOCKS_US: u64 = 10_000;
@@ -15,10 +15,10 @@ pub fn check(history: &History) -> Checked {
     // The time of the first copy.
     let mut asked: BTreeMap<(&str, u32), u64> = BTreeMap::new();
     for entry in &history.entries {
-        match &entry.what {
-            What::SignedIn { user, call_id, .. } => drop(users.insert(call_id, user)),
-            What::PbxEvent { user, on: Some(on), .. } => changes.entry(user).or_default().push((entry.at_us, *on)),
-            What::Message(message) if message.is_question => {
+        match &entry.kind {
+            EntryKind::SignedIn { user, call_id, .. } => drop(users.insert(call_id, user)),
+            EntryKind::PbxEvent { user, on: Some(on), .. } => changes.entry(user).or_default().push((entry.at_us, *on)),
+            EntryKind::Message(message) if message.is_question => {
                 asked.entry((message.call_id.as_str(), message.cseq)).or_insert(entry.at_us);
             }
             _ => {}
@@ -26,15 +26,15 @@ pub fn check(history: &History) -> Checked {
     }
     let (mut observed, mut breaches) = (0, Vec::new());
     for entry in &history.entries {
-        let What::Message(answer) = &entry.what else { continue };
+        let EntryKind::Message(answer) = &entry.kind else { continue };
         let Some(on) = answer.do_not_disturb else { continue };
         let Some(asked_us) = asked.get(&(answer.call_id.as_str(), answer.cseq)) else { continue };
         let Some(user) = users.get(answer.call_id.as_str()) else { continue };
         let Some(changes) = changes.get(user) else { continue };
         observed += 1;
         if !was_so(changes, on, asked_us.saturating_sub(CLOCKS_US), entry.at_us + CLOCKS_US) {
-            let what = format!("GetDoNotDisturb of user {user} was answered {on}, which was not true at that time");
-            breaches.push(Breach::at(entry.at_us, what));
+            let description = format!("GetDoNotDisturb of user {user} was answered {on}, which was not true at that time");
+            breaches.push(Breach::at(entry.at_us, description));
         }
     }
     (observed, breaches)

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked, questions};
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 #[derive(Default)]
 struct Request {
@@ -26,7 +26,7 @@ const DENIED: u16 = 481;
 pub fn check(history: &History) -> Checked {
     let mut requests: BTreeMap<(&str, u32, &str), Request> = BTreeMap::new();
     for entry in &history.entries {
-        let What::Message(message) = &entry.what else { continue };
+        let EntryKind::Message(message) = &entry.kind else { continue };
         if message.method == "ACK" {
             continue;
         }
@@ -53,15 +53,15 @@ pub fn check(history: &History) -> Checked {
         if let Some((at_us, ..)) = request.answers.last().filter(|(_, status, _)| *status == OUT_OF_ORDER)
             && answers.is_empty()
         {
-            let what = format!("{method} {cseq} of dialog {call_id} was received before, and its answer is forgotten");
-            breaches.push(Breach::at(*at_us, what));
+            let description = format!("{method} {cseq} of dialog {call_id} was received before, and its answer is forgotten");
+            breaches.push(Breach::at(*at_us, description));
         }
         if *method == "BYE"
             && let Some((at_us, ..)) =
                 answers.first().filter(|_| answers.iter().all(|(_, status, _)| *status == DENIED))
         {
-            let what = format!("the repeated BYE of dialog {call_id} was answered {DENIED}: it was forgotten");
-            breaches.push(Breach::at(*at_us, what));
+            let description = format!("the repeated BYE of dialog {call_id} was answered {DENIED}: it was forgotten");
+            breaches.push(Breach::at(*at_us, description));
         }
         if !request.is_question
             && let Some(pair) = answers.windows(2).find(|pair| (pair[0].1, pair[0].2) != (pair[1].1, pair[1].2))

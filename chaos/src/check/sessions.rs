@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{Done, History, What};
+use crate::history::{Done, History, EntryKind};
 
 /// Violations that a client reports if its dialog is unknown, is ended by the gateway, or
 /// continues with another tag.
@@ -13,9 +13,9 @@ pub fn check(history: &History) -> Checked {
     let mut signed_in: BTreeMap<&str, &str> = BTreeMap::new();
     let (mut observed, mut breaches) = (0, Vec::new());
     for entry in &history.entries {
-        let mut breach = |what: String| breaches.push(Breach::at(entry.at_us, what));
-        match &entry.what {
-            What::SignedIn { user, call_id, .. } => {
+        let mut breach = |description: String| breaches.push(Breach::at(entry.at_us, description));
+        match &entry.kind {
+            EntryKind::SignedIn { user, call_id, .. } => {
                 observed += 1;
                 if let Some(old) = signed_in.insert(user, call_id)
                     && old != call_id
@@ -23,14 +23,14 @@ pub fn check(history: &History) -> Checked {
                     breach(format!("user {user} had to sign in again"));
                 }
             }
-            What::SignedOut { user } => drop(signed_in.remove(user.as_str())),
-            What::Operation(operation) if signed_in.contains_key(operation.user.as_str()) => {
+            EntryKind::SignedOut { user } => drop(signed_in.remove(user.as_str())),
+            EntryKind::Operation(operation) if signed_in.contains_key(operation.user.as_str()) => {
                 observed += 1;
                 if let Done::Failed(status @ (404 | 410 | 481), _) = &operation.result {
                     breach(format!("user {}: {} was answered {status}", operation.user, operation.op));
                 }
             }
-            What::Broke { user, rule, detail }
+            EntryKind::Broke { user, rule, detail }
                 if DENIED.contains(&rule.as_str()) && signed_in.contains_key(user.as_str()) =>
             {
                 breach(format!("user {user}: {detail}"));

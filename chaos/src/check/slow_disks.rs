@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{Done, FaultSeen, History, What};
+use crate::history::{Done, FaultSeen, History, EntryKind};
 
 /// A shorter fault may end before the first command does.
 const COMMAND_WITHIN_US: u64 = 8_000_000;
@@ -40,11 +40,11 @@ fn disturbances(history: &History, fault: &FaultSeen) -> Vec<Breach> {
     let (mut owners, mut moved) = (BTreeMap::new(), BTreeMap::new());
     for entry in &history.entries {
         let has_begun = entry.at_us >= fault.began_us;
-        match &entry.what {
-            What::Process { node, .. } if has_begun && breaches.is_empty() => {
+        match &entry.kind {
+            EntryKind::Process { node, .. } if has_begun && breaches.is_empty() => {
                 breaches.push(Breach::at(entry.at_us, format!("{name}: node {node} has exited")));
             }
-            What::Asked(asked) => {
+            EntryKind::Asked(asked) => {
                 let (Some(user), owner) = (&asked.user, (asked.node, asked.incarnation)) else { continue };
                 if owners.insert(user, owner).is_some_and(|previous| previous != owner) && has_begun {
                     moved.entry(user).or_insert(entry.at_us);
@@ -55,7 +55,7 @@ fn disturbances(history: &History, fault: &FaultSeen) -> Vec<Breach> {
     }
     // A user who signs in again may reach the other node.
     for entry in history.entries.iter().filter(|entry| entry.at_us >= fault.began_us) {
-        if let What::SignedIn { user, .. } = &entry.what {
+        if let EntryKind::SignedIn { user, .. } = &entry.kind {
             moved.remove(user);
         }
     }
@@ -69,7 +69,7 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
     use crate::fault::Kind;
-    use crate::history::{Done, ProcessTurn, What};
+    use crate::history::{Done, ProcessTurn, EntryKind};
 
     fn slow() -> Golden {
         Golden::default().pbx_asked((1, 1), "10001").fault(Kind::DisksSlow, &[1, 2, 3]).wait_ms(9_000)
@@ -85,7 +85,7 @@ mod tests {
         let crawling = Golden::default().fault(Kind::DisksCrawl, &[1, 2, 3]).wait_ms(9_000);
         broken(check, &crawling.healed(1), "no call was made");
         broken(check, &served().pbx_asked((2, 1), "10001"), "user 10001 was taken over");
-        let exit = What::Process { node: 2, incarnation: 1, turn: ProcessTurn::Ended };
+        let exit = EntryKind::Process { node: 2, incarnation: 1, turn: ProcessTurn::Ended };
         broken(check, &served().add(exit), "node 2 has exited");
     }
 }

@@ -1,7 +1,7 @@
 //! I17 to I20: calls between Lync and the phone system, while the nodes that handle them fail.
 
 use super::{Breach, Checked, stalled_us};
-use crate::history::{History, TrunkSeen, What};
+use crate::history::{History, TrunkSeen, EntryKind};
 
 /// With fewer holds, transfers and hang-ups a run proves nothing.
 pub const USES_MIN: usize = 50;
@@ -10,8 +10,8 @@ const WITHIN_US: u64 = 5_000_000;
 const NOTICED_US: u64 = 1_000_000;
 
 fn seen(history: &History) -> impl Iterator<Item = (u64, &TrunkSeen)> {
-    history.entries.iter().filter_map(|entry| match &entry.what {
-        What::Trunk(seen) => Some((entry.at_us, seen)),
+    history.entries.iter().filter_map(|entry| match &entry.kind {
+        EntryKind::Trunk(seen) => Some((entry.at_us, seen)),
         _ => None,
     })
 }
@@ -86,17 +86,17 @@ mod tests {
     fn counted(left: &[&str], repeated: &[&str]) -> Golden {
         let owned = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();
         let (left, repeated) = (owned(left), owned(repeated));
-        Golden::default().add(What::Trunk(TrunkSeen::Counted { calls: 9, left, repeated }))
+        Golden::default().add(EntryKind::Trunk(TrunkSeen::Counted { calls: 9, left, repeated }))
     }
 
     fn used(golden: Golden, start_us: u64, failed: Option<&str>) -> Golden {
         let (number, how, failed) = (NUMBER.to_owned(), "hold".to_owned(), failed.map(str::to_owned));
-        golden.add(What::Trunk(TrunkSeen::Used { number, how, start_us, failed }))
+        golden.add(EntryKind::Trunk(TrunkSeen::Used { number, how, start_us, failed }))
     }
 
     fn set_up(golden: Golden, start_us: u64, failed: Option<&str>) -> Golden {
         let (number, failed) = (NUMBER.to_owned(), failed.map(str::to_owned));
-        golden.add(What::Trunk(TrunkSeen::SetUp { number, start_us, failed }))
+        golden.add(EntryKind::Trunk(TrunkSeen::SetUp { number, start_us, failed }))
     }
 
     #[test]

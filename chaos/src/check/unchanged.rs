@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked};
-use crate::history::{History, What};
+use crate::history::{History, EntryKind};
 
 const HELD_AND_RETRIEVED: [&str; 2] = ["HeldEvent", "RetrievedEvent"];
 
@@ -21,17 +21,17 @@ pub fn check(history: &History) -> Checked {
     let mut calls: BTreeMap<(&str, &str), OneCall> = BTreeMap::new();
     let (mut observed, mut breaches) = (0, Vec::new());
     for entry in history.entries.iter().filter(|_| history.run.is_simulated) {
-        match &entry.what {
-            What::PbxEvent { user, event, call, .. } if !call.is_empty() => {
+        match &entry.kind {
+            EntryKind::PbxEvent { user, event, call, .. } if !call.is_empty() => {
                 let new = || OneCall { began_us: entry.at_us, ..OneCall::default() };
                 calls.entry((user, call)).or_insert_with(new).sent.push(event);
             }
-            What::Event { user, event, call: id, .. } => {
+            EntryKind::Event { user, event, call: id, .. } => {
                 let Some(call) = calls.get_mut(&(user.as_str(), id.as_str())) else { continue };
                 observed += 1;
                 if call.received == call.sent && !has_reason(history, user, call, event, entry.at_us) {
-                    let what = format!("user {user}, call {id}: {event}, although nothing has changed");
-                    breaches.push(Breach::at(entry.at_us, what));
+                    let description = format!("user {user}, call {id}: {event}, although nothing has changed");
+                    breaches.push(Breach::at(entry.at_us, description));
                 }
                 call.received.push(event);
             }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::{Breach, Checked, stalled_us};
 use crate::fault::Kind;
-use crate::history::{Done, FaultSeen, History, Phase, VerdictSeen, What};
+use crate::history::{Done, FaultSeen, History, Phase, HealthSeen, EntryKind};
 
 const SHOWS_WITHIN_US: u64 = 20_000_000;
 /// A shorter loss proves nothing: the machine may be back before a takeover on a busy host has ended.
@@ -17,7 +17,7 @@ const READ_WITHIN_US: u64 = 3_000_000;
 struct Shown<'a> {
     from_us: u64,
     to_us: u64,
-    verdict: &'a VerdictSeen,
+    health: &'a HealthSeen,
 }
 
 /// For each probing user, the start and end of each request that the phone system has carried out.
@@ -30,18 +30,18 @@ pub fn check(history: &History) -> Checked {
     let mut breaches = Vec::new();
     breaches.extend(hidden_outages(history, &shown, &served, end_us));
     breaches.extend(broken_promises(history, &shown, &served, end_us));
-    let claims = shown.iter().filter(|shown| shown.verdict.is_well() || shown.verdict.promises_survival);
+    let claims = shown.iter().filter(|shown| shown.health.is_well() || shown.health.promises_survival);
     (claims.count(), breaches)
 }
 
 fn shown(history: &History) -> Vec<Shown<'_>> {
     let mut all: Vec<Shown<'_>> = Vec::new();
     for entry in &history.entries {
-        let What::Verdict(verdict) = &entry.what else { continue };
-        if let Some(previous) = all.iter_mut().rfind(|shown| shown.verdict.node == verdict.node) {
+        let EntryKind::HealthStatus(health) = &entry.kind else { continue };
+        if let Some(previous) = all.iter_mut().rfind(|shown| shown.health.node == health.node) {
             previous.to_us = entry.at_us;
         }
-        all.push(Shown { from_us: entry.at_us, to_us: u64::MAX, verdict });
+        all.push(Shown { from_us: entry.at_us, to_us: u64::MAX, health });
     }
     all
 }
@@ -65,14 +65,14 @@ fn hidden_outages(history: &History, shown: &[Shown<'_>], served: &Served<'_>, e
         let pauses = times().zip(times().skip(1).chain([end_us]));
         for (from_us, to_us) in pauses.filter(|(from_us, to_us)| to_us - from_us > SHOWS_WITHIN_US) {
             let due_us = from_us + SHOWS_WITHIN_US + stalled_us(history, from_us, to_us);
-            for Shown { from_us: well_from_us, to_us: well_to_us, verdict } in shown {
+            for Shown { from_us: well_from_us, to_us: well_to_us, health } in shown {
                 let at_us = due_us.max(*well_from_us);
                 // At the end of an outage, the verdict may be well before the user's next attempt.
                 let is_ending = *well_from_us > due_us && to_us < well_from_us + READ_WITHIN_US;
-                if verdict.is_well() && at_us < to_us.min(*well_to_us) && !is_ending {
+                if health.is_well() && at_us < to_us.min(*well_to_us) && !is_ending {
                     let s = (at_us - from_us) / 1_000_000;
                     breaches
-                        .push(Breach::at(at_us, format!("user {user} could not telephone for {s} s, and {verdict}")));
+                        .push(Breach::at(at_us, format!("user {user} could not telephone for {s} s, and {health}")));
                 }
             }
         }
@@ -91,7 +91,7 @@ fn broken_promises(history: &History, shown: &[Shown<'_>], served: &Served<'_>, 
     for loss in faults.iter().filter(|fault| is_loss_of_one_machine(fault)) {
         let began_us = loss.began_us;
         let promises =
-            |shown: &&Shown<'_>| shown.verdict.promises_survival && (shown.from_us..shown.to_us).contains(&began_us);
+            |shown: &&Shown<'_>| shown.health.promises_survival && (shown.from_us..shown.to_us).contains(&began_us);
         let Some(promise) = shown.iter().find(promises) else { continue };
         // The promise does not cover a second fault.
         let others = faults.iter().filter(|other| other.fault != loss.fault).map(|other| other.began_us);
@@ -102,7 +102,7 @@ fn broken_promises(history: &History, shown: &[Shown<'_>], served: &Served<'_>, 
         }
         for (user, requests) in served {
             if !requests.iter().any(|(start_us, at_us)| *start_us > began_us && *at_us <= until_us) {
-                let (node, fault, s) = (promise.verdict.node, loss.kind.text(), (until_us - began_us) / 1_000_000);
+                let (node, fault, s) = (promise.health.node, loss.kind.text(), (until_us - began_us) / 1_000_000);
                 let text =
                     format!("node {node} promised to survive a loss, but after {fault} user {user} waited {s} s");
                 breaches.push(Breach::at(until_us, text));
@@ -117,21 +117,21 @@ mod tests {
     use super::*;
     use crate::check::golden::{Golden, broken, holds};
 
-    fn verdict(headline: &str, promises_survival: bool) -> What {
-        What::Verdict(VerdictSeen { node: 2, headline: headline.to_owned(), promises_survival })
+    fn health(headline: &str, promises_survival: bool) -> EntryKind {
+        EntryKind::HealthStatus(HealthSeen { node: 2, headline: headline.to_owned(), promises_survival })
     }
 
     fn begun(headline: &str, promises_survival: bool) -> Golden {
-        Golden::default().prober("10001").add(verdict(headline, promises_survival)).asked_ok("10001")
+        Golden::default().prober("10001").add(health(headline, promises_survival)).asked_ok("10001")
     }
 
     #[test]
     fn an_outage_shows_within_20_s_and_until_its_end() {
-        let shown_after = |ms| begun("All is well", true).wait_ms(ms).add(verdict("no link", false)).wait_ms(9_000);
+        let shown_after = |ms| begun("All is well", true).wait_ms(ms).add(health("no link", false)).wait_ms(9_000);
         let ended = |golden: Golden| golden.asked_ok("10001").phase(Phase::Healing);
         holds(check, &ended(shown_after(19_000)));
         broken(check, &ended(shown_after(21_000)), "could not telephone for 20 s");
-        let well_again = shown_after(19_000).add(verdict("All is well", true));
+        let well_again = shown_after(19_000).add(health("All is well", true));
         holds(check, &ended(well_again.clone().wait_ms(1_000)));
         broken(check, &well_again.wait_ms(4_000).phase(Phase::Healing), "could not telephone for 28 s");
     }
@@ -142,7 +142,7 @@ mod tests {
         holds(check, &healed(begun("All is well", true).kill(1).asked_ok("10001")));
         broken(check, &healed(begun("All is well", true).kill(1)), "promised to survive");
         broken(check, &healed(begun("a file is rejected", true).kill(1).refused("10001", 503)), "promised to survive");
-        let withdrawn = begun("All is well", true).add(verdict("the witness does not answer", false));
+        let withdrawn = begun("All is well", true).add(health("the witness does not answer", false));
         holds(check, &healed(withdrawn.kill(1)));
         holds(check, &healed(begun("All is well", true).kill(1).kill(3)));
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{History, WatchedSeen, What};
+use crate::history::{History, WatchedSeen, EntryKind};
 
 /// With fewer calls, or fewer that Teams has shown, a run proves nothing.
 const CALLS_MIN: usize = 1_000;
@@ -20,8 +20,8 @@ struct Call<'a> {
 }
 
 pub fn observations(history: &History) -> impl Iterator<Item = (u64, &WatchedSeen)> {
-    history.entries.iter().filter_map(|entry| match &entry.what {
-        What::Watched(seen) => Some((entry.at_us, seen)),
+    history.entries.iter().filter_map(|entry| match &entry.kind {
+        EntryKind::Watched(seen) => Some((entry.at_us, seen)),
         _ => None,
     })
 }
@@ -44,13 +44,13 @@ pub fn check(history: &History) -> Checked {
             WatchedSeen::Ended { user, number, id } => _ = calls.entry((user, number)).or_insert(new).ids.insert(id),
             WatchedSeen::Cleared { user, number, .. } => calls.entry((user, number)).or_insert(new).is_cleared = true,
             WatchedSeen::Visited { .. } => {}
-            WatchedSeen::Complaint { what } => breaches.push(Breach::at(at_us, what)),
+            WatchedSeen::Complaint { description } => breaches.push(Breach::at(at_us, description)),
         }
     }
     let mut used_ids = BTreeSet::new();
     for ((user, number), call) in &calls {
         let mut breach =
-            |what: &str| breaches.push(Breach::at(call.first_us, format!("call {number:?} of user {user} {what}")));
+            |description: &str| breaches.push(Breach::at(call.first_us, format!("call {number:?} of user {user} {description}")));
         if !call.was_made {
             breach("was reported and never made");
             continue;
@@ -97,7 +97,7 @@ mod tests {
     }
 
     fn run(seen: &[&WatchedSeen]) -> Golden {
-        seen.iter().map(|seen| What::Watched((*seen).clone())).fold(Golden::default(), Golden::add)
+        seen.iter().map(|seen| EntryKind::Watched((*seen).clone())).fold(Golden::default(), Golden::add)
     }
 
     #[test]
@@ -107,7 +107,7 @@ mod tests {
         broken(check, &run(&[made, listed, cleared]), "under 0 ids");
         broken(check, &run(&[made, listed, ended]), "was not cleared in Teams");
         broken(check, &run(&[listed]), "never made");
-        broken(check, &run(&[&WatchedSeen::Complaint { what: "wrong signature".into() }]), "wrong signature");
+        broken(check, &run(&[&WatchedSeen::Complaint { description: "wrong signature".into() }]), "wrong signature");
     }
 
     #[test]

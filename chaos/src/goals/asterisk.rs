@@ -57,9 +57,9 @@ pub fn measure(builds: &[Build], users: usize, table: &mut Table) -> Result<()> 
         offices.push(office);
     }
     for (at, Row { name, calls, diallers, .. }) in of_builds[0].iter().enumerate() {
-        let mut add = |what: &str, goal, of: fn(&Row) -> f64| {
+        let mut add = |description: &str, goal, of: fn(&Row) -> f64| {
             let values = of_builds.iter().map(|rows| rows.get(at).map_or(f64::NAN, of));
-            table.add(&format!("{users} phones at two Asterisks, {name}: {what}"), goal, values);
+            table.add(&format!("{users} phones at two Asterisks, {name}: {description}"), goal, values);
         };
         add(&format!("calls never shown, of {calls}"), Goal::AtMost(0.0), |row| row.never_shown.into());
         add("latest call shown, s", Goal::AtMost(LATEST_CALL_S), |row| row.latest_s.unwrap_or(f64::NAN));
@@ -73,18 +73,18 @@ pub fn measure(builds: &[Build], users: usize, table: &mut Table) -> Result<()> 
 
 fn add_office(offices: &[Office], users: usize, table: &mut Table) {
     let Office { customers, forwardings, diallers, .. } = offices[0];
-    let mut add = |what: &str, at_most, of: fn(&Office) -> f64| {
-        table.add(&format!("{users} phones at two Asterisks, {what}"), Goal::AtMost(at_most), offices.iter().map(of));
+    let mut add = |description: &str, at_most, of: fn(&Office) -> f64| {
+        table.add(&format!("{users} phones at two Asterisks, {description}"), Goal::AtMost(at_most), offices.iter().map(of));
     };
-    let what = format!("the primary is back: waiting and parked customers never seen, of {customers}");
-    add(&what, 0.0, |office| f64::from(office.customers - office.customers_seen));
+    let description = format!("the primary is back: waiting and parked customers never seen, of {customers}");
+    add(&description, 0.0, |office| f64::from(office.customers - office.customers_seen));
     add("the primary is back: latest customer seen, s", LATEST_CALL_S, |office| {
         office.latest_seen_s.unwrap_or(f64::NAN)
     });
-    let what = format!("the primary is killed: forwardings lost, of {forwardings}");
-    add(&what, 0.0, |office| f64::from(office.forwardings - office.forwardings_held));
-    let what = format!("the primary stops gracefully: users who cannot dial, of {diallers}");
-    add(&what, 0.0, |office| f64::from(office.diallers - office.have_dialled));
+    let description = format!("the primary is killed: forwardings lost, of {forwardings}");
+    add(&description, 0.0, |office| f64::from(office.forwardings - office.forwardings_held));
+    let description = format!("the primary stops gracefully: users who cannot dial, of {diallers}");
+    add(&description, 0.0, |office| f64::from(office.diallers - office.have_dialled));
     add("the primary restarts: last client in service, s", IN_SERVICE_S, |office| {
         office.in_service_s.unwrap_or(f64::NAN)
     });

@@ -31,8 +31,8 @@ pub async fn measure(builds: &[Build], duration: Duration, table: &mut Table) ->
     for build in builds {
         of_builds.push(figures(build, duration).await?);
     }
-    for (at, (what, goal)) in ROWS.into_iter().enumerate() {
-        let name = format!("{} s beside {PROCESSES} busy processes: {what}", duration.as_secs());
+    for (at, (description, goal)) in ROWS.into_iter().enumerate() {
+        let name = format!("{} s beside {PROCESSES} busy processes: {description}", duration.as_secs());
         table.add(&name, goal, of_builds.iter().map(|figures| figures[at]));
     }
     Ok(())

@@ -65,7 +65,7 @@ impl Drills<'_> {
     /// Runs drills with `kill -9`, and adds their figures without a goal.
     async fn kill(&mut self, users: u32, rounds: u32, table: &mut Table) -> Rounds {
         let drills = self.run("kill", users, rounds).await;
-        for (what, values) in [
+        for (description, values) in [
             ("all are signed in, with their calls, s", drills.medians(Drill::signed_in_s)),
             ("the kernel has ended the killed process, ms", drills.figures("/exited_ms")),
             ("taken over, ms", drills.figures(TAKEN_OVER)),
@@ -75,7 +75,7 @@ impl Drills<'_> {
             ("the killed node is back, ms", drills.figures(NODE_BACK)),
             ("the whole drill, s", drills.medians(Drill::took_s)),
         ] {
-            table.add(&format!("{users} users: {what}"), Goal::None, values);
+            table.add(&format!("{users} users: {description}"), Goal::None, values);
         }
         for (build, drills) in self.builds.iter().zip(&drills.0) {
             table.note(drills[0].usage(&format!("{users} users ({})", build.name)));

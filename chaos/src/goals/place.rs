@@ -236,10 +236,10 @@ impl Place {
     }
 }
 
-pub async fn until(what: &str, is_so: impl AsyncFn() -> bool) -> Result<()> {
+pub async fn until(description: &str, is_so: impl AsyncFn() -> bool) -> Result<()> {
     let began = Instant::now();
     while !is_so().await {
-        ensure!(began.elapsed() < PATIENCE, "time-out while waiting until {what}");
+        ensure!(began.elapsed() < PATIENCE, "time-out while waiting until {description}");
         sleep(POLL_INTERVAL).await;
     }
     Ok(())

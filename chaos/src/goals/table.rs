@@ -57,12 +57,12 @@ impl Table {
         let beside = values.next();
         let ratio = own.zip(beside).map(|(own, beside)| own / beside).filter(|ratio| ratio.is_finite());
         let mut row = format!("| {name} | {} | {} | {} |", shown(beside), shown(own), shown(ratio));
-        let verdict = match goal {
+        let run_result = match goal {
             Goal::None => None,
             Goal::AtMost(limit) => Some(("at most", limit, own.map(|own| own <= limit))),
             Goal::RatioAtMost(limit) => Some(("ratio at most", limit, ratio.map(|ratio| ratio <= limit))),
         };
-        if let Some((bound, limit, is_met)) = verdict {
+        if let Some((bound, limit, is_met)) = run_result {
             let result = match is_met {
                 Some(true) => "met",
                 Some(false) => "missed",
@@ -71,7 +71,7 @@ impl Table {
             row += &format!(" {bound} {limit} | {result} |");
         }
         eprintln!("{row}");
-        if verdict.is_some() { self.goals.push(row) } else { self.details.push(row) }
+        if run_result.is_some() { self.goals.push(row) } else { self.details.push(row) }
     }
 
     /// Adds a paragraph below the tables.

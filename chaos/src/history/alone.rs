@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 #[serde(tag = "seen", rename_all = "snake_case")]
 pub enum AloneSeen {
     /// A data node has changed how it serves.
-    Node { node: u32, standing: Standing },
+    Node { node: u32, #[serde(rename = "standing")]
+                      mode: ServingMode },
     /// A node that is alone was asked to change a replicated record.
     Edit { node: u32, key: String, was_accepted: bool },
     /// A node that is alone has received the ordinary health check.
@@ -26,7 +27,7 @@ pub enum AloneSeen {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Standing {
+pub enum ServingMode {
     /// It takes no users.
     #[default]
     Out,
@@ -40,14 +41,14 @@ pub const CALLED_AFTER: Duration = Duration::from_secs(7);
 pub const SEEN_WITHIN: Duration = Duration::from_secs(3);
 
 /// Whether users depend on a node that is alone.
-pub fn is_last_resort(nodes: [Standing; 2]) -> bool {
-    nodes.contains(&Standing::Alone) && !nodes.contains(&Standing::Paired)
+pub fn is_last_resort(nodes: [ServingMode; 2]) -> bool {
+    nodes.contains(&ServingMode::Alone) && !nodes.contains(&ServingMode::Paired)
 }
 
 impl std::fmt::Display for AloneSeen {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Node { node, standing } => write!(f, "node {node}: {standing:?}"),
+            Self::Node { node, mode } => write!(f, "node {node}: {mode:?}"),
             Self::Edit { node, key, was_accepted: true } => write!(f, "node {node} has changed {key}"),
             Self::Edit { node, key, .. } => write!(f, "node {node} has refused to change {key}"),
             Self::HealthCheck { node, has_passed: true } => {

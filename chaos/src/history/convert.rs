@@ -4,7 +4,7 @@
 use lyncpin_node::client::{self, OperationResult};
 use lyncpin_proto::csta::{EventBody, MonitorObject, Service};
 
-use super::{Asked, Done, Entry, Operation, What};
+use super::{Asked, Done, Entry, Operation, EntryKind};
 
 /// Services that send a call to a number.
 const DIALS: [&str; 4] = ["MakeCall", "ConsultationCall", "SingleStepTransferCall", "DeflectCall"];
@@ -32,10 +32,10 @@ fn own_number(number: &str) -> Option<String> {
 /// A client's entry. `on_clock` converts its times to the run's clock.
 pub(crate) fn of_client(entry: client::Entry, on_clock: impl Fn(u64) -> u64) -> Entry {
     let user = device_of(&entry.user);
-    match entry.what {
-        client::What::Operation(operation) => {
+    match entry.kind {
+        client::EntryKind::Operation(operation) => {
             let dials = DIALS.contains(&operation.op);
-            let what = What::Operation(Operation {
+            let kind = EntryKind::Operation(Operation {
                 user,
                 op: operation.op.to_owned(),
                 number: operation.target.filter(|_| dials).and_then(|target| own_number(&target)),
@@ -44,14 +44,14 @@ pub(crate) fn of_client(entry: client::Entry, on_clock: impl Fn(u64) -> u64) -> 
                 start_us: on_clock(operation.start_us),
                 result: Done::of(operation.result),
             });
-            Entry { at_us: on_clock(operation.end_us), what }
+            Entry { at_us: on_clock(operation.end_us), kind }
         }
-        client::What::Event { at_us, cseq, event, call, .. } => {
-            Entry { at_us: on_clock(at_us), what: What::Event { user, cseq, event: event.to_owned(), call } }
+        client::EntryKind::Event { at_us, cseq, event, call, .. } => {
+            Entry { at_us: on_clock(at_us), kind: EntryKind::Event { user, cseq, event: event.to_owned(), call } }
         }
-        client::What::Violation { at_us, violation } => {
+        client::EntryKind::Violation { at_us, violation } => {
             let (rule, detail) = (violation.name().to_owned(), format!("{violation:?}"));
-            Entry { at_us: on_clock(at_us), what: What::Broke { user, rule, detail } }
+            Entry { at_us: on_clock(at_us), kind: EntryKind::Broke { user, rule, detail } }
         }
     }
 }
@@ -84,7 +84,7 @@ impl Asked {
     }
 }
 
-impl What {
+impl EntryKind {
     /// The PBX sent an event to the monitors of a device.
     pub(crate) fn pbx_event(device: &str, event: &EventBody) -> Self {
         let call = event.connection().map(|connection| connection.call.clone()).unwrap_or_default();

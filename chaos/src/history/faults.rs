@@ -1,6 +1,6 @@
 //! The faults of a run, assembled from the entries of its history.
 
-use super::{FaultTurn, History, What};
+use super::{FaultTurn, History, EntryKind};
 use crate::fault::Kind;
 
 impl History {
@@ -8,7 +8,7 @@ impl History {
     pub(crate) fn faults(&self) -> Vec<FaultSeen> {
         let mut seen: Vec<FaultSeen> = Vec::new();
         for entry in &self.entries {
-            let What::Fault { fault, name, nodes, turn } = &entry.what else { continue };
+            let EntryKind::Fault { fault, name, nodes, turn } = &entry.kind else { continue };
             let known = seen.iter_mut().find(|known| known.fault == *fault);
             match (turn, known) {
                 (FaultTurn::Began, None) => seen.push(FaultSeen {

@@ -17,14 +17,14 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::alone::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, Standing, is_last_resort};
+pub use self::alone::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, ServingMode, is_last_resort};
 pub use self::faults::FaultSeen;
 pub use self::message::Message;
 pub use self::page::{PAGE_CALL, PageSeen};
 pub use self::presence::PresenceSeen;
 pub use self::store::{StoreOp, StoreResult};
 pub use self::trunk::TrunkSeen;
-pub use self::verdict::VerdictSeen;
+pub use self::verdict::HealthSeen;
 pub use self::watched::{WATCHED_PREFIX, WatchedSeen};
 use crate::fault::Kind;
 
@@ -97,7 +97,7 @@ impl Default for Bounds {
 pub struct Entry {
     pub at_us: u64,
     #[serde(flatten)]
-    pub what: What,
+    pub kind: EntryKind,
 }
 
 /// The run option that is set if an operator's tools observed the nodes.
@@ -106,7 +106,7 @@ pub(crate) const OPERATOR: &str = "operator";
 /// `user` is the device of a user's line, e.g. `10001`, for clients and PBX alike.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum What {
+pub enum EntryKind {
     /// The conductor starts the next phase.
     Phase {
         phase: Phase,
@@ -212,7 +212,8 @@ pub enum What {
     /// Mediation Server and phone system: what became of a call between them.
     Trunk(TrunkSeen),
     Alone(AloneSeen),
-    Verdict(VerdictSeen),
+    #[serde(rename = "verdict")]
+    HealthStatus(HealthSeen),
     /// The leader of the voters has changed; `None`: it is unknown.
     Leader {
         node: Option<u32>,
@@ -410,23 +411,23 @@ impl History {
     }
 
     pub(crate) fn operations(&self) -> impl Iterator<Item = (u64, &Operation)> {
-        self.entries.iter().filter_map(|entry| match &entry.what {
-            What::Operation(operation) => Some((entry.at_us, operation)),
+        self.entries.iter().filter_map(|entry| match &entry.kind {
+            EntryKind::Operation(operation) => Some((entry.at_us, operation)),
             _ => None,
         })
     }
 
     pub(crate) fn asked(&self) -> impl Iterator<Item = (u64, &Asked)> {
-        self.entries.iter().filter_map(|entry| match &entry.what {
-            What::Asked(asked) => Some((entry.at_us, asked)),
+        self.entries.iter().filter_map(|entry| match &entry.kind {
+            EntryKind::Asked(asked) => Some((entry.at_us, asked)),
             _ => None,
         })
     }
 
     /// Start time of a phase.
     pub(crate) fn phase_at(&self, wanted: Phase) -> Option<u64> {
-        self.entries.iter().find_map(|entry| match &entry.what {
-            What::Phase { phase } if *phase == wanted => Some(entry.at_us),
+        self.entries.iter().find_map(|entry| match &entry.kind {
+            EntryKind::Phase { phase } if *phase == wanted => Some(entry.at_us),
             _ => None,
         })
     }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct VerdictSeen {
+pub struct HealthSeen {
     pub node: u32,
     /// Empty if the node does not answer.
     pub headline: String,
@@ -11,7 +11,7 @@ pub struct VerdictSeen {
     pub promises_survival: bool,
 }
 
-impl VerdictSeen {
+impl HealthSeen {
     pub(crate) const WELL: &str = "All is well";
 
     pub(crate) fn is_well(&self) -> bool {
@@ -19,7 +19,7 @@ impl VerdictSeen {
     }
 }
 
-impl std::fmt::Display for VerdictSeen {
+impl std::fmt::Display for HealthSeen {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { node, headline, promises_survival } = self;
         let promise = if *promises_survival { ", and promises to survive a loss" } else { "" };

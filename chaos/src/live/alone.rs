@@ -20,7 +20,7 @@ use super::site::Site;
 use super::switch::Match;
 use super::{LiveError, upgrade};
 use crate::fault::Kind;
-use crate::history::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, Standing, What, is_last_resort};
+use crate::history::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, ServingMode, EntryKind, is_last_resort};
 
 const LOOK: Duration = Duration::from_millis(100);
 const PACE_MS: u64 = 100;
@@ -42,7 +42,7 @@ pub fn narrow_ways(kind: Kind, node: u32) -> Vec<Match> {
 /// How the nodes serve, as last observed.
 #[derive(Clone, Copy, Default)]
 pub struct Nodes {
-    standings: [Standing; 2],
+    modes: [ServingMode; 2],
     /// The last change before which a node had a quorum.
     had_quorum: Option<Instant>,
 }
@@ -53,18 +53,18 @@ pub async fn observe(node: u32, address: SocketAddr, recorder: Arc<Recorder>, no
     loop {
         // A node that changes between two checks must not count as alone, so the ordinary one is repeated.
         let is_refused = async || answer_to(address, "health").await == Some(false);
-        let standing = match serves(address).await {
-            true => Standing::Paired,
-            false if passes(address, LAST_RESORT).await && is_refused().await => Standing::Alone,
-            false => Standing::Out,
+        let mode = match serves(address).await {
+            true => ServingMode::Paired,
+            false if passes(address, LAST_RESORT).await && is_refused().await => ServingMode::Alone,
+            false => ServingMode::Out,
         };
-        if known.replace(standing) != Some(standing) {
-            recorder.add(What::Alone(AloneSeen::Node { node, standing }));
+        if known.replace(mode) != Some(mode) {
+            recorder.add(EntryKind::Alone(AloneSeen::Node { node, mode }));
             nodes.send_modify(|nodes| {
-                if nodes.standings.contains(&Standing::Paired) {
+                if nodes.modes.contains(&ServingMode::Paired) {
                     nodes.had_quorum = Some(Instant::now());
                 }
-                nodes.standings[usize::from(node == 2)] = standing;
+                nodes.modes[usize::from(node == 2)] = mode;
             });
         }
         tokio::time::sleep(LOOK).await;
@@ -94,7 +94,7 @@ pub async fn stay_idle(client: RccUser, load: Workload, recorder: Arc<Recorder>,
     while load.shift.goes_on() {
         if !client.is_signed_in() && sign_in(&client, &recorder).await.is_ok() {
             let after_ms = nodes.borrow().had_quorum.map_or(0, |at| at.elapsed().as_millis() as u64);
-            recorder.add(What::Alone(AloneSeen::Recalled { user: device_of(client.name()), after_ms }));
+            recorder.add(EntryKind::Alone(AloneSeen::Recalled { user: device_of(client.name()), after_ms }));
         }
         load.shift.pause(PACE_MS).await;
     }
@@ -114,10 +114,10 @@ pub async fn call_idle(
             return;
         }
         // A busy node misses a health check now and then. That must not put the call off.
-        let standings = nodes.borrow().standings;
-        if standings.contains(&Standing::Paired) {
+        let modes = nodes.borrow().modes;
+        if modes.contains(&ServingMode::Paired) {
             since = None;
-        } else if is_last_resort(standings) {
+        } else if is_last_resort(modes) {
             since.get_or_insert_with(Instant::now);
         }
         tokio::time::sleep(LOOK).await;
@@ -126,7 +126,7 @@ pub async fn call_idle(
     let call = pbx.ring(&user, "+14165550199").await.ok();
     let has_seen = client.until(SEEN_WITHIN, |view| view.calls().first().map(drop)).await.is_some();
     pbx.hang_up(&user, call.as_deref()).await;
-    recorder.add(What::Alone(AloneSeen::Called { user, has_seen }));
+    recorder.add(EntryKind::Alone(AloneSeen::Called { user, has_seen }));
 }
 
 /// Compares each client's dialog with the sessions that the operator sees.
@@ -142,7 +142,7 @@ pub fn count_sessions(site: &Site, users: &[RccUser]) -> Result<(), LiveError> {
         let (user, dialog) = (device_of(client.name()), client.remote_tag().unwrap_or_default());
         let own = sessions.iter().filter(|session| device_of(&session.user) == user);
         let sessions = own.map(|session| session.id.clone()).collect();
-        site.recorder.add(What::Alone(AloneSeen::Sessions { user, dialog, sessions }));
+        site.recorder.add(EntryKind::Alone(AloneSeen::Sessions { user, dialog, sessions }));
     }
     Ok(())
 }

@@ -13,7 +13,7 @@ use super::LiveError;
 use super::branch_office::Exchange;
 use super::network::ASTERISK;
 use super::recorder::Recorder;
-use crate::history::{TrunkSeen, What};
+use crate::history::{TrunkSeen, EntryKind};
 use crate::trunk::TrunkLab;
 use crate::trunk::patience::{GIVES_UP, comes, does};
 
@@ -106,7 +106,7 @@ impl AsteriskTrunk {
         let talks = || self.states(phone) == ["up"] && id.and_then(|id| self.phase(id)) == Some(Phase::Talking);
         let is_up = comes(Instant::now() + GIVES_UP, talks).await;
         let failed = (!is_up).then(|| format!("Asterisk's phone showed {:?}", self.states(phone)));
-        self.recorder.add(What::Trunk(TrunkSeen::SetUp { number: number.clone(), start_us, failed }));
+        self.recorder.add(EntryKind::Trunk(TrunkSeen::SetUp { number: number.clone(), start_us, failed }));
         Some(AsteriskCall { phone, number, id: id.filter(|_| is_up)? })
     }
 
@@ -135,7 +135,7 @@ impl AsteriskTrunk {
         let is_done = does(act, has_effect).await;
         let shows = || format!("Lync: {:?}, Asterisk's phone: {:?}", self.phase(call.id), self.states(call.phone));
         let (number, how, failed) = (call.number.clone(), how.to_owned(), (!is_done).then(shows));
-        self.recorder.add(What::Trunk(TrunkSeen::Used { number, how, start_us, failed }));
+        self.recorder.add(EntryKind::Trunk(TrunkSeen::Used { number, how, start_us, failed }));
     }
 
     fn phase(&self, id: usize) -> Option<Phase> {

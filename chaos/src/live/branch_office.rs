@@ -22,7 +22,7 @@ use self::lab::Lab;
 use super::LiveError;
 use super::config::{BRANCH_CALLS, BRANCH_PHONES};
 use super::recorder::{Recorder, device_of};
-use crate::history::{Asked, Difference, What};
+use crate::history::{Asked, Difference, EntryKind};
 use crate::random::Rng;
 
 #[path = "../../../tests/support/asterisk_lab.rs"]
@@ -250,7 +250,7 @@ impl BranchOffice {
         let dialled = self.exchange.lab.ask("dialled")?;
         for (number, times) in dialled.as_object().into_iter().flatten() {
             for _ in 0..times.as_u64().unwrap_or_default() {
-                self.recorder.add(What::Asked(Asked {
+                self.recorder.add(EntryKind::Asked(Asked {
                     node: 0,
                     incarnation: 0,
                     user: None,
@@ -294,7 +294,7 @@ pub struct WithoutEvents(pub Arc<Recorder>);
 
 impl client::History for WithoutEvents {
     fn note(&self, entry: client::Entry) {
-        if !matches!(entry.what, client::What::Event { .. }) {
+        if !matches!(entry.kind, client::EntryKind::Event { .. }) {
             client::History::note(&*self.0, entry);
         }
     }

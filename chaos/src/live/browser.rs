@@ -16,7 +16,7 @@ use super::network::PAIR;
 use super::page::{IN_BROWSER, PASSWORD, PORT};
 use super::page_user::ServedTimes;
 use super::recorder::Recorder;
-use crate::history::{Done, Operation, PAGE_CALL, PageSeen, What};
+use crate::history::{Done, Operation, PAGE_CALL, PageSeen, EntryKind};
 
 pub const PROGRAM: &str = "chromium-headless-shell";
 /// It reads the DevTools protocol from descriptor 3, answers on 4, and exits when they close.
@@ -75,7 +75,7 @@ impl BrowserUser {
         self.served.begin();
         let problem = self.work(&shift).await.unwrap_or_else(|error| Some(format!("Chromium has failed: {error}")));
         self.served.note();
-        self.recorder.add(What::Page(PageSeen::InBrowser { calls: self.dialled, problem }));
+        self.recorder.add(EntryKind::Page(PageSeen::InBrowser { calls: self.dialled, problem }));
     }
 
     /// Returns what the page shows if it does not work at the end.
@@ -106,7 +106,7 @@ impl BrowserUser {
             self.comes(&format!(r"one('#calls').textContent.replace(/\D/g, '').includes('{number}')")).await?;
         let result = if is_shown { Done::Ok } else { Done::Unknown("the page shows no such call".to_owned()) };
         let (user, op, number) = (IN_BROWSER.to_string(), PAGE_CALL.to_owned(), Some(number));
-        self.recorder.add(What::Operation(Operation { user, op, number, call: None, cseq: 0, start_us, result }));
+        self.recorder.add(EntryKind::Operation(Operation { user, op, number, call: None, cseq: 0, start_us, result }));
         Ok(self.comes(has_ended).await? && is_shown)
     }
 

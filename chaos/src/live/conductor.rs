@@ -20,9 +20,9 @@ use super::watch::Watch;
 use super::workload::Workload;
 use super::{LiveError, alone, observer, shell, upgrade, watched};
 use crate::fault::Kind;
-use crate::history::{Bounds, DIGEST_START, OPERATOR, Phase, Run, What, digest};
+use crate::history::{Bounds, DIGEST_START, OPERATOR, Phase, Run, EntryKind, digest};
 use crate::random::Rng;
-use crate::verdict::{PRODUCT, Verdict, judge};
+use crate::verdict::{PRODUCT, RunResult, judge};
 
 const TICK: Duration = Duration::from_millis(10);
 const AGREE_WITHIN: Duration = Duration::from_secs(20);
@@ -51,7 +51,7 @@ pub struct Conductor {
 
 impl Conductor {
     /// Makes one run. All its files are in `folder`, which no other run uses.
-    pub async fn lead(live: &Live, name: &str, seed: u64, folder: &Path) -> Result<Verdict, LiveError> {
+    pub async fn lead(live: &Live, name: &str, seed: u64, folder: &Path) -> Result<RunResult, LiveError> {
         let scenario = scenario(name).ok_or_else(|| LiveError::NoScenario(name.to_owned()))?;
         let plan = Plan::draw(scenario, seed, (live.faults_s * 1000).max(scenario.length_min_ms()));
         let serves_alone = scenario.serves_alone();
@@ -142,18 +142,18 @@ impl Conductor {
         let history = seal(&recorder, run);
         history.save(&mut std::io::BufWriter::new(std::fs::File::create(folder.join("history.jsonl"))?))?;
         result?;
-        let verdict = judge(&history);
-        std::fs::write(folder.join("report.html"), crate::report::html(&history, &verdict))?;
-        let text = serde_json::to_string_pretty(&verdict).map_err(std::io::Error::from)?;
+        let run_result = judge(&history);
+        std::fs::write(folder.join("report.html"), crate::report::html(&history, &run_result))?;
+        let text = serde_json::to_string_pretty(&run_result).map_err(std::io::Error::from)?;
         std::fs::write(folder.join("verdict.json"), text)?;
-        let text = format!("{verdict}\n  report: {}", folder.join("report.html").display());
+        let text = format!("{run_result}\n  report: {}", folder.join("report.html").display());
         match (live.aside, live.quiet) {
             (false, _) => println!("{text}"),
             (true, false) => eprintln!("{text}"),
             // The caller reads the files of the run.
             (true, true) => {}
         }
-        Ok(verdict)
+        Ok(run_result)
     }
 
     async fn phases(
@@ -364,7 +364,7 @@ impl Conductor {
             differ = observer::differences(observers.calls().await.as_ref(), &self.site.pbx_calls().await);
         }
         let is_agreed = differ.is_empty();
-        self.site.recorder.add(What::Compared { users: population.users.len(), differ });
+        self.site.recorder.add(EntryKind::Compared { users: population.users.len(), differ });
         is_agreed
     }
 
@@ -438,8 +438,8 @@ fn options_of(plan: &Plan, balancer: &str, has_world: bool) -> BTreeMap<String, 
         .iter()
         .enumerate()
         .map(|(n, step)| {
-            let what = format!("{:?} {:?} at {} ms for {} ms", step.kind, step.target, step.at_ms, step.lasts_ms);
-            (format!("fault {}", n + 1), what)
+            let description = format!("{:?} {:?} at {} ms for {} ms", step.kind, step.target, step.at_ms, step.lasts_ms);
+            (format!("fault {}", n + 1), description)
         })
         .collect();
     options.insert("balancer".to_owned(), balancer.to_owned());

@@ -30,7 +30,7 @@ pub struct Doctor {
 
 /// A test, whether it must succeed, its result, and what to install if it fails.
 struct Tried {
-    what: &'static str,
+    description: &'static str,
     is_required: bool,
     result: Result<String, LiveError>,
     remedy: &'static str,
@@ -62,7 +62,7 @@ impl Doctor {
                 Err(reason) => ("missing", format!("{reason}; {}", one.remedy)),
             };
             is_healthy &= one.result.is_ok() || !one.is_required;
-            println!("{label:<9}{:<46}{detail}", one.what);
+            println!("{label:<9}{:<46}{detail}", one.description);
         }
         println!("\n{}", if is_healthy { "All that is required works." } else { "Something required is MISSING." });
         if is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE }
@@ -70,7 +70,7 @@ impl Doctor {
 
     fn try_all(&self, folder: &Path) -> Vec<Tried> {
         let mut tried = Vec::new();
-        let mut add = |what, is_required, remedy, result| tried.push(Tried { what, is_required, remedy, result });
+        let mut add = |description, is_required, remedy, result| tried.push(Tried { description, is_required, remedy, result });
         add("kill, freeze and thaw a process", true, "a shell with kill(1) is needed", freeze());
         add(
             "the product's program",
@@ -82,7 +82,7 @@ impl Doctor {
         add("partitions, delays, held packets", true, "root, /dev/net/tun, iproute2, util-linux", network);
         add("cut TCP connections", false, "iproute2, and a kernel with INET_DIAG_DESTROY", reset());
         match std::fs::create_dir_all(folder).map_err(LiveError::from).and_then(|()| disks(self.inside, folder)) {
-            Ok(results) => results.into_iter().for_each(|(what, how)| add(what, true, "", Ok(how))),
+            Ok(results) => results.into_iter().for_each(|(description, how)| add(description, true, "", Ok(how))),
             Err(error) => add("disk full, EIO, hang, power cut", true, "root, loop devices, xfsprogs", Err(error)),
         }
         add("fsync that lies or takes long", false, "a C compiler (cc)", shim(folder));

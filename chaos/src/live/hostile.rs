@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::recorder::Recorder;
-use crate::history::What;
+use crate::history::EntryKind;
 use crate::random::Rng;
 
 const SLOW_CONNECTIONS: usize = 60;
@@ -55,7 +55,7 @@ struct Endless {
 impl Drop for Endless {
     fn drop(&mut self) {
         let ms = (self.recorder.now_us() - self.began_us) / 1000;
-        self.recorder.add(What::Endless { ms, bytes: self.bytes });
+        self.recorder.add(EntryKind::Endless { ms, bytes: self.bytes });
     }
 }
 

@@ -22,7 +22,7 @@ use super::{
     LiveError, alone, config, damage, hostile, link_faults, name_servers, network, pbx_faults, presence_faults, shell,
 };
 use crate::fault::Kind;
-use crate::history::{FaultTurn, What};
+use crate::history::{FaultTurn, EntryKind};
 use crate::random::Rng;
 
 /// Time limit of a planned stop.
@@ -76,7 +76,7 @@ impl Injection {
             let to = if kind == Kind::RollBack { Version::Previous } else { Version::Own };
             nodes.extend(upgrade::next(site, to));
         }
-        site.recorder.add(What::Fault { fault, name: kind, nodes: nodes.clone(), turn: FaultTurn::Began });
+        site.recorder.add(EntryKind::Fault { fault, name: kind, nodes: nodes.clone(), turn: FaultTurn::Began });
         let next_kill_us = site.recorder.now_us() + 700_000;
         let (undo, proof, has_bitten, storm) = (Undo::Nothing, Proof::NotNeeded, false, Storm::default());
         let mut injection =
@@ -91,7 +91,7 @@ impl Injection {
     fn bit(&mut self, site: &Site, proof: String) {
         if !std::mem::replace(&mut self.has_bitten, true) {
             let (fault, name, nodes) = (self.fault, self.kind, self.nodes.clone());
-            site.recorder.add(What::Fault { fault, name, nodes, turn: FaultTurn::Bit(proof) });
+            site.recorder.add(EntryKind::Fault { fault, name, nodes, turn: FaultTurn::Bit(proof) });
         }
     }
 
@@ -219,8 +219,8 @@ impl Injection {
                 }
                 self.undo = Undo::Shim(self.nodes.clone());
                 let did = |node: &u32| control_file(&site.folder, "fsync", *node).with_extension("did");
-                let what = if self.kind.slows_disks() { "syncs were delayed" } else { "syncs were not done" };
-                self.proof = Proof::Tallies(self.nodes.iter().map(did).collect(), what);
+                let description = if self.kind.slows_disks() { "syncs were delayed" } else { "syncs were not done" };
+                self.proof = Proof::Tallies(self.nodes.iter().map(did).collect(), description);
             }
             Kind::ClockJump | Kind::ClockRate => {
                 super::clocks::change(site, node, self.kind, rng)?;
@@ -306,9 +306,9 @@ impl Injection {
     }
 
     /// A counter that starts at 0 and proves the fault's effect.
-    fn counts(&mut self, what: &'static str) -> Arc<AtomicU64> {
+    fn counts(&mut self, description: &'static str) -> Arc<AtomicU64> {
         let count = Arc::new(AtomicU64::new(0));
-        self.proof = Proof::Counts(count.clone(), what);
+        self.proof = Proof::Counts(count.clone(), description);
         count
     }
 
@@ -322,20 +322,20 @@ impl Injection {
         Ok(())
     }
 
-    fn limit(&mut self, site: &mut Site, node: u32, what: &'static str) -> Result<Option<String>, LiveError> {
+    fn limit(&mut self, site: &mut Site, node: u32, description: &'static str) -> Result<Option<String>, LiveError> {
         let pid = site.node(node)?.pid();
-        let Some((pid, value)) = pid.and_then(|pid| Some((pid, tight_limit(pid, what)?))) else {
+        let Some((pid, value)) = pid.and_then(|pid| Some((pid, tight_limit(pid, description)?))) else {
             return Err(LiveError::Unavailable("limiting a node that is down"));
         };
-        shell::run(&format!("prlimit --pid {pid} --{what}={value}:"))?;
+        shell::run(&format!("prlimit --pid {pid} --{description}={value}:"))?;
         let turned_away = self.counts("connections were rejected so far");
-        if what != "nofile" {
+        if description != "nofile" {
             self.proof = Proof::Ends(node, Some(pid));
         }
         // New connections need some of the limited resource.
         let crowd = site.addresses.pair.sip.get(node as usize - 1);
         let crowd = crowd.map(|address| tokio::spawn(hostile::crowd(*address, turned_away)));
-        self.undo = Undo::Limit(node, what, crowd);
+        self.undo = Undo::Limit(node, description, crowd);
         Ok(None)
     }
 
@@ -421,7 +421,7 @@ impl Injection {
             return Ok(());
         }
         let (fault, name, nodes) = (self.fault, self.kind, self.nodes.clone());
-        site.recorder.add(What::Fault { fault, name, nodes, turn: FaultTurn::Healed });
+        site.recorder.add(EntryKind::Fault { fault, name, nodes, turn: FaultTurn::Healed });
         Ok(())
     }
 }

@@ -19,7 +19,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::config::{self, WITNESS};
 use super::recorder::Recorder;
-use crate::history::What;
+use crate::history::EntryKind;
 use crate::random::Rng;
 
 /// How long an intruder waits for a response.
@@ -116,7 +116,7 @@ impl Intruders {
                 let manner = MANNERS[attempt % MANNERS.len()];
                 let place = attempt / MANNERS.len();
                 let (name, response) = intruders.attempt(manner, place, &mut rng).await;
-                recorder.add(What::Intruder { manner: name, bytes_back: response.bytes, got_in: response.got_in });
+                recorder.add(EntryKind::Intruder { manner: name, bytes_back: response.bytes, got_in: response.got_in });
                 tried.fetch_add(1, Ordering::Relaxed);
             });
         }

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::options::Live;
 use crate::check::{Recovery, recoveries};
-use crate::history::{Done, History, Phase, What};
+use crate::history::{Done, History, Phase, EntryKind};
 
 /// Measure a pair under load, then with one node killed. Prints a table, or JSON with `--json`.
 #[derive(Args, Clone, Debug)]
@@ -106,9 +106,9 @@ impl From<&History> for LoadReport {
         let mut users = BTreeSet::new();
         let mut rss_bytes_max: BTreeMap<u32, u64> = BTreeMap::new();
         for entry in &history.entries {
-            match &entry.what {
-                What::SignedIn { user, .. } => drop(users.insert(user)),
-                What::Sample { node, rss_bytes, .. } => {
+            match &entry.kind {
+                EntryKind::SignedIn { user, .. } => drop(users.insert(user)),
+                EntryKind::Sample { node, rss_bytes, .. } => {
                     let max = rss_bytes_max.entry(*node).or_default();
                     *max = (*max).max(*rss_bytes);
                 }

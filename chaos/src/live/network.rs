@@ -115,6 +115,6 @@ impl Network {
     }
 }
 
-fn nft(node: u32, what: &str) -> Result<(), LiveError> {
-    run(&format!("nsenter --net=/run/netns/{} nft {what}", namespace(node))).map(drop)
+fn nft(node: u32, description: &str) -> Result<(), LiveError> {
+    run(&format!("nsenter --net=/run/netns/{} nft {description}", namespace(node))).map(drop)
 }

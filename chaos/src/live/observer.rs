@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::network;
-use super::shown_verdict::ShownVerdict;
+use super::shown_verdict::ShownHealth;
 use crate::history::Difference;
 
 const ADMIN_ADDRESS: &str = "127.0.0.1:8480";
@@ -48,7 +48,8 @@ pub struct Look {
     pub cluster: Option<Cluster>,
     /// The node's clock minus the observer's.
     pub ahead_s: Option<i64>,
-    pub verdict: Option<ShownVerdict>,
+    #[serde(rename = "verdict")]
+    pub health: Option<ShownHealth>,
 }
 
 /// The state of the pair in one node's API.
@@ -82,14 +83,14 @@ impl ObserverPart {
             return io::stdout().write_all(fetch(&api, page, PATIENCE)?.body.as_bytes());
         }
         let followed = api.clone();
-        let verdict = ShownVerdict::follow(move |patience| Ok(fetch(&followed, "/api/v1/health", patience)?.body))?;
+        let health = ShownHealth::follow(move |patience| Ok(fetch(&followed, "/api/v1/health", patience)?.body))?;
         loop {
             let metrics = fetch(&api, "/metrics", PATIENCE).ok();
             let look = Look {
                 ahead_s: metrics.as_ref().and_then(|page| Some(page.date_s? - now_s())),
                 metrics: metrics.map(|page| Metrics::of(&page.body)),
                 cluster: fetch(&api, "/api/v1/cluster", PATIENCE).ok().and_then(|page| Cluster::of(&page.body)),
-                verdict: verdict.lock().clone(),
+                health: health.lock().clone(),
             };
             let mut out = io::stdout().lock();
             writeln!(out, "{}", serde_json::to_string(&look)?)?;
@@ -173,7 +174,7 @@ impl Cluster {
     fn of(text: &str) -> Option<Self> {
         let view: ClusterView = serde_json::from_str(text).ok()?;
         let is_healthy = |node: &SeenNode| {
-            let service = node.says.as_ref().map(|says| says.service.as_ref());
+            let service = node.status.as_ref().map(|status| status.service.as_ref());
             // A witness serves no clients.
             service.is_some_and(|service| service.is_none_or(|own| own.is_ready && own.links_down.is_empty()))
         };
@@ -385,7 +386,7 @@ mod tests {
             leader: Some("node3".to_owned()),
             not_ready: Vec::new(),
         };
-        Look { metrics, cluster: unwell.map(cluster), ahead_s: Some(0), verdict: None }
+        Look { metrics, cluster: unwell.map(cluster), ahead_s: Some(0), health: None }
     }
 
     fn well() -> Metrics {

@@ -25,7 +25,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::recorder::Recorder;
 use super::{LiveError, network};
-use crate::history::{PageSeen, What};
+use crate::history::{PageSeen, EntryKind};
 
 /// The extensions of the people who use the page.
 pub const PEOPLE: Range<usize> = 20_001..20_007;
@@ -164,7 +164,7 @@ pub async fn count_sessions(lists: Vec<Command>, recorder: Arc<Recorder>, shift:
             *counts.entry(session["device"].as_str().unwrap_or_default()).or_default() += 1;
         }
         for (user, count) in counts {
-            recorder.add(What::Page(PageSeen::Sessions { user: user.to_owned(), count }));
+            recorder.add(EntryKind::Page(PageSeen::Sessions { user: user.to_owned(), count }));
         }
     }
 }

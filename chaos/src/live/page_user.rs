@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::page::PageWay;
 use super::recorder::Recorder;
-use crate::history::{Done, Operation, PAGE_CALL, PageSeen, What};
+use crate::history::{Done, Operation, PAGE_CALL, PageSeen, EntryKind};
 
 const SILENCE: Duration = Duration::from_millis(2_500);
 const SENT_WITHIN: Duration = Duration::from_secs(9);
@@ -57,7 +57,7 @@ impl ServedTimes {
         let now_us = self.recorder.now_us();
         let since_us = self.last_us.swap(now_us, Ordering::Relaxed);
         if now_us - since_us >= UNSERVED_US_MIN {
-            self.recorder.add(What::Page(PageSeen::Unserved { user: self.extension.to_string(), since_us }));
+            self.recorder.add(EntryKind::Page(PageSeen::Unserved { user: self.extension.to_string(), since_us }));
         }
     }
 }
@@ -149,7 +149,7 @@ impl PageUser {
             status => Done::Unknown(format!("HTTP {status:?}")),
         };
         let (user, op, number) = (self.extension.to_string(), PAGE_CALL.to_owned(), Some(number));
-        self.recorder.add(What::Operation(Operation { user, op, number, call: None, cseq: 0, start_us, result }));
+        self.recorder.add(EntryKind::Operation(Operation { user, op, number, call: None, cseq: 0, start_us, result }));
     }
 
     async fn hang_up(&self) {

@@ -8,7 +8,7 @@ use std::time::Instant;
 use lyncpin_lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionTurn};
 
 use super::recorder::Recorder;
-use crate::history::{Asked, WATCHED_PREFIX, WatchedSeen, What};
+use crate::history::{Asked, WATCHED_PREFIX, WatchedSeen, EntryKind};
 
 const PAGE: usize = 10_000;
 
@@ -74,7 +74,7 @@ impl PbxHistory {
 
     fn note(&mut self, entry: Entry, incarnation: &impl Fn(u32) -> u32) {
         let at_us = self.recorder.at_us(self.pbx_began) + entry.ms * 1000;
-        match entry.what {
+        match entry.kind {
             Occurrence::Session {
                 link, peer: Some(peer), turn: SessionTurn::Started | SessionTurn::Resumed, ..
             } => {
@@ -90,16 +90,16 @@ impl PbxHistory {
                 if let Some(user) = &asked.user {
                     self.acting.insert(user.clone(), node);
                 }
-                self.recorder.add_at(at_us, What::Asked(asked));
+                self.recorder.add_at(at_us, EntryKind::Asked(asked));
             }
             Occurrence::Event { device, event } => {
-                self.recorder.add_at(at_us, What::pbx_event(&device, &event));
+                self.recorder.add_at(at_us, EntryKind::pbx_event(&device, &event));
             }
             Occurrence::Phone {
                 request: Request::Ring { device, from: Some(number) } | Request::Dial { device, to: number },
                 did: Did::Call(_),
             } if number.starts_with(WATCHED_PREFIX) => {
-                self.recorder.add_at(at_us, What::Watched(WatchedSeen::Call { user: device, number }));
+                self.recorder.add_at(at_us, EntryKind::Watched(WatchedSeen::Call { user: device, number }));
             }
             _ => {}
         }

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::options::Live;
 use super::site::Site;
-use crate::verdict::Verdict;
+use crate::verdict::RunResult;
 
 /// Number of attempts. Whether a bug has an effect depends on the moment of the fault.
 const SEEDS: u64 = 4;
@@ -149,9 +149,9 @@ fn run(dir: &Path, one: &Planted, bug: Option<Mutant>, seed: u64) -> anyhow::Res
     arguments.extend(bug.map(|bug| format!("--bug={bug:?}")));
     let (code, folder) = Live::of(arguments)?.make(one.scenario, seed);
     ensure!(code != 2, "the run of {} could not be made", one.scenario);
-    let verdict = Verdict::open(&folder).with_context(|| folder.display().to_string())?;
-    let finding = verdict.findings.into_iter().find(|finding| finding.id == one.breaks);
+    let result = RunResult::open(&folder).with_context(|| folder.display().to_string())?;
+    let finding = result.findings.into_iter().find(|finding| finding.id == one.breaks);
     let finding = finding.context("no such invariant")?;
     ensure!(finding.observed > 0, "{} was not checked in {}", one.breaks, folder.display());
-    Ok(finding.breaches.into_iter().map(|breach| breach.what).find(|what| what.contains(one.expected_text)))
+    Ok(finding.breaches.into_iter().map(|breach| breach.description).find(|description| description.contains(one.expected_text)))
 }

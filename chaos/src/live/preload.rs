@@ -52,8 +52,8 @@ const FAKETIME: [&str; 2] =
     ["/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1", "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1"];
 
 /// The file that controls a preloaded library of a node.
-pub fn control_file(site: &std::path::Path, what: &str, node: u32) -> PathBuf {
-    site.join(format!("{what}{node}"))
+pub fn control_file(site: &std::path::Path, description: &str, node: u32) -> PathBuf {
+    site.join(format!("{description}{node}"))
 }
 
 /// Compiles the fsync library. Needs a C compiler.

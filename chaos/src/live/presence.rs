@@ -17,7 +17,7 @@ use tokio::time::{sleep, timeout};
 
 use super::recorder::Recorder;
 use super::{LiveError, network};
-use crate::history::{PresenceSeen, What};
+use crate::history::{PresenceSeen, EntryKind};
 
 pub const PEOPLE: usize = 50;
 /// The first person's phone.
@@ -159,7 +159,7 @@ impl PresenceLab {
     /// Records how much was changed, and how much the gateway has sent.
     pub async fn account(&self, recorder: &Recorder) {
         let statuses = self.statuses((0..PEOPLE).map(device).collect()).await;
-        recorder.add(What::Presence(PresenceSeen::Counted {
+        recorder.add(EntryKind::Presence(PresenceSeen::Counted {
             people: PEOPLE as u64,
             at_centre: self.at_centre.load(Ordering::Relaxed),
             in_lync: self.in_lync.load(Ordering::Relaxed),

@@ -120,8 +120,8 @@ pub fn uses(pid: u32) -> Option<(u64, u64, u64)> {
 }
 
 /// A limit at the current use of the process: of open files (`nofile`), or of writable memory (`data`).
-pub fn tight_limit(pid: u32, what: &str) -> Option<u64> {
-    if what == "nofile" {
+pub fn tight_limit(pid: u32, description: &str) -> Option<u64> {
+    if description == "nofile" {
         return uses(pid).map(|(_, files, _)| files + 1);
     }
     memory_bytes(pid, "VmData:")

@@ -46,9 +46,9 @@ impl Proof {
         let pid_of = |node: &u32| site.nodes.get(node).map(Process::pid);
         match self {
             Self::NotNeeded => None,
-            Self::Counts(count, what) => some(count.load(Ordering::Relaxed), what),
-            Self::Tallies(files, what) => {
-                some(files.iter().filter_map(|file| Some(std::fs::metadata(file).ok()?.len())).sum(), what)
+            Self::Counts(count, description) => some(count.load(Ordering::Relaxed), description),
+            Self::Tallies(files, description) => {
+                some(files.iter().filter_map(|file| Some(std::fs::metadata(file).ok()?.len())).sum(), description)
             }
             Self::Ends(node, pid) => (pid_of(node)? != *pid).then(|| format!("the process of node {node} has ended")),
             Self::Frozen(pid, whose) => is_frozen((*pid)?).then(|| format!("{whose} is in state T (stopped)")),
@@ -60,8 +60,8 @@ impl Proof {
                 let ahead_s = observer::ahead_s(&looks, *node).filter(|ahead_s| ahead_s.abs() >= CLOCK_S)?;
                 Some(format!("the clock of node {node} is {ahead_s} s ahead"))
             }
-            Self::Pbx(count, before, what) => some(count(&site.pbx_history.seen).saturating_sub(*before), what),
-            Self::Rises(count, before, what) => some(count(site).saturating_sub(*before), what),
+            Self::Pbx(count, before, description) => some(count(&site.pbx_history.seen).saturating_sub(*before), description),
+            Self::Rises(count, before, description) => some(count(site).saturating_sub(*before), description),
             Self::Silence(services, since_us) => {
                 let (now, now_us) = (site.pbx_history.seen.services, site.recorder.now_us());
                 if now != *services {
@@ -74,8 +74,8 @@ impl Proof {
     }
 }
 
-fn some(count: u64, what: &str) -> Option<String> {
-    (count > 0).then(|| format!("{count} {what}"))
+fn some(count: u64, description: &str) -> Option<String> {
+    (count > 0).then(|| format!("{count} {description}"))
 }
 
 fn is_frozen(pid: u32) -> bool {

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 pub use crate::history::convert::device_of;
 use crate::history::convert::of_client;
-use crate::history::{self, Done, Entry, Message, Phase, What};
+use crate::history::{self, Done, Entry, Message, Phase, EntryKind};
 
 /// Normal effects of a takeover: it skips numbers, and repeats messages that may not have arrived. The checks at
 /// the end judge them. The progress line does not count them, because they would look like errors.
@@ -48,32 +48,32 @@ impl Recorder {
         instant.saturating_duration_since(self.began).as_micros() as u64
     }
 
-    pub fn add(&self, what: What) {
-        self.add_at(self.now_us(), what);
+    pub fn add(&self, kind: EntryKind) {
+        self.add_at(self.now_us(), kind);
     }
 
     pub fn phase(&self, phase: Phase) {
-        self.add(What::Phase { phase });
+        self.add(EntryKind::Phase { phase });
     }
 
-    pub fn add_at(&self, at_us: u64, what: What) {
+    pub fn add_at(&self, at_us: u64, kind: EntryKind) {
         let mut book = self.book.lock();
-        let count = match &what {
-            What::Operation(operation) => match operation.result {
+        let count = match &kind {
+            EntryKind::Operation(operation) => match operation.result {
                 Done::Ok | Done::Failed(0, _) => "ok",
                 Done::Failed(..) => "refused",
                 Done::Unknown(_) => "unknown",
             },
-            What::Event { .. } => "events",
+            EntryKind::Event { .. } => "events",
             // By design while a node serves alone. The checks at the end judge that.
-            What::Broke { rule, .. } if rule == "DialogDenied" => "lost dialogs",
-            What::Broke { rule, .. } if !OF_TAKEOVERS.contains(&rule.as_str()) => "broken rules",
-            What::Intruder { .. } => "intruders",
+            EntryKind::Broke { rule, .. } if rule == "DialogDenied" => "lost dialogs",
+            EntryKind::Broke { rule, .. } if !OF_TAKEOVERS.contains(&rule.as_str()) => "broken rules",
+            EntryKind::Intruder { .. } => "intruders",
             _ => "",
         };
         *book.counts.entry(count).or_default() += 1;
         match book.entries.len() < ENTRIES_MAX {
-            true => book.entries.push(Entry { at_us, what }),
+            true => book.entries.push(Entry { at_us, kind }),
             false => book.lost += 1,
         }
     }
@@ -96,20 +96,20 @@ impl Recorder {
 
 impl client::History for Recorder {
     fn note(&self, entry: client::Entry) {
-        let Entry { at_us, what } = of_client(entry, |unix_us| self.of_client(unix_us));
-        self.add_at(at_us, what);
+        let Entry { at_us, kind } = of_client(entry, |unix_us| self.of_client(unix_us));
+        self.add_at(at_us, kind);
     }
 }
 
 /// The clients record their requests themselves, see above.
 impl Results for Recorder {
     fn signs_out(&self, user: &RccUser) {
-        self.add(What::SignedOut { user: device_of(user.name()) });
+        self.add(EntryKind::SignedOut { user: device_of(user.name()) });
     }
 
     fn signed_in(&self, user: &RccUser) {
         let (call_id, tag) = (user.call_id().to_string(), user.remote_tag().unwrap_or_default());
-        self.add(What::SignedIn { user: device_of(user.name()), call_id, tag });
+        self.add(EntryKind::SignedIn { user: device_of(user.name()), call_id, tag });
     }
 }
 
@@ -122,7 +122,7 @@ pub struct Wire {
 impl Tap for Wire {
     fn saw(&self, direction: Direction, flow: FlowId, message: &SipMessage) {
         if let Some(message) = Message::of(direction, self.front_end * 1_000_000 + flow.0, message) {
-            self.recorder.add(What::Message(message));
+            self.recorder.add(EntryKind::Message(message));
         }
     }
 }

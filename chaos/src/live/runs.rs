@@ -10,7 +10,7 @@ use super::options::{Live, name_of};
 use super::plan::SCENARIOS;
 use super::shell;
 use super::site::Site;
-use crate::verdict::Verdict;
+use crate::verdict::RunResult;
 
 /// Carries out the command line.
 pub fn run(live: &Live) -> ExitCode {
@@ -32,7 +32,7 @@ pub fn run(live: &Live) -> ExitCode {
         }
         let started_at = Instant::now();
         let (mut code, folder) = live.make(name, seed);
-        if live.once_more && Verdict::open(&folder).is_ok_and(|verdict| verdict.is_worth_another_try()) {
+        if live.once_more && RunResult::open(&folder).is_ok_and(|result| result.is_worth_another_try()) {
             println!("{name}: the machine stalled, so the run is invalid; retrying");
             code = live.make(name, seed).0;
         }
@@ -99,7 +99,7 @@ impl Live {
             }
         };
         match runtime.block_on(Conductor::lead(self, name, seed, folder)) {
-            Ok(verdict) => verdict.exit_code(),
+            Ok(result) => result.exit_code(),
             Err(error) => {
                 eprintln!("chaos: {name}: {error}");
                 2

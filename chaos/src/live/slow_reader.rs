@@ -12,7 +12,7 @@ use tokio::net::TcpSocket;
 use tokio::time::{sleep, timeout};
 
 use super::recorder::Recorder;
-use crate::history::What;
+use crate::history::EntryKind;
 
 /// Each answer repeats this much of its request. All answers together do not fit into the buffers on their way.
 const PADDING_BYTES: usize = 8 * 1024;
@@ -33,7 +33,7 @@ pub async fn read_slowly(balancer: SocketAddr, recorder: Arc<Recorder>, all_answ
         };
         // Err: the connection was closed or stood still, and answers are missing.
         let _ = timeout(DONE_WITHIN, exchange(balancer, writes_first, count)).await;
-        recorder.add(What::SlowReader { requests: REQUESTS, answers });
+        recorder.add(EntryKind::SlowReader { requests: REQUESTS, answers });
     };
     tokio::join!(one(false), one(true));
 }

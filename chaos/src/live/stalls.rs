@@ -7,7 +7,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use super::recorder::Recorder;
-use crate::history::What;
+use crate::history::EntryKind;
 
 const SLEEP: Duration = Duration::from_millis(5);
 /// Shorter delays are normal scheduling.
@@ -29,7 +29,7 @@ impl Stalls {
                 thread::sleep(SLEEP);
                 let late = started_at.elapsed().saturating_sub(SLEEP);
                 if late >= STALL_MIN {
-                    recorder.add(What::Stall { us: u64::try_from(late.as_micros()).unwrap_or(u64::MAX) });
+                    recorder.add(EntryKind::Stall { us: u64::try_from(late.as_micros()).unwrap_or(u64::MAX) });
                 }
             }
         })?;

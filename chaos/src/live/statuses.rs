@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use super::presence::{CHOICES, PresenceLab, device};
 use super::recorder::Recorder;
-use crate::history::{PresenceSeen, What};
+use crate::history::{PresenceSeen, EntryKind};
 use crate::random::Rng;
 
 const LOOK: Duration = Duration::from_millis(50);
@@ -58,7 +58,7 @@ impl StatusUser {
             let now_us = self.recorder.now_us();
             match ((status.as_str(), presence.availability) == CHOICES[self.choice], differs_since) {
                 (true, Some(start_us)) => {
-                    self.recorder.add(What::Presence(PresenceSeen::Agreed { user: user.clone(), start_us }));
+                    self.recorder.add(EntryKind::Presence(PresenceSeen::Agreed { user: user.clone(), start_us }));
                     (differs_since, agrees_since) = (None, now_us);
                 }
                 (true, None) if now_us - agrees_since >= SETTLED_US => return,
@@ -66,7 +66,7 @@ impl StatusUser {
                 (false, Some(start_us)) if now_us - start_us >= LOST_AFTER_US => {
                     let (wanted, LyncPresence { availability, text, .. }) = (CHOICES[self.choice].0, presence);
                     let shows = format!("{status:?} and {availability} {text:?} after {wanted:?} {side}");
-                    return self.recorder.add(What::Presence(PresenceSeen::Lost { user, start_us, shows }));
+                    return self.recorder.add(EntryKind::Presence(PresenceSeen::Lost { user, start_us, shows }));
                 }
                 _ => {}
             }

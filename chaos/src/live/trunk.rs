@@ -7,7 +7,7 @@ use lyncpin_lab::trunk::{Answering, Sides};
 
 use super::recorder::Recorder;
 use super::{LiveError, network};
-use crate::history::What;
+use crate::history::EntryKind;
 use crate::trunk::{Observer, TrunkLab};
 
 /// The trunk's port at the nodes, if they have their own networks.
@@ -32,7 +32,7 @@ impl Observer for Recorder {
         self.now_us()
     }
 
-    fn add(&self, what: What) {
-        self.add(what);
+    fn add(&self, kind: EntryKind) {
+        self.add(kind);
     }
 }

@@ -81,11 +81,11 @@ impl Undo {
                     site.start_node(node)?;
                 }
             }
-            Self::Limit(node, what, crowd) => {
+            Self::Limit(node, description, crowd) => {
                 crowd.inspect(JoinHandle::abort);
-                let value = if what == "nofile" { "4096" } else { "unlimited" };
+                let value = if description == "nofile" { "4096" } else { "unlimited" };
                 if let Some(pid) = site.node(node)?.pid() {
-                    shell::run(&format!("prlimit --pid {pid} --{what}={value}:"))?;
+                    shell::run(&format!("prlimit --pid {pid} --{description}={value}:"))?;
                 }
             }
             Self::Task(task) => task.abort(),

@@ -7,7 +7,7 @@ use super::observer::{self, Look, Observers};
 use super::process::{is_there, uses};
 use super::site::Site;
 use crate::fault::Kind;
-use crate::history::{By, VerdictSeen, What};
+use crate::history::{By, HealthSeen, EntryKind};
 
 /// Interval for reading what the processes use.
 const SAMPLE_EVERY_US: u64 = 500_000;
@@ -36,7 +36,7 @@ pub struct Watch {
     /// Nodes that were down since the last fault was registered for them.
     was_away: BTreeSet<u32>,
     leader: Option<u32>,
-    verdicts: BTreeMap<u32, VerdictSeen>,
+    health_statuses: BTreeMap<u32, HealthSeen>,
 }
 
 impl Watch {
@@ -45,7 +45,7 @@ impl Watch {
     }
 
     pub fn is_survival_promised(&self) -> bool {
-        self.verdicts.values().any(|verdict| verdict.promises_survival)
+        self.health_statuses.values().any(|health| health.promises_survival)
     }
 
     pub fn expect(&mut self, site: &Site, fault: u32, kind: Kind, nodes: &[u32]) {
@@ -88,11 +88,11 @@ impl Watch {
                 && let Some(how) = one.sign(site, &signs)
             {
                 one.is_shown = true;
-                site.recorder.add(What::Notice { fault, node, shown: true, how, by });
+                site.recorder.add(EntryKind::Notice { fault, node, shown: true, how, by });
             }
             if one.is_shown && one.is_healed && !one.is_cleared && one.is_healthy(site, &signs) {
                 one.is_cleared = true;
-                site.recorder.add(What::Notice {
+                site.recorder.add(EntryKind::Notice {
                     fault,
                     node,
                     shown: false,
@@ -103,12 +103,12 @@ impl Watch {
         }
     }
 
-    fn record_verdicts(&mut self, site: &Site, looks: &BTreeMap<u32, Look>) {
+    fn record_health(&mut self, site: &Site, looks: &BTreeMap<u32, Look>) {
         for node in [1, 2] {
-            let shown = looks.get(&node).and_then(|look| look.verdict.as_ref());
-            let seen = shown.map_or(VerdictSeen { node, ..VerdictSeen::default() }, |shown| shown.seen(node));
-            if self.verdicts.insert(node, seen.clone()).as_ref() != Some(&seen) {
-                site.recorder.add(What::Verdict(seen));
+            let shown = looks.get(&node).and_then(|look| look.health.as_ref());
+            let seen = shown.map_or(HealthSeen { node, ..HealthSeen::default() }, |shown| shown.seen(node));
+            if self.health_statuses.insert(node, seen.clone()).as_ref() != Some(&seen) {
+                site.recorder.add(EntryKind::HealthStatus(seen));
             }
         }
     }
@@ -117,7 +117,7 @@ impl Watch {
     pub fn look(&mut self, site: &Site) {
         for (node, serves) in (1..).zip(site.doctor.health()) {
             if self.serves.insert(node, serves) != Some(serves) {
-                site.recorder.add(What::Health { node, serves });
+                site.recorder.add(EntryKind::Health { node, serves });
             }
             if !serves {
                 self.was_away.insert(node);
@@ -132,11 +132,11 @@ impl Watch {
         self.notice(site);
         if let Some(observers) = &site.observers {
             let looks = observers.looks();
-            self.record_verdicts(site, &looks);
+            self.record_health(site, &looks);
             let leader = observer::leader(&looks);
             if leader != self.leader {
                 self.leader = leader;
-                site.recorder.add(What::Leader { node: leader });
+                site.recorder.add(EntryKind::Leader { node: leader });
             }
         }
         let now_us = site.recorder.now_us();
@@ -145,7 +145,7 @@ impl Watch {
             for (node, process) in &site.nodes {
                 let Some((rss_bytes, files, threads)) = process.pid().and_then(uses) else { continue };
                 let log_bytes = fs::metadata(site.log(*node)).map_or(0, |log| log.len());
-                site.recorder.add(What::Sample { node: *node, rss_bytes, files, threads, log_bytes });
+                site.recorder.add(EntryKind::Sample { node: *node, rss_bytes, files, threads, log_bytes });
             }
         }
     }

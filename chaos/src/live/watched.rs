@@ -21,7 +21,7 @@ use super::network;
 use super::page::PageWay;
 use super::page_user::PageUser;
 use super::recorder::{Recorder, device_of};
-use crate::history::{WATCHED_PREFIX, WatchedSeen, What};
+use crate::history::{WATCHED_PREFIX, WatchedSeen, EntryKind};
 use crate::random::Rng;
 
 /// They have about 20 calls a second. The answered ones cost 28 of Graph's 50 requests a second.
@@ -159,7 +159,7 @@ impl WatchedLab {
         if counts.expired + counts.throttled + counts.violations > 0 {
             complaints.push(format!("statuses have expired in Teams, or it has refused requests: {counts:?}"));
         }
-        complaints.into_iter().for_each(|what| self.record(WatchedSeen::Complaint { what }));
+        complaints.into_iter().for_each(|description| self.record(WatchedSeen::Complaint { description }));
         Ok(())
     }
 
@@ -174,7 +174,7 @@ impl WatchedLab {
     }
 
     fn record(&self, seen: WatchedSeen) {
-        self.recorder.add(What::Watched(seen));
+        self.recorder.add(EntryKind::Watched(seen));
     }
 }
 

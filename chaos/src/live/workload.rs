@@ -75,16 +75,16 @@ impl Workload {
     /// Instead of [`Workload::start`], for nodes that may serve alone. The other users are idle, and are called.
     pub fn sign_in_again_after_481(&mut self, nodes: [SocketAddr; 2], pbx: &PbxControl) {
         let (busy, idle) = self.users.split_at(self.mix.asking + self.mix.callers);
-        let (observed, standings) = tokio::sync::watch::channel(alone::Nodes::default());
+        let (observed, modes) = tokio::sync::watch::channel(alone::Nodes::default());
         for user in idle {
             let (load, recorder) = (&self.callers, &self.recorder);
-            self.tasks.spawn(alone::stay_idle(user.clone(), load.clone(), recorder.clone(), standings.clone()));
+            self.tasks.spawn(alone::stay_idle(user.clone(), load.clone(), recorder.clone(), modes.clone()));
             self.tasks.spawn(alone::call_idle(
                 user.clone(),
                 pbx.clone(),
                 load.clone(),
                 recorder.clone(),
-                standings.clone(),
+                modes.clone(),
             ));
         }
         for (n, user) in busy.iter().cloned().enumerate() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::history::{Done, FaultTurn, History, Phase, ProcessTurn, What};
+use crate::history::{Done, FaultTurn, History, Phase, ProcessTurn, EntryKind};
 
 /// Number of bars over the whole run.
 pub const BINS: usize = 220;
@@ -50,8 +50,8 @@ impl Lanes {
         let mut asks = true;
         for entry in &history.entries {
             let at_us = entry.at_us;
-            match &entry.what {
-                What::Phase { phase } => {
+            match &entry.kind {
+                EntryKind::Phase { phase } => {
                     lanes.phases.last_mut().into_iter().for_each(|(_, span)| span.to_us = at_us);
                     lanes.phases.push((*phase, Span { from_us: at_us, to_us: end_us }));
                     if matches!(phase, Phase::Healing | Phase::Convergence) {
@@ -60,11 +60,11 @@ impl Lanes {
                         asks = false;
                     }
                 }
-                What::Health { node, serves } => turn(lanes.serving.entry(*node).or_default(), *serves, at_us, end_us),
-                What::Process { node, turn: now, .. } => {
+                EntryKind::Health { node, serves } => turn(lanes.serving.entry(*node).or_default(), *serves, at_us, end_us),
+                EntryKind::Process { node, turn: now, .. } => {
                     turn(lanes.alive.entry(*node).or_default(), *now == ProcessTurn::Started, at_us, end_us);
                 }
-                What::Fault { name, turn: FaultTurn::Began, fault, nodes } => {
+                EntryKind::Fault { name, turn: FaultTurn::Began, fault, nodes } => {
                     let healed =
                         history.faults().into_iter().find(|seen| seen.fault == *fault).and_then(|f| f.healed_us);
                     let whom: Vec<String> = nodes.iter().map(u32::to_string).collect();
@@ -72,15 +72,15 @@ impl Lanes {
                     let span = Span { from_us: at_us, to_us: healed.unwrap_or(end_us) };
                     lanes.faults.push((format!("{}{whom}", name.text()), span));
                 }
-                What::Leader { node } => {
+                EntryKind::Leader { node } => {
                     let open = lanes.leading.last_mut().filter(|(_, span)| span.to_us == end_us);
                     open.into_iter().for_each(|(_, span)| span.to_us = at_us);
                     lanes.leading.extend(node.map(|node| (node, Span { from_us: at_us, to_us: end_us })));
                 }
-                What::Asked(asked) if (1..=2).contains(&asked.node) => {
+                EntryKind::Asked(asked) if (1..=2).contains(&asked.node) => {
                     lanes.acting[bin(at_us)][asked.node as usize - 1] += 1;
                 }
-                What::Operation(operation) => {
+                EntryKind::Operation(operation) => {
                     let kind = match operation.result {
                         Done::Ok | Done::Failed(0, _) => 0,
                         Done::Failed(..) => 1,
@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn a_leader_leads_until_another_does_or_none_is_known() {
-        let leads = |golden: Golden, node| golden.add(What::Leader { node });
+        let leads = |golden: Golden, node| golden.add(EntryKind::Leader { node });
         let golden = leads(leads(leads(Golden::default(), Some(1)), None).wait_ms(50), Some(3)).asked_ok("10001");
         let span = |from_us, to_us| Span { from_us, to_us };
         assert_eq!(Lanes::of(&golden.history()).leading, [(1, span(2_000, 4_000)), (3, span(56_000, 58_000))]);

@@ -5,11 +5,11 @@ mod page;
 mod timeline;
 
 use crate::history::History;
-use crate::verdict::Verdict;
+use crate::verdict::RunResult;
 
 /// The whole page, without external files.
-pub(crate) fn html(history: &History, verdict: &Verdict) -> String {
-    page::page(history, verdict)
+pub(crate) fn html(history: &History, result: &RunResult) -> String {
+    page::page(history, result)
 }
 
 /// Escapes text for HTML.

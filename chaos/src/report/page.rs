@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use super::{escaped, timeline};
 use crate::check::{Breach, Finding};
-use crate::history::{Done, Entry, FaultTurn, History, What};
-use crate::verdict::{Outcome, Verdict};
+use crate::history::{Done, Entry, FaultTurn, History, EntryKind};
+use crate::verdict::{Outcome, RunResult};
 
 /// Entries shown before and after the first breach.
 const AROUND: usize = 25;
@@ -13,33 +13,33 @@ const BREACHES_SHOWN: usize = 4;
 
 const STYLE: &str = include_str!("page.css");
 
-pub fn page(history: &History, verdict: &Verdict) -> String {
-    let (class, label, explanation) = match verdict.outcome {
+pub fn page(history: &History, result: &RunResult) -> String {
+    let (class, label, explanation) = match result.outcome {
         Outcome::Green => ("good", "Green", "Every promise that this run could test was kept.".to_owned()),
         Outcome::Red => {
-            let broken = verdict.findings.iter().filter(|finding| !finding.breaches.is_empty());
+            let broken = result.findings.iter().filter(|finding| !finding.breaches.is_empty());
             let broken: Vec<String> = broken.map(|finding| format!("“{}”", escaped(&finding.title))).collect();
             ("bad", "Red", format!("Not kept: {}.", broken.join(", ")))
         }
         Outcome::Invalid => ("unsure", "Invalid", "Too little was done to prove anything.".to_owned()),
     };
-    let scenario = escaped(&verdict.scenario);
+    let scenario = escaped(&result.scenario);
     let mut page = format!(
         "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">\
          <title>{label}: {scenario}, seed {}</title><style>{STYLE}</style></head><body><main>\
          <p class=\"kicker\">Lyncpin · chaos run</p>\
          <h1><span class=\"badge {class}\">{label}</span> {scenario} <small>seed {}</small></h1><p class=\"lead\">{explanation}</p><p>{}</p>",
-        verdict.seed,
-        verdict.seed,
+        result.seed,
+        result.seed,
         summary(history),
     );
     page += "<section><p>A pair of gateways (node 1, node 2) and a witness, which only votes, let users of Lync control desk phones of a \
              PBX. They were broken on purpose while simulated users went on working. Two witnesses that never trust the gateways wrote \
              down what they saw: the users' own programs and the PBX. The promises below were judged from those notes alone.</p></section>";
-    page += &tiles(verdict);
-    if !verdict.invalid.is_empty() {
-        let reason: String = verdict.invalid.iter().map(|reason| format!("<li>{}</li>", escaped(reason))).collect();
-        let title = match verdict.outcome {
+    page += &tiles(result);
+    if !result.invalid.is_empty() {
+        let reason: String = result.invalid.iter().map(|reason| format!("<li>{}</li>", escaped(reason))).collect();
+        let title = match result.outcome {
             Outcome::Red => "Why the promises that were kept prove little",
             _ => "Why this run proves nothing",
         };
@@ -47,14 +47,14 @@ pub fn page(history: &History, verdict: &Verdict) -> String {
     }
     page += &format!(
         "<section><h2>What happened</h2><div class=\"picture\">{}</div>{LEGEND}</section>",
-        timeline::svg(history, verdict)
+        timeline::svg(history, result)
     );
-    page += &promises(&verdict.findings);
-    page += &pauses(history, verdict);
-    if let Some((finding, breach)) = first_breach(&verdict.findings) {
+    page += &promises(&result.findings);
+    page += &pauses(history, result);
+    if let Some((finding, breach)) = first_breach(&result.findings) {
         page += &around(history, finding, breach);
     }
-    page += &again(history, verdict);
+    page += &again(history, result);
     page + "</main></body></html>\n"
 }
 
@@ -76,11 +76,11 @@ fn summary(history: &History) -> String {
     if faults.is_empty() { String::new() } else { format!("What was done: {}.", faults.join("; ")) }
 }
 
-fn tiles(verdict: &Verdict) -> String {
-    let operations = &verdict.operations;
-    let worst = verdict.recoveries.iter().map(|recovery| recovery.max_ms).max();
-    let broken = verdict.findings.iter().filter(|finding| !finding.breaches.is_empty()).count();
-    let tested = verdict.findings.iter().filter(|finding| finding.observed > 0).count();
+fn tiles(result: &RunResult) -> String {
+    let operations = &result.operations;
+    let worst = result.recoveries.iter().map(|recovery| recovery.max_ms).max();
+    let broken = result.findings.iter().filter(|finding| !finding.breaches.is_empty()).count();
+    let tested = result.findings.iter().filter(|finding| finding.observed > 0).count();
     let tiles = [
         (format!("{}", operations.acknowledged), "requests answered".to_owned()),
         (format!("{}/s", operations.per_s), "while things were broken".to_owned()),
@@ -90,7 +90,7 @@ fn tiles(verdict: &Verdict) -> String {
         (format!("{broken} of {tested}"), "tested promises broken".to_owned()),
     ];
     let tiles: String =
-        tiles.iter().map(|(value, what)| format!("<div><b>{value}</b><span>{what}</span></div>")).collect();
+        tiles.iter().map(|(value, description)| format!("<div><b>{value}</b><span>{description}</span></div>")).collect();
     format!("<section class=\"tiles\">{tiles}</section>")
 }
 
@@ -108,7 +108,7 @@ fn promises(findings: &[Finding]) -> String {
             .iter()
             .take(BREACHES_SHOWN)
             .map(|breach| {
-                format!("<div class=\"why\">{:.3} s: {}</div>", breach.at_us as f64 / 1e6, escaped(&breach.what))
+                format!("<div class=\"why\">{:.3} s: {}</div>", breach.at_us as f64 / 1e6, escaped(&breach.description))
             })
             .collect();
         // Err: writing to a string does not fail.
@@ -126,12 +126,12 @@ fn promises(findings: &[Finding]) -> String {
     )
 }
 
-fn pauses(history: &History, verdict: &Verdict) -> String {
-    if verdict.recoveries.is_empty() {
+fn pauses(history: &History, result: &RunResult) -> String {
+    if result.recoveries.is_empty() {
         return String::new();
     }
     let mut rows = String::new();
-    for recovery in &verdict.recoveries {
+    for recovery in &result.recoveries {
         let goal = recovery.goal_ms.map_or("none promised".to_owned(), |goal| format!("{goal} ms"));
         let limit = recovery.limit_ms.map_or("–".to_owned(), |limit| format!("{limit} ms"));
         let class = match recovery.limit_ms {
@@ -172,35 +172,35 @@ fn first_breach(findings: &[Finding]) -> Option<(&Finding, &Breach)> {
 /// The entries just before and after the first breach.
 fn around(history: &History, finding: &Finding, breach: &Breach) -> String {
     let user = breach
-        .what
+        .description
         .split_once("user ")
         .map(|(_, rest)| rest.chars().take_while(char::is_ascii_digit).collect::<String>());
-    let is_about = |entry: &&Entry| match user_of(&entry.what) {
+    let is_about = |entry: &&Entry| match user_of(&entry.kind) {
         Some(about) => user.as_deref().is_none_or(|user| user == about),
         None => matches!(
-            entry.what,
-            What::Phase { .. }
-                | What::Process { .. }
-                | What::Health { .. }
-                | What::Leader { .. }
-                | What::Fault { .. }
-                | What::Notice { .. }
-                | What::Alone(_)
-                | What::Verdict(_)
+            entry.kind,
+            EntryKind::Phase { .. }
+                | EntryKind::Process { .. }
+                | EntryKind::Health { .. }
+                | EntryKind::Leader { .. }
+                | EntryKind::Fault { .. }
+                | EntryKind::Notice { .. }
+                | EntryKind::Alone(_)
+                | EntryKind::HealthStatus(_)
         ),
     };
     let reported: Vec<&Entry> = history.entries.iter().filter(is_about).collect();
     let at = reported.partition_point(|entry| entry.at_us < breach.at_us);
     let mut rows = String::new();
     for entry in &reported[at.saturating_sub(AROUND)..(at + AROUND).min(reported.len())] {
-        let (who, what) = sentence(&entry.what);
+        let (who, kind) = sentence(&entry.kind);
         let class = if entry.at_us == breach.at_us { " class=\"here\"" } else { "" };
         // Err: writing to a string does not fail.
         let _ = write!(
             rows,
             "<tr{class}><td class=\"number\">{:.3} s</td><td>{who}</td><td>{}</td></tr>",
             entry.at_us as f64 / 1e6,
-            escaped(&what)
+            escaped(&kind)
         );
     }
     let whom =
@@ -210,44 +210,44 @@ fn around(history: &History, finding: &Finding, breach: &Breach) -> String {
          <table class=\"log\"><tbody>{rows}</tbody></table></section>",
         finding.id,
         breach.at_us as f64 / 1e6,
-        escaped(&breach.what)
+        escaped(&breach.description)
     )
 }
 
-fn user_of(what: &What) -> Option<&str> {
-    match what {
-        What::SignedIn { user, .. } | What::SignedOut { user } | What::Event { user, .. } => Some(user),
-        What::Broke { user, .. } | What::PbxEvent { user, .. } => Some(user),
-        What::Operation(operation) => Some(&operation.user),
-        What::Asked(asked) => asked.user.as_deref(),
+fn user_of(kind: &EntryKind) -> Option<&str> {
+    match kind {
+        EntryKind::SignedIn { user, .. } | EntryKind::SignedOut { user } | EntryKind::Event { user, .. } => Some(user),
+        EntryKind::Broke { user, .. } | EntryKind::PbxEvent { user, .. } => Some(user),
+        EntryKind::Operation(operation) => Some(&operation.user),
+        EntryKind::Asked(asked) => asked.user.as_deref(),
         _ => None,
     }
 }
 
 /// The observer, and the observation as text.
-fn sentence(what: &What) -> (&'static str, String) {
-    match what {
-        What::Phase { phase } => ("conductor", format!("phase: {phase:?}")),
-        What::Process { node, incarnation, turn } => {
+fn sentence(kind: &EntryKind) -> (&'static str, String) {
+    match kind {
+        EntryKind::Phase { phase } => ("conductor", format!("phase: {phase:?}")),
+        EntryKind::Process { node, incarnation, turn } => {
             ("conductor", format!("process of node {node}, incarnation {incarnation}: {turn:?}"))
         }
-        What::Health { node, serves } => {
+        EntryKind::Health { node, serves } => {
             ("watcher", format!("node {node} {}", if *serves { "serves" } else { "does not serve" }))
         }
-        What::Fault { name, nodes, turn, .. } => match turn {
+        EntryKind::Fault { name, nodes, turn, .. } => match turn {
             FaultTurn::Bit(proof) => ("conductor", format!("{} took effect: {proof}", name.text())),
             turn => ("conductor", format!("{} at nodes {nodes:?}: {turn:?}", name.text())),
         },
-        What::Leader { node } => {
+        EntryKind::Leader { node } => {
             ("watcher", node.map_or("no leader is known".to_owned(), |node| format!("node {node} leads the voters")))
         }
-        What::Notice { node, shown, how, .. } => (
+        EntryKind::Notice { node, shown, how, .. } => (
             "watcher",
             format!("node {node}: the fault {}: {how}", if *shown { "shows" } else { "is seen to be over" }),
         ),
-        What::SignedIn { user, .. } => ("client", format!("{user} signed in")),
-        What::SignedOut { user } => ("client", format!("{user} signs out")),
-        What::Operation(operation) => {
+        EntryKind::SignedIn { user, .. } => ("client", format!("{user} signed in")),
+        EntryKind::SignedOut { user } => ("client", format!("{user} signs out")),
+        EntryKind::Operation(operation) => {
             let result = match &operation.result {
                 Done::Ok => "ok".to_owned(),
                 Done::Failed(_, reason) => format!("refused: {reason}"),
@@ -259,22 +259,22 @@ fn sentence(what: &What) -> (&'static str, String) {
                 format!("{} asked {} {number} (CSeq {}): {result}", operation.user, operation.op, operation.cseq),
             )
         }
-        What::Event { user, event, call, cseq } => {
+        EntryKind::Event { user, event, call, cseq } => {
             ("client", format!("{user} received {event} of call {call} (CSeq {cseq})"))
         }
-        What::Broke { user, detail, .. } => ("client", format!("{user}: the gateway broke a rule: {detail}")),
-        What::Asked(asked) => {
+        EntryKind::Broke { user, detail, .. } => ("client", format!("{user}: the gateway broke a rule: {detail}")),
+        EntryKind::Asked(asked) => {
             let done = if asked.was_done { "done" } else { "refused" };
             ("PBX", format!("node {} (incarnation {}) sent {}: {done}", asked.node, asked.incarnation, asked.service))
         }
-        What::PbxEvent { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
-        What::Verdict(seen) => ("operator", seen.to_string()),
-        What::Alone(seen) => ("observer", seen.to_string()),
+        EntryKind::PbxEvent { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
+        EntryKind::HealthStatus(seen) => ("operator", seen.to_string()),
+        EntryKind::Alone(seen) => ("observer", seen.to_string()),
         other => ("", format!("{other:?}")),
     }
 }
 
-fn again(history: &History, verdict: &Verdict) -> String {
+fn again(history: &History, result: &RunResult) -> String {
     let options: String = history
         .run
         .options
@@ -284,6 +284,6 @@ fn again(history: &History, verdict: &Verdict) -> String {
     format!(
         "<section><h2>Again</h2><p>The same faults at the same times, to the same nodes:</p><pre>{}</pre>\
          <table class=\"log\"><tbody>{options}</tbody></table></section>",
-        escaped(&verdict.replay)
+        escaped(&result.replay)
     )
 }

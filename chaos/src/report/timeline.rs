@@ -5,7 +5,7 @@ use std::fmt::Write;
 use super::bins::{BINS, Lanes, Span};
 use super::escaped;
 use crate::history::{History, Phase};
-use crate::verdict::Verdict;
+use crate::verdict::RunResult;
 
 const LEFT: f64 = 200.0;
 const WIDTH: f64 = 1120.0;
@@ -22,7 +22,7 @@ struct Drawing {
 
 /// Lanes from top to bottom: phases, faults, serving nodes, leader, acting nodes, responses, pauses. Broken
 /// invariants are marked across all lanes.
-pub fn svg(history: &History, verdict: &Verdict) -> String {
+pub fn svg(history: &History, result: &RunResult) -> String {
     let lanes = Lanes::of(history);
     let mut drawing = Drawing { svg: String::new(), y: TOP, end_us: lanes.end_us };
     drawing.phases(&lanes);
@@ -36,7 +36,7 @@ pub fn svg(history: &History, verdict: &Verdict) -> String {
     let pauses: Vec<Vec<u64>> = lanes.pause_ms.iter().map(|ms| vec![*ms]).collect();
     drawing.bars("longest pause", "of any asking user", &pauses, &["pause"], 70.0, " ms");
     drawing.axis();
-    drawing.breaches(verdict);
+    drawing.breaches(result);
     let (height, body) = (drawing.y + 4.0, drawing.svg);
     format!(
         "<svg viewBox=\"0 0 {WIDTH} {height:.0}\" role=\"img\" aria-label=\"What happened, over time\">{body}</svg>"
@@ -210,15 +210,15 @@ impl Drawing {
         self.y += 20.0;
     }
 
-    fn breaches(&mut self, verdict: &Verdict) {
+    fn breaches(&mut self, result: &RunResult) {
         let bottom = self.y - 20.0;
-        let firsts = verdict.findings.iter().filter_map(|finding| Some((&finding.id, finding.breaches.first()?)));
+        let firsts = result.findings.iter().filter_map(|finding| Some((&finding.id, finding.breaches.first()?)));
         let mut firsts: Vec<_> = firsts.collect();
         firsts.sort_by_key(|(_, breach)| breach.at_us);
         let mut free_x = 0.0;
         for (id, breach) in firsts {
             let x = self.x(breach.at_us);
-            let title = escaped(&breach.what);
+            let title = escaped(&breach.description);
             self.add(format_args!(
                 "<line class=\"breach\" x1=\"{x:.1}\" x2=\"{x:.1}\" y1=\"{TOP}\" y2=\"{bottom:.1}\"><title>{title}</title></line>"
             ));

@@ -28,7 +28,7 @@ use super::random::Random;
 use super::run::{CONVERGENCE_MS, World};
 use super::run_log::{RunLog, log_line};
 use super::users::{Machines, Person, device};
-use crate::history::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, Standing, What, is_last_resort};
+use crate::history::{AloneSeen, CALLED_AFTER, SEEN_WITHIN, ServingMode, EntryKind, is_last_resort};
 
 /// The last user of a run.
 const IDLE_USER: u64 = 5;
@@ -146,21 +146,21 @@ pub(super) async fn serve(running: &Rc<Running>, gateways: &Gateways, run_log: &
 }
 
 impl World {
-    fn standing(&self, machine: u64) -> Standing {
+    fn mode(&self, machine: u64) -> ServingMode {
         match self.gateways.node(machine) {
-            _ if self.machine(machine).borrow().is_paused() => Standing::Out,
-            Some(node) if node.serves_alone => Standing::Alone,
-            Some(node) if node.may_act() => Standing::Paired,
-            _ => Standing::Out,
+            _ if self.machine(machine).borrow().is_paused() => ServingMode::Out,
+            Some(node) if node.serves_alone => ServingMode::Alone,
+            Some(node) if node.may_act() => ServingMode::Paired,
+            _ => ServingMode::Out,
         }
     }
 
     /// Whether the balancer uses a node that is alone. It chooses as the example for HAProxy does.
     pub(super) fn is_used_alone(&self, machine: u64) -> bool {
-        let passes = |machine: u64| match self.standing(machine) {
-            Standing::Out => [false; 2],
-            Standing::Paired => [true; 2],
-            Standing::Alone => self.health_alone[machine as usize - 1].get(),
+        let passes = |machine: u64| match self.mode(machine) {
+            ServingMode::Out => [false; 2],
+            ServingMode::Paired => [true; 2],
+            ServingMode::Alone => self.health_alone[machine as usize - 1].get(),
         };
         let ([ordinary, last_resort], other) = (passes(machine), passes(3 - machine));
         ordinary || (last_resort && !other[0] && (machine == 1 || !other[1]))
@@ -170,18 +170,18 @@ impl World {
     pub(super) async fn observe(self: Rc<Self>, machine: u64) {
         let mut known = None;
         loop {
-            let (node, standing) = (machine as u32, self.standing(machine));
-            if known.replace(standing) != Some(standing) {
-                self.notes.add(What::Alone(AloneSeen::Node { node, standing }));
+            let (node, mode) = (machine as u32, self.mode(machine));
+            if known.replace(mode) != Some(mode) {
+                self.notes.add(EntryKind::Alone(AloneSeen::Node { node, mode }));
                 self.health_alone[machine as usize - 1].set([false; 2]);
-                if let Some(alone) = self.gateways.node(machine).filter(|_| standing == Standing::Alone) {
+                if let Some(alone) = self.gateways.node(machine).filter(|_| mode == ServingMode::Alone) {
                     let (key, was_accepted) = (ENTERED_USER.to_owned(), enters_user(&alone).await);
-                    self.notes.add(What::Alone(AloneSeen::Edit { node, key, was_accepted }));
+                    self.notes.add(EntryKind::Alone(AloneSeen::Edit { node, key, was_accepted }));
                     let passes = [self.passes(machine, "health").await, self.passes(machine, LAST_RESORT).await];
                     self.health_alone[machine as usize - 1].set(passes);
                     // The node may have rejoined between the observation and the check.
                     if self.gateways.node(machine).is_some_and(|now| Arc::ptr_eq(&now, &alone)) {
-                        self.notes.add(What::Alone(AloneSeen::HealthCheck { node, has_passed: passes[0] }));
+                        self.notes.add(EntryKind::Alone(AloneSeen::HealthCheck { node, has_passed: passes[0] }));
                     }
                 }
             }
@@ -193,7 +193,7 @@ impl World {
     pub(super) async fn live_with_lost_dialogs(self: Rc<Self>, person: Rc<Person>) {
         let until_ms = self.plan.faults_until_ms;
         if person.number == IDLE_USER {
-            self.notes.add(What::Alone(AloneSeen::Idle { user: device(IDLE_USER) }));
+            self.notes.add(EntryKind::Alone(AloneSeen::Idle { user: device(IDLE_USER) }));
             tokio::task::spawn_local(self.clone().call_idle_user(person.clone()));
         } else {
             person.clone().live(until_ms, self.plan.pace_ms).await;
@@ -207,17 +207,17 @@ impl World {
                 return;
             }
             may_end =
-                self.run_log.now_ms() >= until_ms && !DATA.map(|node| self.standing(node)).contains(&Standing::Alone);
+                self.run_log.now_ms() >= until_ms && !DATA.map(|node| self.mode(node)).contains(&ServingMode::Alone);
         }
     }
 
     async fn call_idle_user(self: Rc<Self>, person: Rc<Person>) {
-        let (mut since, mut before) = (Instant::now(), [Standing::Out; 2]);
+        let (mut since, mut before) = (Instant::now(), [ServingMode::Out; 2]);
         while since.elapsed() < CALLED_AFTER {
             sleep(LOOK).await;
-            let now = DATA.map(|node| self.standing(node));
+            let now = DATA.map(|node| self.mode(node));
             // A node that stops serving alone begins a new outage for its users, even if the other node is alone, too.
-            let has_left = std::iter::zip(before, now).any(|change| change == (Standing::Alone, Standing::Out));
+            let has_left = std::iter::zip(before, now).any(|change| change == (ServingMode::Alone, ServingMode::Out));
             if has_left || !is_last_resort(now) {
                 since = Instant::now();
             }
@@ -225,7 +225,7 @@ impl World {
         }
         self.pbx.ring(device(IDLE_USER));
         let has_seen = person.client.until(SEEN_WITHIN, |view| view.calls().first().map(drop)).await.is_some();
-        self.notes.add(What::Alone(AloneSeen::Called { user: device(IDLE_USER), has_seen }));
+        self.notes.add(EntryKind::Alone(AloneSeen::Called { user: device(IDLE_USER), has_seen }));
     }
 
     async fn passes(&self, machine: u64, user: &str) -> bool {
@@ -248,7 +248,7 @@ impl World {
             let (user, dialog) = (device(person.number), person.client.remote_tag().unwrap_or_default());
             let own = stored.iter().filter(|session| session.appearance.device == user);
             let sessions = own.map(|session| session.id.to_string()).collect();
-            self.notes.add(What::Alone(AloneSeen::Sessions { user, dialog, sessions }));
+            self.notes.add(EntryKind::Alone(AloneSeen::Sessions { user, dialog, sessions }));
         }
     }
 }

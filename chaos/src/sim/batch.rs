@@ -34,7 +34,7 @@ pub(crate) fn run_plan(plan: &Plan, keeps_log: bool) -> Outcome {
     catch_unwind(AssertUnwindSafe(|| run(plan, keeps_log))).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned())).unwrap_or_default();
-        let violations = vec![Violation { invariant: "panic".to_owned(), what: text }];
+        let violations = vec![Violation { invariant: "panic".to_owned(), description: text }];
         Outcome { seed: plan.seed, violations, ..Outcome::default() }
     })
 }
@@ -88,10 +88,10 @@ impl Batch {
         let (started_at, mut last) = (Instant::now(), Instant::now());
         let (mut done, mut found) = (Vec::new(), 0);
         for (at, outcome) in receiver {
-            if let Some(Violation { invariant, what }) = outcome.violations.first() {
+            if let Some(Violation { invariant, description }) = outcome.violations.first() {
                 found += 1;
                 if self.shows_progress {
-                    eprintln!("seed {}: {invariant} {what}", outcome.seed);
+                    eprintln!("seed {}: {invariant} {description}", outcome.seed);
                 }
             }
             done.push((at, outcome));

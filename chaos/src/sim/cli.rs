@@ -96,7 +96,7 @@ pub(crate) fn sim(args: &SimArgs) -> anyhow::Result<()> {
     } else {
         for outcome in &bad {
             for violation in outcome.violations.iter().take(3) {
-                println!("seed {}: {} {}", outcome.seed, violation.invariant, violation.what);
+                println!("seed {}: {} {}", outcome.seed, violation.invariant, violation.description);
             }
             println!("    chaos story {} --profile {}", outcome.seed, args.profile.name());
         }
@@ -160,7 +160,7 @@ pub(crate) fn shrink(args: &ReplayArgs) -> anyhow::Result<()> {
     let (faults, left) = (plan.faults.len(), small.plan.faults.len());
     println!(
         "{} of {faults} faults left after {} runs: {} {}",
-        left, small.runs, small.violation.invariant, small.violation.what
+        left, small.runs, small.violation.invariant, small.violation.description
     );
     Ok(())
 }

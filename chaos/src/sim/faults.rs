@@ -16,7 +16,7 @@ use super::random;
 use super::run::{CONVERGENCE_MS, World};
 use super::run_log::log_line;
 use crate::fault::Kind;
-use crate::history::{FaultTurn, What};
+use crate::history::{FaultTurn, EntryKind};
 
 impl Fault {
     /// The fault's name in live runs, and the nodes it hits; `None`: it is not visible from outside.
@@ -72,7 +72,7 @@ impl World {
         log_line!(self.run_log, "FAULT {fault} for {} ms", lasts.as_millis());
         let note = |turn| {
             if let Some((name, nodes)) = fault.kind() {
-                self.notes.add(What::Fault { fault: number, name, nodes, turn });
+                self.notes.add(EntryKind::Fault { fault: number, name, nodes, turn });
             }
         };
         note(FaultTurn::Began);

@@ -15,7 +15,7 @@ use super::plan::DATA;
 use super::run::{CONVERGENCE_MS, World};
 use super::run_log::log_line;
 use super::users::{Person, device};
-use crate::history::{Difference, What};
+use crate::history::{Difference, EntryKind};
 
 impl World {
     pub(super) fn leader(&self) -> Option<u64> {
@@ -95,7 +95,7 @@ impl World {
         true
     }
 
-    pub(super) fn what_is_wrong(&self) -> String {
+    pub(super) fn describe_faults(&self) -> String {
         let nodes: Vec<String> = self
             .machines
             .iter()
@@ -141,6 +141,6 @@ impl World {
         };
         // Err: the remaining differences are recorded.
         let _ = timeout(within, agreed).await;
-        self.notes.add(What::Compared { users: self.people.len(), differ: self.differences() });
+        self.notes.add(EntryKind::Compared { users: self.people.len(), differ: self.differences() });
     }
 }

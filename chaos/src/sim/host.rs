@@ -16,7 +16,7 @@ use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::node::{FEATURE_LEVEL, LocalNode, failure_detector, watchdog};
 use lyncpin_cluster::raft::{LogId, Role, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
-use lyncpin_cluster::standings::Fate;
+use lyncpin_cluster::standings::ExclusionReason;
 use lyncpin_cluster::store::FencedStore;
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::wire::StopNotice;
@@ -142,7 +142,7 @@ pub struct Machine {
     pub id: u64,
     pub(super) voter: Voter,
     /// Why it was last excluded.
-    pub(super) fate: Option<Fate>,
+    pub(super) exclusion_reason: Option<ExclusionReason>,
     setting: Setting,
     power: Option<Rc<Power>>,
     jobs: Option<mpsc::UnboundedSender<Job>>,
@@ -172,7 +172,7 @@ impl Machine {
             disk,
             id: number,
             voter,
-            fate: None,
+            exclusion_reason: None,
             setting,
             power: None,
             jobs: None,
@@ -255,9 +255,9 @@ impl Machine {
 
     /// Drops all tasks of the node at once. If it was excluded, it sets its store aside.
     pub(crate) fn stop(&mut self) {
-        let fate = self.running().and_then(|running| running.replica.fate());
-        self.fate = fate.or(self.fate);
-        if matches!(fate, Some(Fate::Older | Fate::Diverged)) {
+        let exclusion_reason = self.running().and_then(|running| running.replica.exclusion_reason());
+        self.exclusion_reason = exclusion_reason.or(self.exclusion_reason);
+        if matches!(exclusion_reason, Some(ExclusionReason::Older | ExclusionReason::Diverged)) {
             self.replace_store();
         }
         if let Some(power) = self.power.take() {
@@ -390,11 +390,11 @@ impl Begin {
         tokio::task::spawn_local(failure_detector::watch(local.clone(), left));
         tokio::task::spawn_local(watchdog::watch(local.clone()));
         tokio::task::spawn_local(replica.clone().watch_health(log.clone()));
-        tokio::task::spawn_local(replica.clone().compare_standings());
+        tokio::task::spawn_local(replica.clone().compare_voter_states());
         let (excluded, exits, lines) = (replica.clone(), ended.clone(), run_log.clone());
         tokio::task::spawn_local(async move {
-            let fate = excluded.until_excluded().await.fate;
-            log_line!(lines, "node {machine} exits: {fate:?}");
+            let exclusion_reason = excluded.until_excluded().await.exclusion_reason;
+            log_line!(lines, "node {machine} exits: {exclusion_reason:?}");
             // Err: the run is over.
             let _ = exits.send(machine);
         });

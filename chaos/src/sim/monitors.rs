@@ -13,7 +13,7 @@ use tokio::time::sleep;
 use super::plan::DATA;
 use super::run::World;
 use super::users::{Machines, device};
-use crate::history::What;
+use crate::history::EntryKind;
 
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -39,7 +39,7 @@ impl World {
                     users = self.unmonitored(machine, &node, &dialogs);
                     reported = node.links.unmonitored_phones() + node.refused_phones.all().len();
                 }
-                self.notes.add(What::Unmonitored { node: machine as u32, users, reported });
+                self.notes.add(EntryKind::Unmonitored { node: machine as u32, users, reported });
             }
         }
     }

@@ -8,7 +8,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 use crate::history::convert::of_client;
-use crate::history::{Entry, Message, Phase, What};
+use crate::history::{Entry, Message, Phase, EntryKind};
 
 /// Locked because a client may report from any thread. A run has one thread.
 pub struct Notes {
@@ -25,16 +25,16 @@ impl Notes {
         self.at_us(Instant::now())
     }
 
-    pub fn add(&self, what: What) {
-        self.add_at(Instant::now(), what);
+    pub fn add(&self, kind: EntryKind) {
+        self.add_at(Instant::now(), kind);
     }
 
-    pub fn add_at(&self, at: Instant, what: What) {
-        self.lock().push(Entry { at_us: self.at_us(at), what });
+    pub fn add_at(&self, at: Instant, kind: EntryKind) {
+        self.lock().push(Entry { at_us: self.at_us(at), kind });
     }
 
     pub fn phase(&self, phase: Phase) {
-        self.add(What::Phase { phase });
+        self.add(EntryKind::Phase { phase });
     }
 
     /// Removes and returns all entries so far.
@@ -53,9 +53,9 @@ impl Notes {
 
 impl client::History for Notes {
     fn note(&self, entry: client::Entry) {
-        let ended_us = match &entry.what {
-            client::What::Operation(operation) => operation.end_us,
-            client::What::Event { at_us, .. } | client::What::Violation { at_us, .. } => *at_us,
+        let ended_us = match &entry.kind {
+            client::EntryKind::Operation(operation) => operation.end_us,
+            client::EntryKind::Event { at_us, .. } | client::EntryKind::Violation { at_us, .. } => *at_us,
         };
         // The entry has ended just now. The client uses the real clock, so its times are shifted to the run's.
         let ahead_us = ended_us - self.now_us();
@@ -67,7 +67,7 @@ impl client::History for Notes {
 impl Tap for Notes {
     fn saw(&self, direction: Direction, flow: FlowId, message: &sip::Message) {
         if let Some(message) = Message::of(direction, flow.0, message) {
-            self.add(What::Message(message));
+            self.add(EntryKind::Message(message));
         }
     }
 }

@@ -17,7 +17,7 @@ use super::notes::Notes;
 use super::plan::Plan;
 use super::random;
 use super::run_log::{RunLog, log_line};
-use crate::history::{StoreOp, StoreResult, What};
+use crate::history::{StoreOp, StoreResult, EntryKind};
 
 /// After this time the outcome is unknown.
 const PATIENCE_MS: u64 = 3_000;
@@ -83,7 +83,7 @@ impl Client {
         });
         if let Ok(Some(Some(result))) = timeout(Duration::from_millis(PATIENCE_MS), asked).await {
             log_line!(self.run_log, "read  {key} {result:?}");
-            self.notes.add(What::Store { node: self.node, key, start_us, op: StoreOp::Read, result });
+            self.notes.add(EntryKind::Store { node: self.node, key, start_us, op: StoreOp::Read, result });
         }
     }
 
@@ -120,7 +120,7 @@ impl Client {
         }
         log_line!(self.run_log, "write {key} {value} over {expected} as {writer}: {result:?}");
         let op = StoreOp::Write { writer, expected, value };
-        self.notes.add(What::Store { node: self.node, key, start_us, op, result });
+        self.notes.add(EntryKind::Store { node: self.node, key, start_us, op, result });
         result
     }
 }

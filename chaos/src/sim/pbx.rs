@@ -19,7 +19,7 @@ use super::notes::Notes;
 use super::plan::{DATA, SERVERS};
 use super::random;
 use super::run_log::{RunLog, log_line};
-use crate::history::{Asked, What};
+use crate::history::{Asked, EntryKind};
 
 /// The two ends of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -132,7 +132,7 @@ enum Scheduled {
     IsServed(Sent),
     Returns {
         link: u64,
-        what: Received,
+        received: Received,
     },
     Due(Due),
 }
@@ -495,8 +495,8 @@ impl State {
         let mut held = Vec::new();
         for link in self.links.values_mut().filter(|link| link.route == route) {
             // Err: the node has just closed the link.
-            for what in link.held_out.drain(..) {
-                drop(link.back.send(what));
+            for received in link.held_out.drain(..) {
+                drop(link.back.send(received));
             }
             held.append(&mut link.held_in);
         }
@@ -528,19 +528,19 @@ impl State {
                 self.waiting -= 1;
                 self.answer(sent, agenda);
             }
-            Scheduled::Returns { link, what } => {
+            Scheduled::Returns { link, received } => {
                 let Some(link) = self.links.get_mut(&link) else { return };
                 match self.ways.get(&link.route) {
-                    Some(Way::Silent) => link.held_out.push(what),
+                    Some(Way::Silent) => link.held_out.push(received),
                     // Err: the node has just closed the link.
-                    _ => drop(link.back.send(what)),
+                    _ => drop(link.back.send(received)),
                 }
             }
             Scheduled::Due(due) => {
                 let applied = self.model.due(&due);
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
-                    agenda.add(at, Scheduled::Due(later.what));
+                    agenda.add(at, Scheduled::Due(later.received));
                 }
                 self.report(applied.events, agenda);
             }
@@ -573,7 +573,7 @@ impl State {
                 // Recorded with the time at which the node sent it: that is the order of acts,
                 // whatever the links' delays.
                 let asked = Asked::of(machine as u32, incarnation as u32, &service, is_done);
-                self.notes.add_at(at, What::Asked(Asked { session, ..asked }));
+                self.notes.add_at(at, EntryKind::Asked(Asked { session, ..asked }));
                 self.back(link, Received::Answer { ticket, outcome: outcome.clone() }, self.delay() / 4, agenda);
                 if let (Outcome::MonitorStart { xref, .. }, Some(_)) = (outcome, self.defect_at(link)) {
                     self.report_service(xref, agenda);
@@ -610,7 +610,7 @@ impl State {
                 self.model.name_trunks(&mut applied.outcome);
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
-                    agenda.add(at, Scheduled::Due(later.what));
+                    agenda.add(at, Scheduled::Due(later.received));
                 }
                 (applied.outcome, applied.events)
             }
@@ -621,7 +621,7 @@ impl State {
         let links = &self.links;
         self.monitors.retain(|_, monitor| links.contains_key(&monitor.link));
         for (device, body) in events {
-            self.notes.add(What::pbx_event(&device, &body));
+            self.notes.add(EntryKind::pbx_event(&device, &body));
             let receivers: Vec<(String, u64)> = self
                 .monitors
                 .iter()
@@ -634,11 +634,11 @@ impl State {
         }
     }
 
-    fn back(&mut self, link: u64, what: Received, takes: Duration, agenda: &mut Agenda) {
+    fn back(&mut self, link: u64, received: Received, takes: Duration, agenda: &mut Agenda) {
         let at = Instant::now() + takes;
         let Some(end) = self.links.get_mut(&link) else { return };
         end.last_out = end.last_out.max(at);
-        agenda.add(end.last_out, Scheduled::Returns { link, what });
+        agenda.add(end.last_out, Scheduled::Returns { link, received });
     }
 }
 

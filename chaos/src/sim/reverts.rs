@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin_cluster::standings::Fate;
+use lyncpin_cluster::standings::ExclusionReason;
 use openraft::async_runtime::WatchReceiver;
 use tokio::time::sleep;
 
@@ -73,7 +73,7 @@ impl World {
         sleep(SETTLED).await;
         self.machine(off).borrow_mut().start();
         sleep(SETTLED).await;
-        if self.machine(off).borrow().fate != Some(Fate::Diverged) {
+        if self.machine(off).borrow().exclusion_reason != Some(ExclusionReason::Diverged) {
             self.violates("I9", format!("node {off} had the only copy of committed entries, and has not saved it"));
         }
     }
@@ -105,7 +105,7 @@ impl World {
         self.machine(node).borrow_mut().put_back(old);
         self.machine(node).borrow_mut().start();
         sleep(UNANSWERED_START + lasts).await;
-        if self.machine(node).borrow().fate != Some(Fate::Replaced) {
+        if self.machine(node).borrow().exclusion_reason != Some(ExclusionReason::Replaced) {
             self.violates("I5", format!("the former node {node} was replaced, and has not stopped"));
         }
         self.stop(node);

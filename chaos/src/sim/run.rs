@@ -32,7 +32,7 @@ use super::trunk::Trunks;
 use super::users::{self, Hub, Machines, Numbers, Person};
 use super::work_done::Did;
 use crate::check::{self, Breach};
-use crate::history::{History, Phase, Run, StoreOp, What};
+use crate::history::{History, Phase, Run, StoreOp, EntryKind};
 
 /// Interval of the store checks, in profiles that test the stores.
 const LOOK_MS: u64 = 40;
@@ -71,7 +71,8 @@ pub struct Outcome {
 pub struct Violation {
     /// The invariant's name in the list of invariants: `I14`.
     pub invariant: String,
-    pub what: String,
+    #[serde(rename = "what")]
+    pub description: String,
 }
 
 /// Runs a plan from beginning to end, on this thread.
@@ -286,10 +287,10 @@ impl World {
         if is_healthy {
             self.read_everywhere();
         } else {
-            log_line!(self.run_log, "{}", self.what_is_wrong());
+            log_line!(self.run_log, "{}", self.describe_faults());
         }
         for node in &DATA {
-            self.notes.add(What::Health { node: *node as u32, serves: is_healthy });
+            self.notes.add(EntryKind::Health { node: *node as u32, serves: is_healthy });
         }
 
         let history = self.history();
@@ -298,12 +299,12 @@ impl World {
             if plan.loses_changes() && finding.id != "I13" {
                 continue;
             }
-            for Breach { what, .. } in finding.breaches {
-                violations.push(Violation { invariant: finding.id.clone(), what });
+            for Breach { description: kind, .. } in finding.breaches {
+                violations.push(Violation { invariant: finding.id.clone(), description: kind });
             }
         }
         for violation in &violations {
-            log_line!(self.run_log, "VIOLATION {} {}", violation.invariant, violation.what);
+            log_line!(self.run_log, "VIOLATION {} {}", violation.invariant, violation.description);
         }
         Outcome {
             seed: plan.seed,
@@ -338,8 +339,8 @@ impl World {
             sleep(Duration::from_millis(LOOK_MS)).await;
             let mut cut = self.machines.iter().filter(|machine| machine.borrow_mut().was_cut());
             let forgotten = cut.find_map(|machine| machine.borrow().forgets());
-            if let Some(what) = forgotten {
-                return self.violates("I9", what);
+            if let Some(description) = forgotten {
+                return self.violates("I9", description);
             }
         }
     }
@@ -347,16 +348,16 @@ impl World {
     /// Only the first violation is kept, because a broken state is found again after each later step.
     fn count_step(&self, violation: Option<String>) {
         self.checked_steps.update(|steps| steps + 1);
-        if let Some(what) = violation
+        if let Some(description) = violation
             && !self.found.borrow().iter().any(|earlier| earlier.invariant == STATE)
         {
-            log_line!(self.run_log, "{what}");
-            self.violates(STATE, what);
+            log_line!(self.run_log, "{description}");
+            self.violates(STATE, description);
         }
     }
 
-    pub(super) fn violates(&self, invariant: &str, what: String) {
-        self.found.borrow_mut().push(Violation { invariant: invariant.to_owned(), what });
+    pub(super) fn violates(&self, invariant: &str, description: String) {
+        self.found.borrow_mut().push(Violation { invariant: invariant.to_owned(), description });
     }
 
     pub(super) fn machine(&self, number: u64) -> &Rc<RefCell<Machine>> {
@@ -365,8 +366,8 @@ impl World {
 
     /// Stops the node's process, and everything that it served.
     pub(super) fn stop(&self, number: u64) {
-        if let Some(what) = self.machine(number).borrow().forgets() {
-            self.violates("I9", what);
+        if let Some(description) = self.machine(number).borrow().forgets() {
+            self.violates("I9", description);
         }
         self.machine(number).borrow_mut().stop();
         self.gateways.remove(number);
@@ -380,7 +381,7 @@ impl World {
                 let node = running.machine as u32;
                 let start_us = self.notes.now_us();
                 let result = ops::seen_at(&running, &key);
-                self.notes.add(What::Store { node, key, start_us, op: StoreOp::Read, result });
+                self.notes.add(EntryKind::Store { node, key, start_us, op: StoreOp::Read, result });
             }
         }
     }

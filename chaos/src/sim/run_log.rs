@@ -32,19 +32,19 @@ impl RunLog {
         u64::try_from(self.0.borrow().began.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    pub(crate) fn add(&self, what: fmt::Arguments<'_>) {
-        let line = self.line(what);
+    pub(crate) fn add(&self, description: fmt::Arguments<'_>) {
+        let line = self.line(description);
         self.0.borrow_mut().hash.write(line.as_bytes());
         self.keep(line);
     }
 
     /// Adds a line that exists only in runs whose log is kept. The hash does not cover it.
-    pub(crate) fn annotate(&self, what: fmt::Arguments<'_>) {
-        self.keep(self.line(what));
+    pub(crate) fn annotate(&self, description: fmt::Arguments<'_>) {
+        self.keep(self.line(description));
     }
 
-    fn line(&self, what: fmt::Arguments<'_>) -> String {
-        format!("{:>9.3}  {what}", self.0.borrow().began.elapsed().as_secs_f64() * 1_000.0)
+    fn line(&self, description: fmt::Arguments<'_>) -> String {
+        format!("{:>9.3}  {description}", self.0.borrow().began.elapsed().as_secs_f64() * 1_000.0)
     }
 
     fn keep(&self, line: String) {

@@ -28,7 +28,7 @@ async fn answer(replica: &Replica, gateways: &Gateways, from: u64, question: Que
         Question::Append(request) | Question::Heartbeat(request) => {
             replica.answer_append(request).await.ok().map(Answer::Append)
         }
-        Question::Standing(standing) => Some(Answer::Standing(replica.answer_standing(from, &standing))),
+        Question::VoterState(voter_state) => Some(Answer::VoterState(replica.answer_voter_state(from, &voter_state))),
         _ if replica.refuses(from) => None,
         Question::Vote(request) => replica.answer_vote(request).await.ok().map(Answer::Vote),
         Question::PreVote(request) => replica.answer_pre_vote(request).await.ok().map(Answer::Vote),

@@ -27,7 +27,7 @@ use super::random::Random;
 use super::run::World;
 use super::run_log::log_line;
 use super::users::{Machines, PIPE_BYTES};
-use crate::history::What;
+use crate::history::EntryKind;
 use crate::random::Rng;
 use crate::trunk::{CALLERS, Observer, TrunkCaller, TrunkLab};
 
@@ -215,7 +215,7 @@ impl Observer for Notes {
         self.now_us()
     }
 
-    fn add(&self, what: What) {
-        self.add(what);
+    fn add(&self, kind: EntryKind) {
+        self.add(kind);
     }
 }

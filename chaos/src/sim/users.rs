@@ -15,7 +15,7 @@ use tokio::time::sleep;
 use super::notes::Notes;
 use super::random;
 use super::run_log::{RunLog, log_line};
-use crate::history::What;
+use crate::history::EntryKind;
 
 /// Flows that the balancer keeps open. The front end lets a node open the others.
 const FLOWS: usize = 2;
@@ -258,13 +258,13 @@ impl Person {
             return false;
         }
         let (call_id, tag) = (self.client.call_id().to_string(), self.client.remote_tag().unwrap_or_default());
-        self.notes.add(What::SignedIn { user: device(self.number), call_id, tag });
+        self.notes.add(EntryKind::SignedIn { user: device(self.number), call_id, tag });
         true
     }
 
     /// Signs in again after the sign-out: at the end every user's view is compared.
     async fn sign_out_and_in(&self) {
-        self.notes.add(What::SignedOut { user: device(self.number) });
+        self.notes.add(EntryKind::SignedOut { user: device(self.number) });
         let result = self.client.sign_out().await.map(|_| ()).map_err(|error| error.to_string());
         log_line!(self.run_log, "user {} signs out: {result:?}", self.number);
         sleep(Duration::from_millis(random::within(5..200))).await;

@@ -7,7 +7,7 @@ use std::ops::AddAssign;
 use serde::Serialize;
 
 use super::plan::Profile;
-use crate::history::{Done, History, StoreResult, TrunkSeen, What};
+use crate::history::{Done, History, StoreResult, TrunkSeen, EntryKind};
 
 /// Minimum for each run, on average.
 const ANSWERED_MIN: usize = 10;
@@ -37,22 +37,22 @@ impl Did {
         let mut did = Self::default();
         let mut owners: BTreeMap<&str, u32> = BTreeMap::new();
         for entry in &history.entries {
-            match &entry.what {
-                What::Store { result, .. } => {
+            match &entry.kind {
+                EntryKind::Store { result, .. } => {
                     did.records += 1;
                     did.written += usize::from(matches!(result, StoreResult::Version(_)));
                 }
-                What::Operation(operation) => {
+                EntryKind::Operation(operation) => {
                     let is_unknown = matches!(operation.result, Done::Unknown(_));
                     did.unknown += usize::from(is_unknown);
                     did.answered += usize::from(!is_unknown);
                     did.calls += usize::from(operation.number.is_some());
                 }
-                What::Asked(asked) => {
+                EntryKind::Asked(asked) => {
                     let before = asked.session.as_deref().and_then(|session| owners.insert(session, asked.incarnation));
                     did.takeovers += usize::from(before.is_some_and(|before| before != asked.incarnation));
                 }
-                What::Trunk(TrunkSeen::Used { .. }) => did.trunk_uses += 1,
+                EntryKind::Trunk(TrunkSeen::Used { .. }) => did.trunk_uses += 1,
                 _ => {}
             }
         }
@@ -62,9 +62,9 @@ impl Did {
     /// Why these runs of a profile prove nothing.
     pub(crate) fn too_little(&self, profile: Profile, runs: usize) -> Vec<String> {
         let mut reasons = Vec::new();
-        let mut few = |what: &str, is: usize, min: usize| {
+        let mut few = |description: &str, is: usize, min: usize| {
             if is < min {
-                reasons.push(format!("{is} {what}, fewer than {min}"));
+                reasons.push(format!("{is} {description}, fewer than {min}"));
             }
         };
         few("requests of users were answered", self.answered, runs * ANSWERED_MIN);

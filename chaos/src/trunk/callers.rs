@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::patience::{GIVES_UP, LOOK, TRIES_AGAIN, comes, does};
 use super::{Observer, TrunkLab};
-use crate::history::{TrunkSeen, What};
+use crate::history::{TrunkSeen, EntryKind};
 use crate::random::Rng;
 
 /// Calls at a time.
@@ -109,7 +109,7 @@ impl TrunkCaller {
                     let parties = [caller, called];
                     let talk = || parties.iter().all(|party| party.phase() == Some(Phase::Talking));
                     if comes(gives_up_at, || talk() || caller.has_ended()).await && talk() {
-                        self.recorder.add(What::Trunk(TrunkSeen::SetUp {
+                        self.recorder.add(EntryKind::Trunk(TrunkSeen::SetUp {
                             number: number.clone(),
                             start_us,
                             failed: None,
@@ -122,7 +122,7 @@ impl TrunkCaller {
                 format!("the caller and the called side showed {phases:?}")
             }
         };
-        self.recorder.add(What::Trunk(TrunkSeen::SetUp { number, start_us, failed: Some(failed) }));
+        self.recorder.add(EntryKind::Trunk(TrunkSeen::SetUp { number, start_us, failed: Some(failed) }));
         None
     }
 
@@ -154,7 +154,7 @@ impl TrunkCaller {
             format!("{:?}", talk.parties.map(|party| (party.phase(), party.remote_direction(), party.last_answer())))
         };
         let (number, how, failed) = (talk.number.clone(), how.to_owned(), (!is_done).then(shows));
-        self.recorder.add(What::Trunk(TrunkSeen::Used { number, how, start_us, failed }));
+        self.recorder.add(EntryKind::Trunk(TrunkSeen::Used { number, how, start_us, failed }));
     }
 
     /// One party holds the call and resumes it.

@@ -11,7 +11,7 @@ use lyncpin_lab::trunk::{Phase, SeenCall, Sides};
 use tokio::time::{Instant, sleep};
 
 pub use self::callers::{CALLERS, TrunkCaller};
-use crate::history::{TrunkSeen, What};
+use crate::history::{TrunkSeen, EntryKind};
 
 /// The last messages of calls that have just ended arrive within this time.
 const QUIET_WITHIN: Duration = Duration::from_secs(10);
@@ -20,7 +20,7 @@ const LOOK: Duration = Duration::from_millis(50);
 /// The history of a run, on the run's clock.
 pub trait Observer: Send + Sync {
     fn now_us(&self) -> u64;
-    fn add(&self, what: What);
+    fn add(&self, kind: EntryKind);
 }
 
 pub struct TrunkLab {
@@ -75,7 +75,7 @@ impl TrunkLab {
         for (_, call) in self.calls().filter(|(_, call)| !call.is_ours) {
             *arrived.entry(call.called).or_default() += 1;
         }
-        recorder.add(What::Trunk(TrunkSeen::Counted {
+        recorder.add(EntryKind::Trunk(TrunkSeen::Counted {
             calls: arrived.values().sum(),
             left: self.left(),
             repeated: arrived.into_iter().filter(|(_, times)| *times > 1).map(|(number, _)| number).collect(),

@@ -110,13 +110,13 @@ impl Remote {
         Self { process, to, from }
     }
 
-    pub fn ask(&mut self, what: &str) -> String {
-        self.send_line(what);
+    pub fn ask(&mut self, arguments: &str) -> String {
+        self.send_line(arguments);
         self.read_line()
     }
 
-    pub fn send_line(&mut self, what: &str) {
-        writeln!(self.to, "{what}").expect("it listens");
+    pub fn send_line(&mut self, arguments: &str) {
+        writeln!(self.to, "{arguments}").expect("it listens");
     }
 
     pub fn read_line(&mut self) -> String {

@@ -55,11 +55,11 @@ pub(super) fn load(disk: &dyn Disk) -> Result<(Tail, Vec<(Name, u16)>), OpenErro
     Ok((tail, held.chunks))
 }
 
-fn one<T: DeserializeOwned>(disk: &dyn Disk, name: Name, what: &str) -> Result<Option<T>, OpenError> {
+fn one<T: DeserializeOwned>(disk: &dyn Disk, name: Name, description: &str) -> Result<Option<T>, OpenError> {
     let read = read_one(disk, name).and_then(|found| found.map(|bytes| codec::decode(&bytes)).transpose());
-    read.map_err(|error| damaged(what, &error))
+    read.map_err(|error| damaged(description, &error))
 }
 
-fn damaged(what: &str, error: &io::Error) -> OpenError {
-    OpenError::Damaged(format!("{what}: {error}"))
+fn damaged(description: &str, error: &io::Error) -> OpenError {
+    OpenError::Damaged(format!("{description}: {error}"))
 }

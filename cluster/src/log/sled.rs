@@ -61,8 +61,8 @@ impl SledDisk {
 }
 
 /// Turns a panic into an error: sled panics whenever it reads a damaged page.
-fn catch_panic<T>(what: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
-    catch_unwind(AssertUnwindSafe(what))
+fn catch_panic<T>(work: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    catch_unwind(AssertUnwindSafe(work))
         .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::InvalidData, "sled panicked over a page it cannot read")))
 }
 

@@ -175,10 +175,10 @@ impl Queue {
     }
 
     /// Drops a large value. With threads this happens on another one: 100 MB of log take 0.3 s, as long as a lease.
-    pub fn free(&self, what: impl Send + 'static) {
+    pub fn free(&self, value: impl Send + 'static) {
         if self.has_thread() {
             // Err: no thread was started, and the value is dropped here.
-            let _ = std::thread::Builder::new().name("log-free".into()).spawn(move || drop(what));
+            let _ = std::thread::Builder::new().name("log-free".into()).spawn(move || drop(value));
         }
     }
 

@@ -1,4 +1,4 @@
-//! Carries a voter's [`Fate`] over its exit, in a file beside the store. The next start acts on it.
+//! Carries a voter's [`ExclusionReason`] over its exit, in a file beside the store. The next start acts on it.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -14,7 +14,7 @@ use crate::log::store_folder::{self, LOST_BACKUP};
 use crate::membership::node_number;
 use crate::raft::Voter;
 use crate::recover::RecoverError;
-use crate::standings::{Exclusion, Fate};
+use crate::standings::{Exclusion, ExclusionReason};
 use crate::{backup, recover};
 
 const EXCLUDED: &str = "excluded.json";
@@ -54,10 +54,10 @@ impl Note {
     /// Sets the store aside, if its voter must join again.
     pub async fn carry_out(&self, folder: &Path) -> io::Result<()> {
         let identity = Identity::read(folder).ok().flatten();
-        let aside = match identity.and_then(|identity| Some(self.about(&identity)?.fate)) {
-            Some(Fate::Older) => store_folder::set_aside_as(folder, OLDER)?,
-            Some(Fate::Diverged) => save_and_set_aside(folder).await?,
-            Some(Fate::Replaced) | None => return Ok(()),
+        let aside = match identity.and_then(|identity| Some(self.about(&identity)?.exclusion_reason)) {
+            Some(ExclusionReason::Older) => store_folder::set_aside_as(folder, OLDER)?,
+            Some(ExclusionReason::Diverged) => save_and_set_aside(folder).await?,
+            Some(ExclusionReason::Replaced) | None => return Ok(()),
         };
         tracing::warn!(aside = %aside.display(), "the record store was set aside; this node copies the others' data");
         Ok(())
@@ -106,12 +106,12 @@ pub(super) async fn until_excluded(node: &Node) -> String {
         return std::future::pending().await;
     }
     let exclusion = node.replica().until_excluded().await;
-    let reason = match exclusion.fate {
-        Fate::Older => "this machine has older data than it had; at its next start it joins again",
-        Fate::Diverged => {
+    let reason = match exclusion.exclusion_reason {
+        ExclusionReason::Older => "this machine has older data than it had; at its next start it joins again",
+        ExclusionReason::Diverged => {
             "the other machines lack changes that this one has; at its next start it saves them and joins again"
         }
-        Fate::Replaced => "this machine was replaced or removed; switch it off",
+        ExclusionReason::Replaced => "this machine was replaced or removed; switch it off",
     };
     let note = Note { store_id: node.identity().store_id.clone(), exclusion };
     // Err: the other voters decide again after the next start.

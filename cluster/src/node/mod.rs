@@ -289,7 +289,7 @@ impl Node {
             self.begin_task("failure detector", failure_detector::watch(self.0.local.clone(), stop_notices)),
             self.begin_task("watchdog", watchdog::watch(self.0.local.clone())),
             self.begin_task("probes", self.replica().clone().watch_health(self.0.log.clone())),
-            self.begin_task("standings", self.replica().clone().compare_standings()),
+            self.begin_task("standings", self.replica().clone().compare_voter_states()),
             self.begin_task("housekeeping", housekeeping::keep(self.clone())),
             self.begin_task("links", join::watch(self.clone())),
             self.begin_task("address", join::announce_address(self.clone())),
@@ -302,8 +302,8 @@ impl Node {
     }
 
     /// The node cannot run without this task: if it panics, the node exits.
-    fn begin_task(&self, what: &'static str, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
-        spawn_task(ends_node_by_panic(what, self.0.exit_reason.clone(), task))
+    fn begin_task(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
+        spawn_task(ends_node_by_panic(name, self.0.exit_reason.clone(), task))
     }
 
     pub fn id(&self) -> u64 {

@@ -27,7 +27,7 @@ use crate::messages::AppendAnswer;
 use crate::raft::{APPEND_TIMEOUT, Snapshot, Types, Vote, Voter};
 use crate::replica::{PROPOSAL_MS, Peers, Proposed};
 use crate::snapshot_transfer::SnapshotTransfer;
-use crate::standings::{COMPARE_TIMEOUT, Standing};
+use crate::standings::{COMPARE_TIMEOUT, VoterState};
 use crate::store::CommitError;
 use crate::wire::{self, Hello, Kind, StopNotice};
 
@@ -265,10 +265,10 @@ impl Peers for Links {
         })
     }
 
-    fn compare(&self, voter: u64, standing: Standing) -> BoxFuture<'static, Option<Standing>> {
+    fn compare(&self, voter: u64, voter_state: VoterState) -> BoxFuture<'static, Option<VoterState>> {
         let link = self.to(voter);
         Box::pin(async move {
-            wire::decode(&link?.ask(Kind::Standing, &wire::encode(&standing), COMPARE_TIMEOUT).await.ok()?).ok()
+            wire::decode(&link?.ask(Kind::VoterState, &wire::encode(&voter_state), COMPARE_TIMEOUT).await.ok()?).ok()
         })
     }
 

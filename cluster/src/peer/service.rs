@@ -177,7 +177,7 @@ async fn execute(service: &Service, from: u64, frame: Frame) -> Result<Vec<u8>, 
     let (replica, body) = (&service.replica, &frame.body);
     Ok(match Kind::of(frame.kind) {
         Some(Kind::Append) => wire::encode(&replica.answer_append(wire::decode(body)?).await?),
-        Some(Kind::Standing) => wire::encode(&replica.answer_standing(from, &wire::decode(body)?)),
+        Some(Kind::VoterState) => wire::encode(&replica.answer_voter_state(from, &wire::decode(body)?)),
         Some(Kind::Status) => service.relay.status().await,
         _ if replica.refuses(from) => return Err(RequestError::Foreign),
         Some(Kind::Vote) => wire::encode(&replica.answer_vote(wire::decode(body)?).await?),

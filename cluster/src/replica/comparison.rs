@@ -20,29 +20,29 @@ use crate::mutant::{Mutant, mutant};
 use crate::raft::{Types, Vote};
 use crate::runtime::polls;
 use crate::snapshot_transfer::SnapshotTransfer;
-use crate::standings::{Exclusion, Fate, PeerProblem, Standing};
+use crate::standings::{Exclusion, ExclusionReason, PeerProblem, VoterState};
 
 const COMPARE_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Replica {
     /// `Some`: this voter takes no part any more.
-    pub fn fate(&self) -> Option<Fate> {
-        self.0.standings.lock().exclusion.as_ref().map(|exclusion| exclusion.fate)
+    pub fn exclusion_reason(&self) -> Option<ExclusionReason> {
+        self.0.voter_states.lock().exclusion.as_ref().map(|exclusion| exclusion.exclusion_reason)
     }
 
-    /// Resolves when this voter has a [`Fate`].
+    /// Resolves when this voter has an [`ExclusionReason`].
     pub async fn until_excluded(&self) -> Exclusion {
-        self.0.standings.until_excluded().await
+        self.0.voter_states.until_excluded().await
     }
 
     pub(crate) fn exclude(&self, exclusion: Exclusion) {
         self.leave();
-        self.0.standings.exclude(exclusion);
+        self.0.voter_states.exclude(exclusion);
     }
 
     pub fn peer_problems(&self) -> Vec<PeerProblem> {
         let (members, lineage) = (membership::nodes_of(self), self.0.lineage.lock().clone());
-        let state = self.0.standings.lock();
+        let state = self.0.voter_states.lock();
         let older = state.older.keys().filter_map(|id| members.get(id).cloned().map(PeerProblem::Older));
         let refused = state.refused().filter_map(|id| match lineage.former(id).cloned() {
             Some(former) if lineage.has_left(id) => Some(PeerProblem::Returned(former)),
@@ -53,17 +53,17 @@ impl Replica {
     }
 
     /// Runs until it is dropped. It sends nothing while all voters work together.
-    pub async fn compare_standings(self) {
+    pub async fn compare_voter_states(self) {
         // The first round must not wait. A node with another history joins, finds no trace of that in its own records,
         // and exits as if it were fenced.
         let mut metrics = self.0.raft.metrics();
         while metrics.borrow_watched().membership_config.nodes().next().is_none() && metrics.changed().await.is_ok() {}
         loop {
             let (members, is_leader) = (membership::nodes_of(&self), self.is_leader());
-            self.0.standings.lock().forget_all_but(&members, is_leader);
+            self.0.voter_states.lock().forget_all_but(&members, is_leader);
             let (may_act, supporters) = (self.may_act(), self.supporters());
             let is_in_doubt = |voter: &u64| {
-                let state = self.0.standings.lock();
+                let state = self.0.voter_states.lock();
                 let is_suspect = state.is_refused(*voter) || state.older.contains_key(voter);
                 *voter != self.0.id && (!may_act || is_suspect || (is_leader && !supporters.contains(voter)))
             };
@@ -74,8 +74,8 @@ impl Replica {
     }
 
     async fn compare_with(&self, voter: u64) {
-        let mut own = self.standing();
-        let older = self.0.standings.lock().older.get(&voter).copied();
+        let mut own = self.voter_state();
+        let older = self.0.voter_states.lock().older.get(&voter).copied();
         let is_spare = self.has_quorum_of(&own.supporters);
         own.lost = older.filter(|older| is_spare && !older.catches_up).map(|older| older.lost);
         let was_told = own.lost.is_some();
@@ -84,7 +84,7 @@ impl Replica {
         let stays = was_told && answer.as_ref().is_some_and(|answer| !answer.is_out);
         if (stays || !is_spare)
             && !mutant(Mutant::RevertIgnored)
-            && let Some(older) = self.0.standings.lock().older.get_mut(&voter)
+            && let Some(older) = self.0.voter_states.lock().older.get_mut(&voter)
         {
             older.catches_up = true;
         }
@@ -93,31 +93,31 @@ impl Replica {
         }
     }
 
-    pub fn answer_standing(&self, from: u64, standing: &Standing) -> Standing {
-        self.judge(from, standing);
-        self.standing()
+    pub fn answer_voter_state(&self, from: u64, voter_state: &VoterState) -> VoterState {
+        self.judge(from, voter_state);
+        self.voter_state()
     }
 
-    fn judge(&self, from: u64, standing: &Standing) {
+    fn judge(&self, from: u64, voter_state: &VoterState) {
         let lineage = self.0.lineage.lock().clone();
-        let is_rival = lineage.contradicts(&standing.lineage) && !mutant(Mutant::CommittedCut);
+        let is_rival = lineage.contradicts(&voter_state.lineage) && !mutant(Mutant::CommittedCut);
         if is_rival || lineage.former(from).is_some() {
-            self.0.standings.lock().refuse(from);
+            self.0.voter_states.lock().refuse(from);
         }
         if lineage.has_left(from) || mutant(Mutant::RevertIgnored) {
             return;
         }
         let last_index = self.0.raft.metrics().borrow_watched().last_log_index;
-        let fate = standing.decides(self.0.id, &lineage, last_index);
-        if let Some(fate) = fate.filter(|fate| *fate != Fate::Diverged || is_rival) {
-            self.exclude(Exclusion { fate, members: standing.lineage.members.clone() });
+        let exclusion_reason = voter_state.decides(self.0.id, &lineage, last_index);
+        if let Some(exclusion_reason) = exclusion_reason.filter(|exclusion_reason| *exclusion_reason != ExclusionReason::Diverged || is_rival) {
+            self.exclude(Exclusion { exclusion_reason, members: voter_state.lineage.members.clone() });
         }
     }
 
-    fn standing(&self) -> Standing {
-        let (supporters, is_out) = (self.supporters(), self.fate().is_some());
+    fn voter_state(&self) -> VoterState {
+        let (supporters, is_out) = (self.supporters(), self.exclusion_reason().is_some());
         // Read last, so that it has the entry which the supporters vouch for.
-        Standing { lineage: self.0.lineage.lock().clone(), supporters, lost: None, is_out }
+        VoterState { lineage: self.0.lineage.lock().clone(), supporters, lost: None, is_out }
     }
 
     /// A voter that has stored an entry of the present leader has all of that leader's history.
@@ -126,7 +126,7 @@ impl Replica {
             return BTreeSet::new();
         }
         let applied = self.0.lineage.lock().last;
-        let older: Vec<u64> = self.0.standings.lock().older.keys().copied().collect();
+        let older: Vec<u64> = self.0.voter_states.lock().older.keys().copied().collect();
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
         let leader = metrics.vote.leader_id;
@@ -159,7 +159,7 @@ impl Replica {
     /// Whether the requests of this voter must be refused. A former member could otherwise fence its successor.
     pub fn refuses(&self, voter: u64) -> bool {
         let is_former = self.0.lineage.lock().former(voter).is_some();
-        let mut state = self.0.standings.lock();
+        let mut state = self.0.voter_states.lock();
         if is_former {
             state.refuse(voter);
         }
@@ -184,7 +184,7 @@ impl Replica {
         if is_foreign
             && self.0.raft.with_raft_state(move |state| state.vote_ref().leader_id <= leader).await == Ok(true)
         {
-            self.0.standings.lock().refuse(leader.node_id);
+            self.0.voter_states.lock().refuse(leader.node_id);
         }
         self.refuses(leader.node_id)
     }
@@ -199,7 +199,7 @@ impl Replica {
         let offered = Lineage::at_snapshot(image.lineage(), &snapshot.meta);
         let is_foreign = self.0.lineage.lock().contradicts(&offered) && !mutant(Mutant::CommittedCut);
         if is_foreign {
-            self.0.standings.lock().refuse(vote.leader_id.node_id);
+            self.0.voter_states.lock().refuse(vote.leader_id.node_id);
         }
         if self.refuses(vote.leader_id.node_id) {
             return self.refuse().await.map_err(io::Error::other);

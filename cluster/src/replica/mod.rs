@@ -40,7 +40,7 @@ use crate::replication::Replication;
 use crate::runtime;
 use crate::snapshot_store::SnapshotStore;
 use crate::snapshot_transfer::SnapshotTransfer;
-use crate::standings::Standings;
+use crate::standings::VoterStates;
 use crate::store::{CommitError, FencedStore, Member, Pending, Watch};
 use crate::timers::Timers;
 
@@ -83,7 +83,7 @@ struct Inner {
     lease: Lease,
     health: Arc<Health>,
     lineage: Arc<Mutex<Lineage>>,
-    standings: Arc<Standings>,
+    voter_states: Arc<VoterStates>,
     in_flight: AtomicUsize,
     /// Locked while this node, as leader, changes the membership.
     changing: tokio::sync::Mutex<()>,
@@ -115,15 +115,15 @@ impl Replica {
         let config = Arc::new(raft::config(role, timers)?);
         let Opened { applier, records } = Applier::open(snapshots).await?;
         let reserving = (&log as &dyn Any).downcast_ref::<Log>().cloned();
-        let standings = Arc::new(Standings::default());
+        let voter_states = Arc::new(VoterStates::default());
         let progress = match reserving {
             Some(log) => {
-                let recovered = votes::recover(id, &log, &mut network, timers, &standings).await;
+                let recovered = votes::recover(id, &log, &mut network, timers, &voter_states).await;
                 Some(log.reserve_terms(recovered).await?)
             }
             None => None,
         };
-        let network = Replication::new(network, progress.clone(), standings.clone());
+        let network = Replication::new(network, progress.clone(), voter_states.clone());
         let queue = Mutex::new(Queue::new(network.distance.clone()));
         let health = network.health.clone();
         let lineage = applier.lineage.clone();
@@ -134,7 +134,7 @@ impl Replica {
         #[rustfmt::skip]
         let inner = Inner {
             id, role, timers, raft, records, peers, runtime, lease, health, in_flight, changing, rounds, queue, log,
-            lineage, standings,
+            lineage, voter_states,
         };
         Ok(Self(Arc::new(inner)))
     }

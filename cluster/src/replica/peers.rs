@@ -4,7 +4,7 @@ use futures_util::future::BoxFuture;
 
 use crate::health::Probe;
 use crate::machine::{Command, Reply};
-use crate::standings::Standing;
+use crate::standings::VoterState;
 use crate::store::CommitError;
 
 /// Sends commands to the leader.
@@ -18,7 +18,7 @@ pub trait Peers: Send + Sync + 'static {
     fn probe(&self, voter: u64, probe: Probe) -> BoxFuture<'static, bool>;
 
     /// Sends this voter's standing, and returns the other's. `None`: no answer.
-    fn compare(&self, voter: u64, standing: Standing) -> BoxFuture<'static, Option<Standing>>;
+    fn compare(&self, voter: u64, voter_state: VoterState) -> BoxFuture<'static, Option<VoterState>>;
 }
 
 /// The outcome of a command at the node that received it.

@@ -27,7 +27,7 @@ use super::Replica;
 use crate::log::{FoundVote, Log, NO_CANDIDATE};
 use crate::raft::{LogId, Types, Vote};
 use crate::runtime;
-use crate::standings::Standings;
+use crate::standings::VoterStates;
 use crate::timers::Timers;
 
 /// A starting voter waits this many leases for the others' votes. It must connect to them first.
@@ -41,7 +41,7 @@ pub(super) async fn recover(
     log: &Log,
     network: &mut impl RaftNetworkFactory<Types>,
     timers: Timers,
-    standings: &Standings,
+    voter_states: &VoterStates,
 ) -> Option<Vote> {
     let FoundVote { at_least, at_most, nodes } = log.found_vote()?;
     let (within, promised_until) = (timers.lease() * RECOVERY_LEASES, Instant::now() + timers.lease());
@@ -59,7 +59,7 @@ pub(super) async fn recover(
     let answers = join_all(requests).await.into_iter().flatten().flatten().filter(|answer| !answer.vote_granted);
     let answers: Vec<VoteResponse<Types>> = answers.collect();
     let newest_log = answers.iter().filter_map(|answer| answer.last_log_id).max();
-    standings.lock().floor = newest_log.map(|last| (last, Instant::now() + within));
+    voter_states.lock().floor = newest_log.map(|last| (last, Instant::now() + within));
     let votes = answers.iter().map(|answer| answer.vote);
     let highest = votes.fold(at_least, |highest, vote| if vote > highest { vote } else { highest });
     let is_exact = at_least == at_most;
@@ -100,7 +100,7 @@ impl Replica {
     }
 
     fn refuses_candidate(&self, request: &VoteRequest<Types>) -> bool {
-        let floor = self.0.standings.lock().floor.filter(|(_, until)| Instant::now() < *until);
+        let floor = self.0.voter_states.lock().floor.filter(|(_, until)| Instant::now() < *until);
         let is_older = floor.is_some_and(|(floor, _)| request.last_log_id < Some(floor));
         is_older || self.refuses(request.vote.leader_id.node_id)
     }

@@ -33,14 +33,14 @@ use crate::log::{LogProgress, NO_CANDIDATE};
 use crate::membership::node_number;
 use crate::mutant::{Mutant, mutant};
 use crate::raft::{LogId, Types, Vote, Voter};
-use crate::standings::Standings;
+use crate::standings::VoterStates;
 
 /// A network whose appends go through a [`Pipeline`].
 pub(crate) struct Replication<N> {
     network: N,
     pub distance: Arc<Distance>,
     pub health: Arc<Health>,
-    standings: Arc<Standings>,
+    voter_states: Arc<VoterStates>,
     /// By node number.
     contacts: BTreeMap<u64, Arc<Contact>>,
     prompt_at: Arc<Mutex<Option<Instant>>>,
@@ -58,7 +58,7 @@ pub(crate) struct Client<C> {
 #[derive(Default)]
 struct Gate {
     health: Arc<Health>,
-    standings: Arc<Standings>,
+    voter_states: Arc<VoterStates>,
     target: u64,
     is_heartbeat: bool,
 }
@@ -66,7 +66,7 @@ struct Gate {
 impl Gate {
     #[allow(clippy::result_large_err, reason = "the error is openraft's")]
     fn check(&self) -> Result<(), RPCError<Types>> {
-        if self.health.sends(self.target, self.is_heartbeat) && self.standings.lock().exclusion.is_none() {
+        if self.health.sends(self.target, self.is_heartbeat) && self.voter_states.lock().exclusion.is_none() {
             return Ok(());
         }
         Err(Unreachable::new(&io::Error::other("this voter cannot store with that one")).into())
@@ -83,7 +83,7 @@ impl Gate {
             return Some(Err(error));
         }
         let vote = request.vote;
-        let before = self.standings.lock().acknowledged(self.target, vote);
+        let before = self.voter_states.lock().acknowledged(self.target, vote);
         let outcome = match lane.stream_append(stream::iter([request]), option).await {
             Ok(mut outcomes) => outcomes.next().await?,
             Err(error) => Err(error),
@@ -94,11 +94,11 @@ impl Gate {
     /// Withholds a conflict at an entry that the voter had acknowledged `before` the append was sent.
     #[allow(clippy::result_large_err, reason = "the error is openraft's")]
     fn inspect(&self, vote: Vote, before: Option<LogId>, outcome: Outcome) -> Outcome {
-        let mut standings = self.standings.lock();
+        let mut voter_states = self.voter_states.lock();
         match &outcome {
-            Ok(Ok(stored)) => standings.record_stored(self.target, vote, *stored),
+            Ok(Ok(stored)) => voter_states.record_stored(self.target, vote, *stored),
             Ok(Err(AppendError::Conflict { log_id: lost, .. }))
-                if Some(*lost) <= before && !standings.record_lost(self.target, *lost) =>
+                if Some(*lost) <= before && !voter_states.record_lost(self.target, *lost) =>
             {
                 return Err(Unreachable::new(&io::Error::other("that voter has older data than it had")).into());
             }
@@ -123,14 +123,14 @@ fn past_forgotten_term(answered: Vote, sent: Vote) -> Vote {
 }
 
 impl<N> Replication<N> {
-    pub fn new(network: N, log: Option<LogProgress>, standings: Arc<Standings>) -> Self {
+    pub fn new(network: N, log: Option<LogProgress>, voter_states: Arc<VoterStates>) -> Self {
         let (distance, health, contacts, prompt_at) = Default::default();
-        Self { network, distance, health, standings, contacts, prompt_at, log }
+        Self { network, distance, health, voter_states, contacts, prompt_at, log }
     }
 
     fn client<C>(&mut self, lanes: Vec<C>, target: u64, voter: &Voter, is_heartbeat: bool) -> Client<C> {
         let (distance, prompt_at) = (self.distance.clone(), self.prompt_at.clone());
-        let gate = Gate { health: self.health.clone(), standings: self.standings.clone(), target, is_heartbeat };
+        let gate = Gate { health: self.health.clone(), voter_states: self.voter_states.clone(), target, is_heartbeat };
         let contact = self.contacts.entry(node_number(target)).or_default().clone();
         Client { lanes, route: Route { role: voter.role, distance, prompt_at, log: self.log.clone(), gate, contact } }
     }

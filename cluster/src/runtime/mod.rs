@@ -69,9 +69,9 @@ pub fn check_in_simulation<E: Display>(kind: &str, name: impl Display, check: im
 const RESTART_DELAY_MS: u64 = 100;
 
 /// Restarts a task after a panic. The task must not depend on state in memory.
-pub(crate) async fn again_after_panic<F: Future<Output = ()>>(what: &'static str, mut begin: impl FnMut() -> F) {
+pub(crate) async fn again_after_panic<F: Future<Output = ()>>(name: &'static str, mut begin: impl FnMut() -> F) {
     while AssertUnwindSafe(async { begin().await }).catch_unwind().await.is_err() {
-        tracing::error!(task = what, "a task has panicked and is restarted");
+        tracing::error!(task = name, "a task has panicked and is restarted");
         tokio::time::sleep(Duration::from_millis(RESTART_DELAY_MS)).await;
     }
 }
@@ -79,12 +79,12 @@ pub(crate) async fn again_after_panic<F: Future<Output = ()>>(what: &'static str
 /// Makes the node exit if this task panics: `over` receives the reason. The service manager
 /// then restarts the process.
 pub(crate) async fn ends_node_by_panic(
-    what: &'static str,
+    name: &'static str,
     over: Sender<Option<String>>,
     task: impl Future<Output = ()>,
 ) {
     if AssertUnwindSafe(task).catch_unwind().await.is_err() {
-        over.send_replace(Some(format!("a part of the voter has panicked: {what}")));
+        over.send_replace(Some(format!("a part of the voter has panicked: {name}")));
     }
 }
 

@@ -222,16 +222,16 @@ async fn a_crash_between_any_two_writes_leaves_a_clean_store() {
 #[tokio::test]
 async fn an_interrupted_creation_of_a_store_is_repeated() {
     // A node killed during its first start has acknowledged nothing: no operator is needed.
-    for what in [&["mark"][..], &["mark", "records"][..]] {
+    for description in [&["mark"][..], &["mark", "records"][..]] {
         let folder = tempfile::tempdir().unwrap();
         let made = tempfile::tempdir().unwrap();
         let (_, log) = fresh(made.path());
         log.close().await;
         drop(log);
-        for name in what {
+        for name in description {
             std::fs::rename(made.path().join(name), folder.path().join(name)).unwrap();
         }
-        assert_eq!(Identity::read(folder.path()).unwrap(), None, "{what:?}");
+        assert_eq!(Identity::read(folder.path()).unwrap(), None, "{description:?}");
         let (identity, log) = fresh(folder.path());
         log.close().await;
         drop(log);

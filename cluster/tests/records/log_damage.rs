@@ -68,10 +68,10 @@ impl Stopped {
 
     /// Opens a damaged copy as a node does. `true`: the damage was reported, and a new store can replace it. `false`:
     /// all content is correct.
-    async fn is_noticed(&self, folder: &Path, what: &str) -> bool {
+    async fn is_noticed(&self, folder: &Path, description: &str) -> bool {
         let opened = match Identity::read(folder) {
             Ok(found) => {
-                assert_eq!(found.as_ref(), Some(&self.identity), "{what}");
+                assert_eq!(found.as_ref(), Some(&self.identity), "{description}");
                 reopened(folder, &self.identity)
             }
             Err(error) => Err(error),
@@ -80,15 +80,15 @@ impl Stopped {
             Err(OpenError::Damaged(why)) => {
                 assert!(!why.is_empty());
                 store_folder::set_aside(folder).unwrap();
-                assert_eq!(Identity::read(folder).unwrap(), None, "{what}");
+                assert_eq!(Identity::read(folder).unwrap(), None, "{description}");
                 return true;
             }
-            Err(error) => panic!("{what}: {error}"),
+            Err(error) => panic!("{description}: {error}"),
             Ok(log) => log,
         };
-        assert_eq!(entries(&log).await, self.written, "{what}");
-        assert_eq!(log.read_vote().await.unwrap(), Some(Vote::new_committed(1, 1)), "{what}");
-        assert_eq!(log.snapshots().load().await.unwrap().as_ref(), Some(&self.snapshot), "{what}");
+        assert_eq!(entries(&log).await, self.written, "{description}");
+        assert_eq!(log.read_vote().await.unwrap(), Some(Vote::new_committed(1, 1)), "{description}");
+        assert_eq!(log.snapshots().load().await.unwrap().as_ref(), Some(&self.snapshot), "{description}");
         false
     }
 }
@@ -240,7 +240,7 @@ async fn a_value_changed_lost_or_exchanged_beneath_the_log_is_noticed() {
         renamed[number() % key.len()] ^= 1 << (number() % 8);
         let (other, of_other) = &pairs[number() % pairs.len()];
         let lost = Write::Delete(key.clone());
-        for (what, writes) in [
+        for (description, writes) in [
             ("flipped", vec![Write::Put(key.clone(), flipped)]),
             ("cut", vec![Write::Put(key.clone(), value[..number() % value.len()].to_vec())]),
             ("renamed", vec![lost.clone(), Write::Put(renamed, value.clone())]),
@@ -253,14 +253,14 @@ async fn a_value_changed_lost_or_exchanged_beneath_the_log_is_noticed() {
                 .unwrap();
             damaged.commit(&writes).unwrap();
             let Ok(mut found) = Log::open(Arc::new(damaged), None, Mode::Inline) else { continue };
-            let what = format!("{what}: key {at}, {key:?}");
-            assert_eq!(found.snapshots().load().await.unwrap().as_ref(), Some(&snapshot), "{what}");
+            let description = format!("{description}: key {at}, {key:?}");
+            assert_eq!(found.snapshots().load().await.unwrap().as_ref(), Some(&snapshot), "{description}");
             // The end of the log and the vote may be missing: the mark detects that.
             let kept = entries(&found).await;
-            assert_eq!(kept, written[..kept.len()], "{what}");
-            assert!(kept.len() >= written.len() - 1, "{what}");
+            assert_eq!(kept, written[..kept.len()], "{description}");
+            assert!(kept.len() >= written.len() - 1, "{description}");
             let vote = found.read_vote().await.unwrap();
-            assert!(vote.is_none() && key[0] == b'v' || vote == Some(Vote::new_committed(1, 1)), "{what}");
+            assert!(vote.is_none() && key[0] == b'v' || vote == Some(Vote::new_committed(1, 1)), "{description}");
         }
     }
 }

@@ -261,13 +261,13 @@ async fn invalid_frames_close_only_their_connection() {
         ("four gigabytes after the greeting", [&greeting[..], &[0xff; 4]].concat()),
         ("a length of three", [&greeting[..], &[0, 0, 0, 3, 1, 2, 3]].concat()),
     ];
-    for (what, bytes) in &wrong {
+    for (description, bytes) in &wrong {
         let mut stream = TcpStream::connect(listening.address).await.unwrap();
         // Err: the connection was closed at the first bytes.
         let _ = stream.write_all(bytes).await;
         let mut rest = Vec::new();
         let ended = tokio::time::timeout(PATIENCE, stream.read_to_end(&mut rest)).await;
-        assert!(ended.is_ok(), "{what}: the connection ends");
+        assert!(ended.is_ok(), "{description}: the connection ends");
     }
     // Malformed bodies get a response, and the connection stays open.
     for kind in [Kind::Append, Kind::Vote, Kind::PreVote, Kind::TransferLeader, Kind::Propose, Kind::SnapshotBegin] {

@@ -7,7 +7,7 @@ use std::path::Path;
 use lyncpin_cluster::membership::node_number;
 use lyncpin_cluster::raft::Voter;
 use lyncpin_cluster::replica::{Peers, Proposed};
-use lyncpin_cluster::standings::{Fate, PeerProblem};
+use lyncpin_cluster::standings::{ExclusionReason, PeerProblem};
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{Command, FencedStore, SITE, backup};
 use openraft::async_runtime::WatchReceiver;
@@ -72,9 +72,9 @@ impl Lab {
         self.until("all have the users", || self.nodes.keys().all(is_stored).then_some(())).await;
     }
 
-    async fn until_exit(&self, number: u64) -> Option<Fate> {
+    async fn until_exit(&self, number: u64) -> Option<ExclusionReason> {
         self.until("it exits", || self.node(number).failed().borrow().clone()).await;
-        self.node(number).replica().fate()
+        self.node(number).replica().exclusion_reason()
     }
 
     /// Restarts each voter that exits, until all vote together and have these users. Returns the numbers of the former.
@@ -116,7 +116,7 @@ async fn a_reverted_voter_joins_again_under_a_new_id_each_time() {
             let before = lab.node(number).id();
             lab.revert(number, &snapshot).await;
             lab.restart(number).await;
-            assert_eq!(lab.until_exit(number).await, Some(Fate::Older));
+            assert_eq!(lab.until_exit(number).await, Some(ExclusionReason::Older));
             let older = [PeerProblem::Older(lab.voters[&number].clone())];
             lab.until("another voter reports it", || {
                 [1, other].iter().any(|at| lab.problems(*at) == older).then_some(())
@@ -187,7 +187,7 @@ async fn diverged(added: usize) -> Lab {
 
 async fn saves_the_lost_users(mut lab: Lab, added: usize) {
     lab.restart(1).await;
-    assert_eq!(lab.until_exit(1).await, Some(Fate::Diverged));
+    assert_eq!(lab.until_exit(1).await, Some(ExclusionReason::Diverged));
     assert_eq!((lab.users(1, "lost"), lab.users(1, "new")), (40, 0));
     assert_eq!(lab.until_whole("new", added).await, [1]);
     let [file] = &lab.node(1).lost_backups()[..] else { panic!("there is one backup") };
@@ -302,12 +302,12 @@ async fn a_replaced_node_stays_out_even_with_a_reverted_witness() {
     lab.nodes.extend(old.nodes.remove_entry(&3));
     lab.folders.extend(old.folders.remove_entry(&3));
     lab.restart_together(&[1, 2]).await;
-    assert_eq!(old.until_exit(1).await, Some(Fate::Replaced));
+    assert_eq!(old.until_exit(1).await, Some(ExclusionReason::Replaced));
     old.crash(1).await;
     assert_eq!(lab.until_whole("late", 20).await, [3]);
 
     old.restart(1).await;
-    assert_eq!(old.node(1).replica().fate(), Some(Fate::Replaced), "from its start");
+    assert_eq!(old.node(1).replica().exclusion_reason(), Some(ExclusionReason::Replaced), "from its start");
     let returned = [PeerProblem::Returned(old.voters[&1].clone())];
     lab.until("the pair reports it", || (lab.problems(2) == returned).then_some(())).await;
     lab.lead(2).await;
@@ -333,7 +333,7 @@ async fn a_clone_with_older_data_does_not_cost_the_original_its_store() {
     sleep(Timers::DEFAULT.lease()).await;
     // While the original is down, the leader uses the connection that the clone has opened.
     lab.crash(2).await;
-    assert_eq!(clone.until_exit(2).await, Some(Fate::Older));
+    assert_eq!(clone.until_exit(2).await, Some(ExclusionReason::Older));
     clone.crash(2).await;
     lab.restart(2).await;
     assert_eq!(lab.until_whole("late", 20).await, [0; 0]);

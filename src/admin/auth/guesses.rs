@@ -6,7 +6,7 @@ use std::time::Instant;
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::lock_out::LockOut;
-use super::password::{PasswordCheck, Verdict};
+use super::password::{PasswordChecker, PasswordCheck};
 
 /// Wrong passwords from one address at the phone page, for all accounts together. Behind a balancer, all people have one
 /// address.
@@ -27,7 +27,7 @@ pub struct Guesser {
 
 #[derive(Default)]
 pub struct Guesses {
-    passwords: PasswordCheck,
+    passwords: PasswordChecker,
     /// For each address and account, at either page.
     of_account: LockOut<(IpAddr, u64)>,
     at_admin_page: LockOut,
@@ -41,12 +41,12 @@ fn key_of(name: &str) -> u64 {
 
 impl Guesses {
     /// Checks the password of an account of the gateway. `hash`: `None` if the typed `name` has no account.
-    pub async fn check_local(&self, by: Guesser, name: &str, hash: Option<String>, password: String) -> Verdict {
-        let verdict = self.passwords.check(|| self.count(by, name), password, hash).await;
-        if verdict == Verdict::Granted {
+    pub async fn check_local(&self, by: Guesser, name: &str, hash: Option<String>, password: String) -> PasswordCheck {
+        let check = self.passwords.check(|| self.count(by, name), password, hash).await;
+        if check == PasswordCheck::Granted {
             self.refund(by, name);
         }
-        verdict
+        check
     }
 
     /// Whether the client is locked out of its page for all accounts.
@@ -98,7 +98,7 @@ mod tests {
         let password = "$argon2id$v=19$m=8,t=1,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
         let one =
             async |name: String| guesses.check_local(by, &name, Some(password.to_owned()), "wrong".to_owned()).await;
-        join_all(names.map(one)).await.into_iter().filter(|verdict| *verdict == Verdict::Denied).count()
+        join_all(names.map(one)).await.into_iter().filter(|check| *check == PasswordCheck::Denied).count()
     }
 
     #[tokio::test]

@@ -14,7 +14,7 @@ use lyncpin_proto::machine::access::{Credential, PersonStatus};
 use lyncpin_proto::machine::api_token::TokenScope;
 use tracing::info;
 
-use super::password::Verdict;
+use super::password::PasswordCheck;
 use super::read_tokens::{READ_PREFIX, ReadTokens};
 use super::token::{Authenticator, token_of};
 use crate::backend::{Backend, NotDone};
@@ -136,9 +136,9 @@ pub(crate) async fn identify(
         return required(backend, find, "this token is revoked or wrong").await.map_err(refusal);
     }
     match authenticator.check(from, authorization, Instant::now()).await {
-        Verdict::Granted => Ok(Identity { name: operator_of(headers), role: Role::Administrator, proof: Proof::Token }),
-        Verdict::Denied => Err(unauthorized("the token is missing or wrong")),
-        Verdict::LockedOut => {
+        PasswordCheck::Granted => Ok(Identity { name: operator_of(headers), role: Role::Administrator, proof: Proof::Token }),
+        PasswordCheck::Denied => Err(unauthorized("the token is missing or wrong")),
+        PasswordCheck::LockedOut => {
             info!(peer = %from, "locked out of the admin API for a minute: too many wrong tokens");
             Err(problem(StatusCode::TOO_MANY_REQUESTS, "too many wrong tokens; try again in a minute"))
         }

@@ -10,7 +10,7 @@ use tokio::sync::Semaphore;
 const DECOY: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum PasswordCheck {
     Granted,
     /// 401: the token or password is missing or wrong.
     Denied,
@@ -25,30 +25,30 @@ pub fn hash_of(secret: &str) -> Option<String> {
 
 /// Compares secrets with their hashes, one at a time and off the thread that answers health checks. So guessing
 /// uses one core at most.
-pub struct PasswordCheck {
+pub struct PasswordChecker {
     turn: Arc<Semaphore>,
 }
 
-impl Default for PasswordCheck {
+impl Default for PasswordChecker {
     fn default() -> Self {
         Self { turn: Arc::new(Semaphore::new(1)) }
     }
 }
 
-impl PasswordCheck {
+impl PasswordChecker {
     /// `count` is called when it is this secret's turn, and counts it as a wrong guess. False: the client is locked
     /// out. `hash`: `None` if the name is unknown.
-    pub(crate) async fn check(&self, count: impl FnOnce() -> bool, secret: String, hash: Option<String>) -> Verdict {
-        let Ok(turn) = self.turn.clone().acquire_owned().await else { return Verdict::Denied };
+    pub(crate) async fn check(&self, count: impl FnOnce() -> bool, secret: String, hash: Option<String>) -> PasswordCheck {
+        let Ok(turn) = self.turn.clone().acquire_owned().await else { return PasswordCheck::Denied };
         if !count() {
-            return Verdict::LockedOut;
+            return PasswordCheck::LockedOut;
         }
         let compared = spawn_blocking(move || {
             // The turn lasts even if the client disconnects.
             let _turn = turn;
             Argon2::default().verify_password(secret.as_bytes(), hash.as_deref().unwrap_or(DECOY)).is_ok()
         });
-        if compared.await.unwrap_or(false) { Verdict::Granted } else { Verdict::Denied }
+        if compared.await.unwrap_or(false) { PasswordCheck::Granted } else { PasswordCheck::Denied }
     }
 }
 

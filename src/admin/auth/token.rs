@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 
 use super::identity::random_text;
 use super::lock_out::LockOut;
-use super::password::{PasswordCheck, Verdict};
+use super::password::{PasswordChecker, PasswordCheck};
 
 /// Writes a random token that only the file's owner can read, unless the file exists.
 pub fn create_token_file(file: &Path) -> io::Result<()> {
@@ -71,7 +71,7 @@ impl StoredSecret {
 
 pub struct Authenticator {
     source: Option<SecretSource>,
-    hashes: PasswordCheck,
+    hashes: PasswordChecker,
     lock_out: LockOut,
     /// The last hash that a token matched, with that token: Argon2 is slow on purpose, and a page sends a request every
     /// second.
@@ -97,42 +97,42 @@ impl Authenticator {
     }
 
     /// `authorization`: the header as received. Programs send Bearer, browsers send Basic with any user name.
-    pub(crate) async fn check(&self, from: IpAddr, authorization: Option<&str>, now: Instant) -> Verdict {
-        let Some(Ok(stored)) = self.source.as_ref().map(StoredSecret::read) else { return Verdict::Denied };
+    pub(crate) async fn check(&self, from: IpAddr, authorization: Option<&str>, now: Instant) -> PasswordCheck {
+        let Some(Ok(stored)) = self.source.as_ref().map(StoredSecret::read) else { return PasswordCheck::Denied };
         let lock_out = &self.lock_out;
         if lock_out.is_on(from, now) {
-            return Verdict::LockedOut;
+            return PasswordCheck::LockedOut;
         }
-        let Some(token) = authorization.and_then(token_of) else { return Verdict::Denied };
-        let verdict = match stored {
+        let Some(token) = authorization.and_then(token_of) else { return PasswordCheck::Denied };
+        let check = match stored {
             StoredSecret::Hash(hash) => self.check_hash(from, now, &token, &hash).await,
-            StoredSecret::Token(secret) if are_same(secret.reveal().as_bytes(), token.as_bytes()) => Verdict::Granted,
+            StoredSecret::Token(secret) if are_same(secret.reveal().as_bytes(), token.as_bytes()) => PasswordCheck::Granted,
             StoredSecret::Token(_) => {
                 lock_out.count(from, now);
-                Verdict::Denied
+                PasswordCheck::Denied
             }
         };
-        if verdict == Verdict::Granted {
+        if check == PasswordCheck::Granted {
             lock_out.forget(from);
         }
-        verdict
+        check
     }
 
-    async fn check_hash(&self, from: IpAddr, now: Instant, token: &str, hash: &str) -> Verdict {
+    async fn check_hash(&self, from: IpAddr, now: Instant, token: &str, hash: &str) -> PasswordCheck {
         if self.is_cached(token, hash) {
-            return Verdict::Granted;
+            return PasswordCheck::Granted;
         }
         // A page that is opened sends several requests at once: the first one compares for all.
         let _comparing = self.comparing.lock().await;
         if self.is_cached(token, hash) {
-            return Verdict::Granted;
+            return PasswordCheck::Granted;
         }
-        let verdict =
+        let check =
             self.hashes.check(|| self.lock_out.count(from, now), token.to_owned(), Some(hash.to_owned())).await;
-        if verdict == Verdict::Granted {
+        if check == PasswordCheck::Granted {
             *self.cached.lock() = Some((hash.to_owned(), Secret::new(token)));
         }
-        verdict
+        check
     }
 
     fn is_cached(&self, token: &str, hash: &str) -> bool {
@@ -181,11 +181,11 @@ mod tests {
         for [old, new] in [["old", "new"].map(str::to_owned), hashed] {
             let (authenticator, file) = authenticator(&old);
             let check = async |header| authenticator.check(HERE, Some(header), Instant::now()).await;
-            assert_eq!(check("Bearer old").await, Verdict::Granted);
+            assert_eq!(check("Bearer old").await, PasswordCheck::Granted);
             std::fs::write(&file, new).unwrap();
-            assert_eq!([check("Bearer old").await, check("Bearer new").await], [Verdict::Denied, Verdict::Granted]);
+            assert_eq!([check("Bearer old").await, check("Bearer new").await], [PasswordCheck::Denied, PasswordCheck::Granted]);
             drop(file);
-            assert_eq!(check("Bearer new").await, Verdict::Denied);
+            assert_eq!(check("Bearer new").await, PasswordCheck::Denied);
             assert!(authenticator.failure().is_some());
         }
     }
@@ -197,15 +197,15 @@ mod tests {
         for (authenticator, _file) in [authenticator("correct horse"), authenticator(&hash)] {
             let now = Instant::now();
             let check = async |header: Option<&str>| authenticator.check(HERE, header, now).await;
-            assert_eq!(check(Some("Bearer correct horse")).await, Verdict::Granted);
-            assert_eq!(check(Some("bearer  correct horse ")).await, Verdict::Granted);
+            assert_eq!(check(Some("Bearer correct horse")).await, PasswordCheck::Granted);
+            assert_eq!(check(Some("bearer  correct horse ")).await, PasswordCheck::Granted);
             let basic = format!("Basic {}", STANDARD.encode("me:correct horse"));
-            assert_eq!(check(Some(&basic)).await, Verdict::Granted);
+            assert_eq!(check(Some(&basic)).await, PasswordCheck::Granted);
             for wrong in ["Bearer correct", "Bearer", "Basic !!", "Digest correct horse", "", "Bearer correct horsf"] {
-                assert_eq!(check(Some(wrong)).await, Verdict::Denied, "{wrong}");
+                assert_eq!(check(Some(wrong)).await, PasswordCheck::Denied, "{wrong}");
             }
-            assert_eq!(check(None).await, Verdict::Denied);
-            assert_eq!(check(Some(&format!("Bearer {hash}"))).await, Verdict::Denied, "the hash is not the token");
+            assert_eq!(check(None).await, PasswordCheck::Denied);
+            assert_eq!(check(Some(&format!("Bearer {hash}"))).await, PasswordCheck::Denied, "the hash is not the token");
         }
         assert!(StoredSecret::of(Secret::new("$argon2id$broken")).is_err());
     }
@@ -217,19 +217,19 @@ mod tests {
         let authenticator = Authenticator::new(Some(SecretSource::File(file.clone())));
         let now = Instant::now();
         for header in [None, Some("Bearer "), Some("Bearer right")] {
-            assert_eq!(authenticator.check(HERE, header, now).await, Verdict::Denied, "{header:?}");
+            assert_eq!(authenticator.check(HERE, header, now).await, PasswordCheck::Denied, "{header:?}");
         }
         assert!(authenticator.failure().is_some_and(|error| error.to_string().contains("token")));
         std::fs::write(&file, "right\n").unwrap();
         assert!(authenticator.failure().is_none());
-        assert_eq!(authenticator.check(HERE, Some("Bearer right"), now).await, Verdict::Granted);
-        assert_eq!(authenticator.check(HERE, Some("Bearer wrong"), now).await, Verdict::Denied);
+        assert_eq!(authenticator.check(HERE, Some("Bearer right"), now).await, PasswordCheck::Granted);
+        assert_eq!(authenticator.check(HERE, Some("Bearer wrong"), now).await, PasswordCheck::Denied);
     }
 
     #[tokio::test]
     async fn without_a_source_no_token_is_accepted() {
         for header in [None, Some("Bearer "), Some("Bearer any")] {
-            assert_eq!(Authenticator::new(None).check(HERE, header, Instant::now()).await, Verdict::Denied);
+            assert_eq!(Authenticator::new(None).check(HERE, header, Instant::now()).await, PasswordCheck::Denied);
         }
     }
 
@@ -239,14 +239,14 @@ mod tests {
         let now = Instant::now();
         for round in 0..3 {
             for _ in 1..FAILURES_MAX {
-                assert_eq!(authenticator.check(THERE, Some("Bearer wrong"), now).await, Verdict::Denied, "{round}");
+                assert_eq!(authenticator.check(THERE, Some("Bearer wrong"), now).await, PasswordCheck::Denied, "{round}");
             }
-            assert_eq!(authenticator.check(THERE, Some("Bearer right"), now).await, Verdict::Granted);
+            assert_eq!(authenticator.check(THERE, Some("Bearer right"), now).await, PasswordCheck::Granted);
         }
         for _ in 0..FAILURES_MAX {
-            assert_eq!(authenticator.check(THERE, Some("Bearer wrong"), now).await, Verdict::Denied);
+            assert_eq!(authenticator.check(THERE, Some("Bearer wrong"), now).await, PasswordCheck::Denied);
         }
-        assert_eq!(authenticator.check(THERE, Some("Bearer right"), now).await, Verdict::LockedOut);
-        assert_eq!(authenticator.check(HERE, Some("Bearer right"), now).await, Verdict::Granted);
+        assert_eq!(authenticator.check(THERE, Some("Bearer right"), now).await, PasswordCheck::LockedOut);
+        assert_eq!(authenticator.check(HERE, Some("Bearer right"), now).await, PasswordCheck::Granted);
     }
 }

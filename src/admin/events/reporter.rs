@@ -64,9 +64,9 @@ struct Digest {
 
 impl Digest {
     fn from_session(session: &SessionView) -> Self {
-        let digest = |what: &dyn Fn(&mut DefaultHasher)| {
+        let digest = |hash: &dyn Fn(&mut DefaultHasher)| {
             let mut hasher = DefaultHasher::new();
-            what(&mut hasher);
+            hash(&mut hasher);
             hasher.finish()
         };
         let rest = SessionView { calls: Vec::new(), ..session.clone() };
@@ -207,7 +207,7 @@ impl Reporter {
                     role: "data".into(),
                     address: String::new(),
                     lag: None,
-                    says: Some(local_view.clone()),
+                    status: Some(local_view.clone()),
                 };
                 self.poll_node(&alone);
             }
@@ -232,7 +232,7 @@ impl Reporter {
         for node in &cluster.nodes {
             self.poll_node(node);
         }
-        let status = cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.voter.as_ref());
+        let status = cluster.nodes.iter().filter_map(|node| node.status.as_ref()?.voter.as_ref());
         let term = status.map(|voter| voter.term).max().unwrap_or_default();
         let name_of = |id: u64| cluster.nodes.iter().find(|node| node.id == id).map(|node| node.name.clone());
         let leader = (cluster.leader.and_then(name_of), term);
@@ -252,13 +252,13 @@ impl Reporter {
     }
 
     fn poll_node(&mut self, node: &SeenNode) {
-        let service = node.says.as_ref().and_then(|status| status.service.as_ref());
+        let service = node.status.as_ref().and_then(|status| status.service.as_ref());
         let now = NodeEvent {
             node: node.name.clone(),
             role: node.role.clone(),
-            is_answering: node.says.is_some(),
-            version: node.says.as_ref().map(|status| status.version.clone()),
-            may_act: node.says.as_ref().and_then(|status| Some(status.voter.as_ref()?.may_act)),
+            is_answering: node.status.is_some(),
+            version: node.status.as_ref().map(|status| status.version.clone()),
+            may_act: node.status.as_ref().and_then(|status| Some(status.voter.as_ref()?.may_act)),
             is_ready: service.map(|service| service.is_ready),
             not_ready: service.map(|service| service.not_ready.clone()).unwrap_or_default(),
             is_draining: service.is_some_and(|service| service.is_draining),

@@ -42,9 +42,9 @@ impl Certificates {
     pub fn expiries(&self) -> Vec<(&'static str, i64)> {
         let sip = self.sip.iter().filter_map(|engine| Some(("sip", engine.facts()?.not_after_unix_s)));
         let cluster = self.cluster.iter().map(|(_, not_after)| ("cluster", not_after.load(Ordering::Relaxed)));
-        let by_wall_clock = |(what_for, at)| (what_for, seconds_until(at));
+        let by_wall_clock = |(purpose, at)| (purpose, seconds_until(at));
         // The voters do not judge it by this machine's clock alone.
-        let cluster = cluster.map(|(what_for, at)| (what_for, at.saturating_sub((now_ms() / 1_000).cast_signed())));
+        let cluster = cluster.map(|(purpose, at)| (purpose, at.saturating_sub((now_ms() / 1_000).cast_signed())));
         sip.map(by_wall_clock).chain(cluster).collect()
     }
 }

@@ -314,7 +314,7 @@ pub(crate) const LIST: &[Metric] = &[
         help: "Reachable voters, including this one.",
         samples: |scrape| {
             let answering =
-                |cluster: &ClusterView| cluster.nodes.iter().filter(|node| node.says.is_some()).count() as u64;
+                |cluster: &ClusterView| cluster.nodes.iter().filter(|node| node.status.is_some()).count() as u64;
             scrape.cluster.iter().map(|cluster| Sample::new(answering(cluster))).collect()
         },
     },
@@ -338,8 +338,8 @@ pub(crate) const LIST: &[Metric] = &[
         kind: Gauge,
         help: "Time until a certificate expires, by `use`: sip, cluster, admin, phone_page or teams. Then negative.",
         samples: |scrape| {
-            let left = |(what_for, seconds): &(&str, i64)| Sample {
-                labels: vec![("use", (*what_for).to_owned())],
+            let left = |(purpose, seconds): &(&str, i64)| Sample {
+                labels: vec![("use", (*purpose).to_owned())],
                 value: *seconds as f64,
             };
             scrape.figures.certificates.iter().map(left).collect()

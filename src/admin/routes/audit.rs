@@ -44,17 +44,17 @@ impl Audit {
     /// Completes the entry of [`Self::change`] with the response. `None`: the request was refused, or changed nothing.
     pub(crate) fn with_outcome(self, entry: Entry, response: &Response) -> Option<Entry> {
         if response.status().is_server_error() {
-            let says = format!("{}: this failed, and may have been done in part", entry.says);
-            return Some(Entry { says, is_problem: true, ..entry });
+            let message = format!("{}: this failed, and may have been done in part", entry.message);
+            return Some(Entry { message, is_problem: true, ..entry });
         }
         let target = response.extensions().get::<AuditTarget>();
         let (user, user_name) = target.map(|target| (target.user.clone(), target.name.clone())).unwrap_or_default();
-        let says = match (self, response.extensions().get::<AuditDetail>()) {
-            (Self::DetailedChange(_), Some(AuditDetail(detail))) => format!("{}: {detail}", entry.says),
-            _ => entry.says.clone(),
+        let message = match (self, response.extensions().get::<AuditDetail>()) {
+            (Self::DetailedChange(_), Some(AuditDetail(detail))) => format!("{}: {detail}", entry.message),
+            _ => entry.message.clone(),
         };
         let has_changed = response.status().is_success() && response.extensions().get::<Unchanged>().is_none();
-        has_changed.then_some(Entry { user, user_name, says, ..entry })
+        has_changed.then_some(Entry { user, user_name, message, ..entry })
     }
 
     /// The entry for a request that downloads a file. A HEAD request receives none.

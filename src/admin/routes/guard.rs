@@ -74,22 +74,22 @@ pub async fn guard(
         let answer = pass.limit_stream(next.run(request).await);
         if let Some(entry) = download.filter(|_| answer.status().is_success()) {
             let (operator, proof) = (identity.name, identity.proof.name());
-            info!(target: AUDIT, operator, proof, peer = %from, change = entry.says, "audit: an operator downloaded a file");
+            info!(target: AUDIT, operator, proof, peer = %from, change = entry.message, "audit: an operator downloaded a file");
             state.backend().record(Entry { by: operator, ..entry });
         }
         return if is_masked { masked_answer(answer).await } else { answer };
     }
     let (request, entry) = audit.change(request).await;
     let (backend, Identity { name: operator, proof, .. }) = (state.backend(), identity);
-    let (proof, what) = (proof.name(), format!("{} {}", request.method(), request.uri().path()));
+    let (proof, description) = (proof.name(), format!("{} {}", request.method(), request.uri().path()));
     // In a task of its own: if the client disconnects, a change must not stop half-way and leave users without
     // service.
     let change = spawn_task(async move {
-        info!(target: AUDIT, operator, proof, peer = %from, what, "audit: an operator begins to change something");
+        info!(target: AUDIT, operator, proof, peer = %from, what = description, "audit: an operator begins to change something");
         let response = next.run(request).await;
         let entry = entry.and_then(|entry| audit.with_outcome(entry, &response));
-        let (status, change) = (response.status().as_u16(), entry.as_ref().map(|entry| entry.says.as_str()));
-        info!(target: AUDIT, operator, proof, peer = %from, what, status, change, "audit: an operator changed something");
+        let (status, change) = (response.status().as_u16(), entry.as_ref().map(|entry| entry.message.as_str()));
+        info!(target: AUDIT, operator, proof, peer = %from, what = description, status, change, "audit: an operator changed something");
         if let Some(entry) = entry {
             backend.record(Entry { by: operator, ..entry });
         }

@@ -23,7 +23,7 @@ pub(super) const SURPLUS_MAX: usize = 64;
 /// Served ── displaced ──▶ Surplus ── too many of them ──▶ Closed
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Standing {
+pub(super) enum ConnectionState {
     Served,
     /// It is closed soon. Until then, health checks are answered and other requests get 503.
     Surplus,
@@ -48,7 +48,7 @@ pub(super) struct Connection {
     address: IpAddr,
     /// Whether the node waits for the client, and since when the client has made no progress.
     activity: Mutex<(bool, Instant)>,
-    standing: watch::Sender<Standing>,
+    state: watch::Sender<ConnectionState>,
 }
 
 /// A connection's place in the table, until this is dropped.
@@ -74,7 +74,7 @@ impl Connections {
     pub fn admit(self: &Arc<Self>, address: IpAddr) -> Admitted {
         let mut table = self.table();
         let (id, activity) = (table.next_id, Mutex::new((true, Instant::now())));
-        let connection = Arc::new(Connection { id, address, activity, standing: watch::Sender::new(Standing::Served) });
+        let connection = Arc::new(Connection { id, address, activity, state: watch::Sender::new(ConnectionState::Served) });
         table.next_id += 1;
         table.served.insert(id, connection.clone());
         if table.served.len() > self.connections_max {
@@ -114,19 +114,19 @@ impl Table {
 
     fn make_surplus(&mut self, id: u64) {
         let Some(connection) = self.served.remove(&id) else { return };
-        connection.standing.send_replace(Standing::Surplus);
+        connection.state.send_replace(ConnectionState::Surplus);
         self.surplus.push_back(connection);
         if self.surplus.len() > SURPLUS_MAX
             && let Some(oldest) = self.surplus.pop_front()
         {
-            oldest.standing.send_replace(Standing::Closed);
+            oldest.state.send_replace(ConnectionState::Closed);
         }
     }
 }
 
 impl Connection {
-    pub fn standing(&self) -> watch::Receiver<Standing> {
-        self.standing.subscribe()
+    pub fn state(&self) -> watch::Receiver<ConnectionState> {
+        self.state.subscribe()
     }
 
     /// `true`: the node waits for a request, or for the rest of one.
@@ -167,7 +167,7 @@ mod tests {
             admitted
         };
         let admitted: Vec<Admitted> = connections.bytes().map(admit).collect();
-        admitted.iter().position(|one| *one.connection.standing().borrow() == Standing::Surplus).unwrap()
+        admitted.iter().position(|one| *one.connection.state().borrow() == ConnectionState::Surplus).unwrap()
     }
 
     #[tokio::test(start_paused = true)]
@@ -189,10 +189,10 @@ mod tests {
     async fn surplus_connections_are_bounded_and_closed_ones_leave_no_trace() {
         let all = Connections::new(1);
         let admitted: Vec<Admitted> = (0..SURPLUS_MAX + 2).map(|_| all.admit([10, 0, 0, 1].into())).collect();
-        let standings: Vec<Standing> = admitted.iter().map(|one| *one.connection.standing().borrow()).collect();
+        let states: Vec<ConnectionState> = admitted.iter().map(|one| *one.connection.state().borrow()).collect();
         assert_eq!(
-            standings,
-            [&[Standing::Closed][..], &[Standing::Surplus; SURPLUS_MAX], &[Standing::Served]].concat()
+            states,
+            [&[ConnectionState::Closed][..], &[ConnectionState::Surplus; SURPLUS_MAX], &[ConnectionState::Served]].concat()
         );
         drop(admitted);
         let table = all.table();

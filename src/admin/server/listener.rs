@@ -22,7 +22,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::body_timeout::BodyTimeout;
-use super::connections::{Admitted, Connection, Connections, Standing};
+use super::connections::{Admitted, Connection, Connections, ConnectionState};
 use super::open_pages::{OpenPage, Page};
 use super::write_timeout::WriteTimeout;
 use crate::http::response::problem;
@@ -97,13 +97,13 @@ impl Drop for InProgress {
 
 impl Client {
     async fn serve(self: Arc<Self>, stream: Stream, closed: watch::Receiver<bool>) {
-        let mut standing = self.admitted.connection.standing();
+        let mut state = self.admitted.connection.state();
         let displaced = async {
             // Err: never, this connection has the sender.
-            let _ = standing.wait_for(|standing| *standing != Standing::Served).await;
+            let _ = state.wait_for(|state| *state != ConnectionState::Served).await;
             tokio::select! {
                 () = sleep(SURPLUS_TIMEOUT) => {}
-                _ = standing.wait_for(|standing| *standing == Standing::Closed) => {}
+                _ = state.wait_for(|state| *state == ConnectionState::Closed) => {}
             }
         };
         tokio::select! {
@@ -135,7 +135,7 @@ impl Client {
     async fn respond(self: Arc<Self>, request: Request<Incoming>) -> Result<Response, !> {
         let connection = &self.admitted.connection;
         let in_progress = InProgress::at(connection.clone());
-        let is_surplus = *connection.standing().borrow() != Standing::Served;
+        let is_surplus = *connection.state().borrow() != ConnectionState::Served;
         let page = self.local.and_then(|local| Page::asking(&request, self.caller.0.ip(), local));
         let mut response = if is_surplus && !HEALTH_CHECKS.contains(&request.uri().path()) {
             let reason = "this port has reached its connections_max; close unused pages, or try again later";

@@ -22,7 +22,7 @@ pub(super) fn alerts(site: Site<'_>, reported: &[Alert]) -> Vec<Alert> {
 /// A remedy with the step that restores the quorum. That step is to fix the first known cause, unless a machine is
 /// silent without one, and so may be switched off.
 fn quorum_remedy(site: Site<'_>, reported: &[Alert], remedy: impl FnOnce(&str) -> String) -> String {
-    let mut silent = site.0.nodes.iter().filter(|node| node.says.is_none());
+    let mut silent = site.0.nodes.iter().filter(|node| node.status.is_none());
     let is_explained = silent.all(|node| causes::find(reported, &AlertKind::NoAnswer.of(&node.name)).is_some());
     let Some(cause) = causes::find(reported, &AlertKind::NoQuorum.into()).filter(|_| is_explained) else {
         return remedy("start the missing machines, or check the network between them");
@@ -47,7 +47,7 @@ fn outage(site: Site<'_>) -> Option<Alert> {
 
 fn machine_alert(site: Site<'_>, node: &SeenNode, reported: &[Alert]) -> Option<Alert> {
     let name = node.label();
-    let Some(report) = &node.says else { return Some(missing(site, node)) };
+    let Some(report) = &node.status else { return Some(missing(site, node)) };
     let (kind, message, remedy) = match &report.service {
         Some(service) if service.is_starting => {
             let patience = "wait a moment. If this lasts, `lyncpin ctl status` on the other machines names the cause";

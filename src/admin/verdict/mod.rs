@@ -77,14 +77,14 @@ impl Redundancy {
 
 fn cluster_of_one(node: &NodeView) -> ClusterView {
     let name = node.name.clone();
-    let says = Some(node.clone());
-    let local_node = SeenNode { id: 0, name, role: "data".to_owned(), address: String::new(), lag: Some(0), says };
+    let message = Some(node.clone());
+    let local_node = SeenNode { id: 0, name, role: "data".to_owned(), address: String::new(), lag: Some(0), status: message };
     ClusterView { leader: Some(local_node.id), nodes: vec![local_node], ..ClusterView::default() }
 }
 
 /// The nodes that answer and are not witnesses, by name.
 fn services(nodes: &[SeenNode]) -> impl Iterator<Item = (&str, &ServiceView)> {
-    nodes.iter().filter_map(|node| Some((node.name.as_str(), node.says.as_ref()?.service.as_ref()?)))
+    nodes.iter().filter_map(|node| Some((node.name.as_str(), node.status.as_ref()?.service.as_ref()?)))
 }
 
 fn level(alert: &Alert) -> Level {
@@ -123,7 +123,7 @@ impl<'a> Site<'a> {
         HealthStatus {
             level: problems.first().map_or(Level::Ok, |gravest| gravest.level),
             headline: problems.first().map_or_else(|| "All is well".to_owned(), AlertView::to_string),
-            says: self.summary(sessions)
+            message: self.summary(sessions)
                 + &way_in::holder_sentence(self)
                 + &phones::restart_sentence(self)
                 + &phones::servers_sentence(self)
@@ -155,7 +155,7 @@ impl<'a> Site<'a> {
 
     /// The reports of the machines that answer, including the witness.
     fn reports(self) -> impl Iterator<Item = &'a NodeView> {
-        self.0.nodes.iter().filter_map(|node| node.says.as_ref())
+        self.0.nodes.iter().filter_map(|node| node.status.as_ref())
     }
 
     fn is_single(self) -> bool {
@@ -179,7 +179,7 @@ impl<'a> Site<'a> {
             id: alert.id.to_string(),
             level: level(alert),
             node: alert.reporter.clone().filter(|_| witness.is_none()),
-            says: witness.map_or_else(|| message.to_owned(), |witness| format!("{}: {message}", witness.label())),
+            message: witness.map_or_else(|| message.to_owned(), |witness| format!("{}: {message}", witness.label())),
             remedy: remedy.to_owned(),
             runbook: alert.id.kind.runbook().map(str::to_owned),
         }

@@ -19,7 +19,7 @@ pub(super) fn alerts(site: Site<'_>) -> Vec<Alert> {
         return Vec::new();
     }
     let witnesses = site.0.nodes.iter().filter(|node| node.role != "data");
-    let witnesses: Vec<&NodeView> = witnesses.filter_map(|node| node.says.as_ref()).collect();
+    let witnesses: Vec<&NodeView> = witnesses.filter_map(|node| node.status.as_ref()).collect();
 
     let mut found = Vec::new();
     for node in nodes.iter().chain(&witnesses) {

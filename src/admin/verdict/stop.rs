@@ -44,7 +44,7 @@ pub fn judge(cluster: &ClusterView, name: &str) -> Stop {
     }
 
     let mut obstacles = against_quorum(site, machine);
-    if let Some(report) = &machine.says {
+    if let Some(report) = &machine.status {
         obstacles.extend(against_users(site, machine, report));
     }
     obstacles.extend(alerts_where(machine, |alert| alert.has(Tag::LostByRestart)));
@@ -103,7 +103,7 @@ fn against_quorum(site: Site<'_>, machine: &SeenNode) -> Vec<String> {
     }
 
     // Any obstacle so far is the better explanation of a missing spare.
-    if obstacles.is_empty() && machine.says.is_some() && !is_out_already && !machines::has_spare(site) {
+    if obstacles.is_empty() && machine.status.is_some() && !is_out_already && !machines::has_spare(site) {
         let cause = if site.0.nodes.len() == 2 { "there are only two machines" } else { "a machine has not caught up" };
         obstacles.push(format!("{cause}, so a stop {}", site.next_loss()));
     }
@@ -116,7 +116,7 @@ fn against_quorum(site: Site<'_>, machine: &SeenNode) -> Vec<String> {
 
 /// Why the pair cannot rely on this machine. A drained node may be stopped at any moment.
 fn absence(machine: &SeenNode) -> Option<&'static str> {
-    let Some(report) = &machine.says else { return Some("does not answer") };
+    let Some(report) = &machine.status else { return Some("does not answer") };
     match &report.service {
         Some(service) if service.is_stopping => Some("is being stopped"),
         Some(service) if service.is_starting => Some("is starting"),
@@ -141,7 +141,7 @@ fn against_users(site: Site<'_>, machine: &SeenNode, node: &NodeView) -> Vec<Str
     let mut obstacles = alerts_where(machine, |alert| alert.is(AlertKind::PortClosed));
     for other in others {
         // `against_quorum` reports an absent node.
-        let (Some(successor), None) = (&other.says, absence(other)) else { continue };
+        let (Some(successor), None) = (&other.status, absence(other)) else { continue };
         obstacles.extend(shortcomings(successor, node));
         obstacles.extend(alerts_where(other, |alert| is_worse_than_at(node, alert)));
         let not_balanced = AlertKind::NotBalanced.of(&other.name);
@@ -189,7 +189,7 @@ fn has_expired(alert: &Alert, section: &str) -> bool {
 }
 
 fn alerts_where(machine: &SeenNode, is_meant: impl Fn(&Alert) -> bool) -> Vec<String> {
-    let found = machine.says.iter().flat_map(|report| &report.alerts).filter(|alert| is_meant(alert));
+    let found = machine.status.iter().flat_map(|report| &report.alerts).filter(|alert| is_meant(alert));
     found.map(|alert| format!("{}: {}", machine.label(), alert.texts()[0])).collect()
 }
 
@@ -227,7 +227,7 @@ mod tests {
     fn an_expired_certificate_counts_by_its_use() {
         for (section, expected) in [("admin", &[1, 2, 3][..]), ("sip", &[1, 3]), ("cluster", &[])] {
             let mut cluster = pair();
-            cluster.nodes[0].says.as_mut().unwrap().alerts.extend(Alert::for_expiry((section, -9)));
+            cluster.nodes[0].status.as_mut().unwrap().alerts.extend(Alert::for_expiry((section, -9)));
             assert_eq!(free(&cluster), expected, "{section}");
         }
         assert_eq!(free(&with_alert(pair(), 1, "certificate_expired", "without its section")), [0; 0]);
@@ -253,7 +253,7 @@ mod tests {
         }
         let mut cluster = ClusterView { spare_failures: 0, ..pair() };
         assert_eq!(readiness(&cluster).reasons, ["a machine has not caught up, so a stop would stop the pair"]);
-        cluster.nodes[2].says = None;
+        cluster.nodes[2].status = None;
         assert_eq!(readiness(&cluster).reasons, ["the witness does not answer"]);
     }
 

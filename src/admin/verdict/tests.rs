@@ -12,8 +12,8 @@ pub(super) fn pair() -> ClusterView {
     let node = |(id, role): (u64, &str)| {
         let name = format!("node{id}");
         let service = (role == "data").then(|| service.clone());
-        let says = Some(NodeView { name: name.clone(), service, ..NodeView::default() });
-        SeenNode { id, name, role: role.into(), address: String::new(), lag: Some(0), says }
+        let message = Some(NodeView { name: name.clone(), service, ..NodeView::default() });
+        SeenNode { id, name, role: role.into(), address: String::new(), lag: Some(0), status: message }
     };
     let nodes = [(1, "data"), (2, "data"), (3, "witness")].map(node).into();
     ClusterView { nodes, spare_failures: 1, ..ClusterView::default() }
@@ -22,7 +22,7 @@ pub(super) fn pair() -> ClusterView {
 pub(super) fn pair_with(ids: &[usize], change: impl Fn(&mut ServiceView)) -> ClusterView {
     let mut cluster = pair();
     for id in ids {
-        change(cluster.nodes[id - 1].says.as_mut().unwrap().service.as_mut().unwrap());
+        change(cluster.nodes[id - 1].status.as_mut().unwrap().service.as_mut().unwrap());
     }
     cluster
 }
@@ -36,7 +36,7 @@ fn a_healthy_pair_is_well_also_before_a_node_has_reported_its_links() {
     for cluster in [pair(), pair_with(&[2], |service| service.link_states = None)] {
         let health = Site(&cluster).health();
         assert_eq!((health.level, health.headline.as_str()), (Level::Ok, "All is well"));
-        assert_eq!(health.says, "node1 and node2 serve 4 sessions. The pair survives the loss of any one machine.");
+        assert_eq!(health.message, "node1 and node2 serve 4 sessions. The pair survives the loss of any one machine.");
     }
 }
 
@@ -51,11 +51,11 @@ fn shortened_call_lists_are_mentioned_once_and_are_no_problem() {
     let mut cluster = pair();
     for node in &mut cluster.nodes[..2] {
         let alert = Alert::new(AlertKind::CallListsShortened, "Lists are shortened", "");
-        node.says.as_mut().unwrap().alerts.push(alert);
+        node.status.as_mut().unwrap().alerts.push(alert);
     }
     let health = Site(&cluster).health();
     assert_eq!((health.level, health.problems.len()), (Level::Ok, 0));
-    assert!(health.says.ends_with("any one machine. Lists are shortened."), "{}", health.says);
+    assert!(health.message.ends_with("any one machine. Lists are shortened."), "{}", health.message);
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn a_node_that_cannot_store_is_critical_and_no_takeover_is_claimed() {
         Site(cluster).health().problems.iter().any(|problem| problem.remedy.contains("node2 has taken over"))
     };
     let mut cluster = ClusterView { leader: Some(2), ..pair() };
-    cluster.nodes[0].says = None;
+    cluster.nodes[0].status = None;
     assert!(has_taken_over(&cluster));
     assert!(!has_taken_over(&ClusterView { leader: Some(1), ..cluster.clone() }));
     cluster.alerts.push(Alert::new(AlertKind::CannotStore, "large packets are lost from node1 to node2", ""));
@@ -92,7 +92,7 @@ fn with_a_spare_asterisk_the_status_counts_the_phones_and_each_node_needs_both_s
     let with_spare = |lost_at: &[usize]| {
         let mut cluster =
             pair_with(lost_at, |service| (service.links_up, service.links_down) = (1, vec!["pbx1".into()]));
-        for service in cluster.nodes.iter_mut().filter_map(|node| node.says.as_mut()?.service.as_mut()) {
+        for service in cluster.nodes.iter_mut().filter_map(|node| node.status.as_mut()?.service.as_mut()) {
             service.link_states.iter_mut().flatten().for_each(|link| link.system = None);
             let server = |(link, phones): (Option<&str>, _)| ServerPhonesView { link: link.map(Into::into), phones };
             service.refused_phones.by_server = [(Some("pbx1"), 0), (Some("pbx2"), 3), (None, 1)].map(server).into();
@@ -100,7 +100,7 @@ fn with_a_spare_asterisk_the_status_counts_the_phones_and_each_node_needs_both_s
         cluster
     };
     let health = Site(&with_spare(&[1, 2])).health();
-    assert!(health.says.ends_with(" Phones: 0 at pbx1, 3 at pbx2, 1 at no server."), "{}", health.says);
+    assert!(health.message.ends_with(" Phones: 0 at pbx1, 3 at pbx2, 1 at no server."), "{}", health.message);
     assert!(health.problems[0].remedy.starts_with("Its phones work again when they register at another server."));
     assert_eq!(Site(&with_spare(&[2])).outlook(), "After a failover, some users could not telephone.");
 }
@@ -110,7 +110,7 @@ fn a_step_that_fails_names_its_node_and_ends_the_promise() {
     let failing = |mut cluster: ClusterView, ids: &[usize], what: &str| {
         for id in ids {
             let alert = Alert::new(what.to_owned(), "it fails", "");
-            cluster.nodes[id - 1].says.as_mut().unwrap().alerts.push(alert);
+            cluster.nodes[id - 1].status.as_mut().unwrap().alerts.push(alert);
         }
         cluster
     };
@@ -169,7 +169,7 @@ fn a_drained_node_may_be_stopped_only_while_the_witness_answers() {
     assert_eq!(problems(&cluster), ["WARNING node1 can be stopped now; node2 serves its users"]);
     assert_eq!(Site(&cluster).health().node_to_upgrade.as_deref(), Some("node1"));
 
-    cluster.nodes[2].says = None;
+    cluster.nodes[2].status = None;
     cluster.spare_failures = 0;
     let expected = [
         "WARNING node1 is drained, but must not be stopped: the witness does not answer",
@@ -183,7 +183,7 @@ fn a_drained_node_may_be_stopped_only_while_the_witness_answers() {
 fn a_certificate_warns_two_weeks_before_it_is_critical() {
     let mut cluster = pair();
     let expiries = [("admin", 15 * 86_400), ("phone_page", 3 * 86_400 - 1), ("sip", -1)];
-    cluster.nodes[0].says.as_mut().unwrap().alerts = expiries.into_iter().filter_map(Alert::for_expiry).collect();
+    cluster.nodes[0].status.as_mut().unwrap().alerts = expiries.into_iter().filter_map(Alert::for_expiry).collect();
     let expected = [
         "CRITICAL node1: the certificate of [sip] has expired",
         "WARNING node1: the certificate of [phone_page] expires within 3 days",
@@ -191,9 +191,9 @@ fn a_certificate_warns_two_weeks_before_it_is_critical() {
     assert_eq!(problems(&cluster), expected);
 }
 
-pub(super) fn with_alert(mut cluster: ClusterView, id: usize, what: &str, says: &str) -> ClusterView {
-    let alert = Alert::new(what.to_owned(), says, "fix it");
-    cluster.nodes[id - 1].says.as_mut().unwrap().alerts.push(alert);
+pub(super) fn with_alert(mut cluster: ClusterView, id: usize, what: &str, message: &str) -> ClusterView {
+    let alert = Alert::new(what.to_owned(), message, "fix it");
+    cluster.nodes[id - 1].status.as_mut().unwrap().alerts.push(alert);
     cluster
 }
 
@@ -203,7 +203,7 @@ fn naming(id: impl Into<AlertId>, text: &str, machine: &str) -> Alert {
 
 /// Node 1 reports it about another machine.
 fn with_cause(mut cluster: ClusterView, kind: AlertKind, machine: &str) -> ClusterView {
-    cluster.nodes[0].says.as_mut().unwrap().alerts.push(naming(kind, "it cannot use", machine).concerning([machine]));
+    cluster.nodes[0].status.as_mut().unwrap().alerts.push(naming(kind, "it cannot use", machine).concerning([machine]));
     cluster
 }
 
@@ -211,7 +211,7 @@ fn with_cause(mut cluster: ClusterView, kind: AlertKind, machine: &str) -> Clust
 fn older_data_is_named_once_and_explains_a_silent_machine() {
     let ids = |what: &str| {
         let mut cluster = with_alert(with_alert(pair(), 1, what, "one text"), 3, what, "another text");
-        cluster.nodes[1].says = None;
+        cluster.nodes[1].status = None;
         Vec::from_iter(Site(&cluster).health().problems.into_iter().map(|problem| problem.id))
     };
     assert_eq!(ids("older_data/node2"), ["older_data/node2"]);
@@ -223,7 +223,7 @@ fn different_data_is_named_once_although_each_machine_reports_the_other() {
     let mut cluster = pair();
     for (reporter, other) in [(0, "node2"), (1, "node1")] {
         let alert = naming(AlertKind::OtherData.of(other), "it differs from", other).concerning(["node1", "node2"]);
-        cluster.nodes[reporter].says.as_mut().unwrap().alerts.push(alert);
+        cluster.nodes[reporter].status.as_mut().unwrap().alerts.push(alert);
     }
     assert_eq!(problems(&cluster), ["WARNING it differs from node2"]);
 }
@@ -246,7 +246,7 @@ fn machines_without_a_connection_are_not_called_behind() {
 #[test]
 fn a_machine_that_is_out_has_one_reason() {
     let mut silent = ClusterView { spare_failures: 0, ..pair() };
-    silent.nodes[2].says = None;
+    silent.nodes[2].status = None;
     assert_eq!(
         problems(&with_cause(silent.clone(), AlertKind::VoterTls, "node3")),
         ["WARNING node1: it cannot use the witness"]
@@ -277,8 +277,8 @@ fn the_network_is_blamed_only_for_a_silence_without_a_reason() {
         service.is_ready = false;
         service.serves_alone = true;
     });
-    alone.nodes[1].says = None;
-    alone.nodes[2].says = None;
+    alone.nodes[1].status = None;
+    alone.nodes[2].status = None;
     let blames_network = |cluster: &ClusterView| {
         Site(cluster).health().problems.iter().any(|problem| problem.remedy.contains("check the network"))
     };
@@ -303,7 +303,7 @@ fn a_page_that_only_its_own_node_reaches_is_critical() {
     let mut cluster = with_alert(pair_with(&[2], |service| service.way_in = Some(way_in.clone())), 3, "way_in", "no");
     assert_eq!(problems(&cluster), ["WARNING the witness: no"], "node1 reaches it");
     assert_eq!(Site(&with_alert(cluster.clone(), 1, "way_in", "no")).health().level, Level::Bad);
-    cluster.nodes[0].says = None;
+    cluster.nodes[0].status = None;
     assert_eq!(problems(&cluster), ["CRITICAL the witness: no", "WARNING node1 does not answer"]);
 }
 
@@ -311,6 +311,6 @@ fn a_page_that_only_its_own_node_reaches_is_critical() {
 fn a_closed_port_or_a_full_disk_ends_the_promise() {
     for what in ["port_closed", "disk_full"] {
         let health = Site(&with_alert(pair(), 1, what, "it fails")).health();
-        assert!(health.level == Level::Warn && !health.says.contains("survives"), "{health:?}");
+        assert!(health.level == Level::Warn && !health.message.contains("survives"), "{health:?}");
     }
 }

@@ -47,20 +47,20 @@ pub(super) fn promise(site: Site<'_>) -> String {
     };
     let untested: Vec<String> = report.ways.iter().filter_map(WayView::untested_text).collect();
     let proven: Vec<&str> = report.ways.iter().filter(|way| way.is_proven()).map(|way| way.name.as_str()).collect();
-    let mut says = "The pair should survive the loss of any one machine, but its failover is untested".to_owned();
+    let mut message = "The pair should survive the loss of any one machine, but its failover is untested".to_owned();
     if !untested.is_empty() {
-        says += &format!(" for {}", listed(&untested));
+        message += &format!(" for {}", listed(&untested));
     }
-    says += ": run `lyncpin ctl rehearse`";
+    message += ": run `lyncpin ctl rehearse`";
     if report.address.is_none() {
         // A failover test does not make a balancer move its connections.
-        says += ", and drain each node in turn,";
+        message += ", and drain each node in turn,";
     }
-    says += " while people use it.";
+    message += " while people use it.";
     if !proven.is_empty() {
-        says += &format!(" It is proven for {}.", listed(&proven));
+        message += &format!(" It is proven for {}.", listed(&proven));
     }
-    says
+    message
 }
 
 /// The interval of a balancer's health checks at a node. `None`: there are no regular checks, or they have stopped.
@@ -109,8 +109,8 @@ mod tests {
     fn ids(ways: [WayInView; 2]) -> Vec<String> {
         let node = |(id, way): (u64, WayInView)| {
             let service = Some(ServiceView { way_in: Some(way), ..ServiceView::default() });
-            let says = Some(NodeView { service, ..NodeView::default() });
-            SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: None, says }
+            let message = Some(NodeView { service, ..NodeView::default() });
+            SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: None, status: message }
         };
         let cluster = ClusterView { nodes: (1..).zip(ways).map(node).collect(), ..ClusterView::default() };
         alerts(Site(&cluster)).into_iter().map(|alert| alert.id.to_string()).collect()

@@ -36,7 +36,8 @@ pub struct HealthStatus {
     /// "All is well", or the gravest problem.
     pub headline: String,
     /// Which nodes serve, and what the next failure would do.
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
     /// The gravest first.
     pub problems: Vec<AlertView>,
     /// The sum of all nodes that answer.
@@ -59,7 +60,8 @@ pub struct AlertView {
     /// The node that reports it about itself. `None`: `says` names the nodes.
     #[schema(required)]
     pub node: Option<String>,
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
     pub remedy: String,
     /// The place in the manual that has further steps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -69,8 +71,8 @@ pub struct AlertView {
 impl fmt::Display for AlertView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.node {
-            Some(node) => write!(f, "{node}: {}", self.says),
-            None => f.write_str(&self.says),
+            Some(node) => write!(f, "{node}: {}", self.message),
+            None => f.write_str(&self.message),
         }
     }
 }

@@ -299,7 +299,8 @@ pub struct SeenNode {
     #[schema(required)]
     pub lag: Option<u64>,
     #[schema(required)]
-    pub says: Option<NodeView>,
+    #[serde(rename = "says")]
+    pub status: Option<NodeView>,
 }
 
 impl SeenNode {

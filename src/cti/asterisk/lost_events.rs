@@ -60,8 +60,8 @@ pub fn unreadable(event: &str, block: &Block) -> Option<Output> {
         _ => return None,
     };
     let field = mandatory.iter().find(|field| block.get(field).is_empty())?;
-    let what = Unreadable { why: format!("{event} lacks its mandatory {field}").into(), is_well_formed: true };
-    Some(Output::EventUnreadable { xref: None, what })
+    let error = Unreadable { why: format!("{event} lacks its mandatory {field}").into(), is_well_formed: true };
+    Some(Output::EventUnreadable { xref: None, error })
 }
 
 impl AsteriskDriver {

@@ -36,7 +36,7 @@ pub(crate) enum Decoded {
     Answer { purpose: RequestKind, content: Content },
     Service { invoke: u16, service: Service },
     Event(Event),
-    EventUnreadable { xref: Option<String>, what: Unreadable },
+    EventUnreadable { xref: Option<String>, error: Unreadable },
     Terminated,
     FrontDesk(FrontDesk),
     Noise,
@@ -155,8 +155,8 @@ impl Connection {
     /// learn that it is lost.
     fn unreadable(&mut self, frame: &Frame, error: &XmlError) -> Result<Decoded, LinkBroken> {
         let root = error.as_bad_parameter().map(|(root, _)| root);
-        let what = Unreadable { why: error.to_string().into(), is_well_formed: root.is_some() };
-        self.unreadable_in_a_row = if what.is_well_formed { 0 } else { self.unreadable_in_a_row + 1 };
+        let unreadable = Unreadable { why: error.to_string().into(), is_well_formed: root.is_some() };
+        self.unreadable_in_a_row = if unreadable.is_well_formed { 0 } else { self.unreadable_in_a_row + 1 };
         if self.unreadable_in_a_row >= UNREADABLE_IN_A_ROW_MAX {
             return Err(LinkBroken::Unreadable);
         }
@@ -167,12 +167,12 @@ impl Connection {
                 invoke: frame.invoke,
                 service: Service::SystemStatus { system_status: String::new() },
             },
-            Some(root) if root.ends_with("Response") => self.answered(frame.invoke, Content::Unreadable(what)),
-            Some(root) if root.ends_with("Event") => Decoded::EventUnreadable { xref, what },
+            Some(root) if root.ends_with("Response") => self.answered(frame.invoke, Content::Unreadable(unreadable)),
+            Some(root) if root.ends_with("Event") => Decoded::EventUnreadable { xref, error: unreadable },
             Some(_) => Decoded::Noise,
-            None if frame.invoke == EVENT_ID => Decoded::EventUnreadable { xref, what },
-            None => match self.answered(frame.invoke, Content::Unreadable(what.clone())) {
-                Decoded::Noise => Decoded::EventUnreadable { xref, what },
+            None if frame.invoke == EVENT_ID => Decoded::EventUnreadable { xref, error: unreadable },
+            None => match self.answered(frame.invoke, Content::Unreadable(unreadable.clone())) {
+                Decoded::Noise => Decoded::EventUnreadable { xref, error: unreadable },
                 answer => answer,
             },
         })
@@ -183,7 +183,7 @@ impl Connection {
 fn unreadable_at_cisco(body: &[u8]) -> Decoded {
     let [event, exception] = ["libraryEvent", "exceptionClass"].map(|name| text_of(body, name).unwrap_or_default());
     let why = format!("the Cisco connector cannot read {event}: {exception}").into();
-    Decoded::EventUnreadable { xref: None, what: Unreadable { why, is_well_formed: true } }
+    Decoded::EventUnreadable { xref: None, error: Unreadable { why, is_well_formed: true } }
 }
 
 /// The text of the first element with this local name in a document that is not valid XML; `None` above 64 bytes.
@@ -231,11 +231,11 @@ mod tests {
     fn an_unreadable_event_names_its_monitor_and_an_unreadable_answer_its_request() {
         let mut connection = Connection::default();
         let torn = "<DeliveredEvent><monitorCrossRefID>17</monitorCrossRefID><connection>";
-        let [Decoded::EventUnreadable { xref: Some(xref), what }] = &connection.read(&framed(9999, torn)).unwrap()[..]
+        let [Decoded::EventUnreadable { xref: Some(xref), error }] = &connection.read(&framed(9999, torn)).unwrap()[..]
         else {
             panic!("not an event")
         };
-        assert_eq!((xref.as_str(), what.is_well_formed), ("17", false));
+        assert_eq!((xref.as_str(), error.is_well_formed), ("17", false));
         connection.ask(RequestKind::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
         let read = connection.read(&framed(1, "<MakeCallResponse>")).unwrap();
         let [Decoded::Answer { purpose: RequestKind::Service(Ticket(5)), content: Content::Unreadable(_) }] = &read[..]

@@ -102,7 +102,7 @@ pub(super) fn refusal(content: Content) -> LoginRefusal {
     match content {
         Content::Session(AppSession::StartRefused(refusal)) => refusal,
         Content::Outcome(Outcome::Failed(failure)) => LoginRefusal::Application(failure.to_string().into()),
-        Content::Unreadable(what) => LoginRefusal::Unreadable(what.why),
+        Content::Unreadable(error) => LoginRefusal::Unreadable(error.why),
         _ => LoginRefusal::Unspecified,
     }
 }
@@ -218,7 +218,7 @@ pub(super) fn interpret(connection: &mut Connection, decoded: Decoded) -> Result
             return Ok(Output::Write(connection.answer(invoke, refusal)?));
         }
         Decoded::Event(event) => Received::Event(event),
-        Decoded::EventUnreadable { xref, what } => return Ok(Output::EventUnreadable { xref, what }),
+        Decoded::EventUnreadable { xref, error } => return Ok(Output::EventUnreadable { xref, error }),
         Decoded::Terminated => Received::Terminated,
         Decoded::FrontDesk(_) | Decoded::Noise => Received::Noise,
     };
@@ -235,20 +235,20 @@ fn answered(status: &mut StatusReader, purpose: RequestKind, content: Content) -
     }
     match (purpose, content) {
         (RequestKind::Service(ticket), Content::Outcome(outcome)) => Received::Answer { ticket, outcome },
-        (RequestKind::Service(ticket), Content::Unreadable(what)) => {
-            Received::Unreadable { ticket: Some(ticket), what }
+        (RequestKind::Service(ticket), Content::Unreadable(error)) => {
+            Received::Unreadable { ticket: Some(ticket), error }
         }
         (RequestKind::Service(ticket), Content::Session(_) | Content::Other(_)) => {
-            Received::Unreadable { ticket: Some(ticket), what: odd("the answer belongs to another service") }
+            Received::Unreadable { ticket: Some(ticket), error: odd("the answer belongs to another service") }
         }
         (RequestKind::Status, Content::Outcome(Outcome::RequestSystemStatus { system_status })) => {
             Received::Status(status.answer(&system_status))
         }
         // An answer without a status still proves that the system responds.
-        (RequestKind::Status, Content::Unreadable(what)) if what.is_well_formed => {
+        (RequestKind::Status, Content::Unreadable(error)) if error.is_well_formed => {
             Received::Status(SystemStatus::Usable)
         }
-        (_, Content::Unreadable(what)) => Received::Unreadable { ticket: None, what },
+        (_, Content::Unreadable(error)) => Received::Unreadable { ticket: None, error },
         // A switch that refuses this request still responds, and has no other way to report that it serves.
         (RequestKind::Status, Content::Outcome(Outcome::Failed(_))) => Received::Status(SystemStatus::Usable),
         (RequestKind::ResetTimer, Content::Session(AppSession::TimerReset { duration_s })) => {
@@ -338,8 +338,8 @@ mod tests {
         let word = "<RequestSystemStatusResponse><systemStatus>fine</systemStatus></RequestSystemStatusResponse>";
         assert_eq!(ask(word), Output::Received(Received::Status(SystemStatus::Usable)));
         let torn = ask("<RequestSystemStatusResponse>");
-        let Output::Received(Received::Unreadable { ticket: None, what }) = &torn else { panic!("{torn:?}") };
-        assert!(!what.is_well_formed, "{}", what.why);
+        let Output::Received(Received::Unreadable { ticket: None, error }) = &torn else { panic!("{torn:?}") };
+        assert!(!error.is_well_formed, "{}", error.why);
     }
 
     #[test]
@@ -353,8 +353,8 @@ mod tests {
             "<SnapshotDeviceResponse><serviceCrossRefID>0</serviceCrossRefID></SnapshotDeviceResponse>",
         );
         let reason = "SnapshotDeviceResponse lacks its mandatory crossRefIDorSnapshotData".into();
-        let what = Unreadable { why: reason, is_well_formed: true };
-        assert_eq!(received, [Output::Received(Received::Unreadable { ticket: Some(Ticket(4)), what })]);
+        let error = Unreadable { why: reason, is_well_formed: true };
+        assert_eq!(received, [Output::Received(Received::Unreadable { ticket: Some(Ticket(4)), error })]);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use lyncpin_proto::machine::link::LoginRefusal;
 use serde_json::Value;
 
 use super::refusal::{is_about_account, message_of, words};
-use super::wire::{Arrival, Method, What};
+use super::wire::{Arrival, Method, RequestTarget};
 use super::{IcwsDriver, Output, Received, RequestKind};
 
 /// If a server has not answered the log-in after this time, the next one is tried too. A slow server may still
@@ -72,7 +72,7 @@ impl Login {
 impl IcwsDriver {
     pub(super) fn attempt(&mut self, now: Moment) -> Output {
         let host = self.servers.current().to_owned();
-        let line = self.request("", RequestKind::LogIn, What::LogIn { host: host.clone() });
+        let line = self.request("", RequestKind::LogIn, RequestTarget::LogIn { host: host.clone() });
         self.login.attempts.insert(self.last_request, host);
         self.login.next_attempt = Some(now.after_ms(NEXT_SERVER_MS));
         Output::Write(line)
@@ -134,7 +134,7 @@ impl IcwsDriver {
     }
 
     fn listen(&mut self, now: Moment) -> Output {
-        let line = self.request("", RequestKind::Listen, What::Listen);
+        let line = self.request("", RequestKind::Listen, RequestTarget::Listen);
         self.login.stream = Some(Stream { request: self.last_request, since: now });
         Output::Write(line)
     }

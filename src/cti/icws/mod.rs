@@ -62,7 +62,7 @@ use self::status_list::StatusList;
 use self::switchover::Switchover;
 use self::unreadable::Renewal;
 use self::user_watch::UserWatch;
-use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, What};
+use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, RequestTarget};
 use super::centre::CentreAsk;
 use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
@@ -173,14 +173,14 @@ impl IcwsDriver {
     }
 
     /// Writes a request; `session` is a phone, or empty for the gateway's own session.
-    fn request(&mut self, session: &str, purpose: RequestKind, what: What) -> Vec<u8> {
+    fn request(&mut self, session: &str, purpose: RequestKind, target: RequestTarget) -> Vec<u8> {
         self.last_request += 1;
         self.open.insert(self.last_request, purpose);
-        wire::written(&Request { id: self.last_request, session: session.to_owned(), what })
+        wire::written(&Request { id: self.last_request, session: session.to_owned(), target })
     }
 
     fn resource(&mut self, session: &str, purpose: RequestKind, method: Method, path: &str, body: Value) -> Vec<u8> {
-        self.request(session, purpose, What::Resource { method, path: path.to_owned(), body })
+        self.request(session, purpose, RequestTarget::Resource { method, path: path.to_owned(), body })
     }
 
     /// Begins, changes or ends a fault. The log gets each new text.
@@ -341,7 +341,7 @@ fn checked(arrival: &Arrival) -> Option<Output> {
         // The page of a proxy proves nothing about the contact centre.
         200 | 502 | 504 => {
             let reason = format!("the answer to the heartbeat is not JSON, and its status is {status}").into();
-            Received::Unreadable { ticket: None, what: Unreadable { why: reason, is_well_formed: false } }
+            Received::Unreadable { ticket: None, error: Unreadable { why: reason, is_well_formed: false } }
         }
         _ => Received::Noise,
     }))

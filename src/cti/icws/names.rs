@@ -2,7 +2,7 @@
 
 use lyncpin_proto::id::Moment;
 
-use super::wire::{Arrival, What};
+use super::wire::{Arrival, RequestTarget};
 use super::{IcwsDriver, Output, RequestKind};
 
 /// After the log-in, the users' monitors start first.
@@ -28,7 +28,7 @@ impl Names {
 impl IcwsDriver {
     pub(super) fn read_names(&mut self, now: Moment) -> Output {
         self.names.read_at = Some(now.after_ms(AGAIN_AFTER_MS));
-        Output::Write(self.request("", RequestKind::Names, What::Names))
+        Output::Write(self.request("", RequestKind::Names, RequestTarget::Names))
     }
 }
 

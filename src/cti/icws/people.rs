@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::refusal::words;
 use super::status::Statuses;
-use super::wire::{Arrival, Method, Reply, What, segment};
+use super::wire::{Arrival, Method, Reply, RequestTarget, segment};
 use super::{IcwsDriver, Output, RequestKind};
 use crate::centre::{CentreAccount, CentreAsk, CentreReport};
 
@@ -214,7 +214,7 @@ impl IcwsDriver {
             return None;
         }
         self.people.read_at = Some(now.after_ms(ACCOUNTS_EVERY_MS));
-        Some(Output::Write(self.request("", RequestKind::Accounts, What::Accounts)))
+        Some(Output::Write(self.request("", RequestKind::Accounts, RequestTarget::Accounts)))
     }
 
     /// The file has changed, or is checked for the first time on this connection.

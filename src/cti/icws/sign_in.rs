@@ -11,7 +11,7 @@ use super::phone::{Phone, Stage};
 use super::refusal::{CLIENT_LICENCE, Refusal, is_about_account, words};
 use super::station::Station;
 use super::watch::subscription;
-use super::wire::{Arrival, Method, What};
+use super::wire::{Arrival, Method, RequestTarget};
 use super::{IcwsDriver, Output, Received, RequestKind, is_down, kind};
 
 /// Limit of monitored phones.
@@ -85,7 +85,7 @@ impl IcwsDriver {
         }
         self.schedule(device, now.after_ms(KEEP_ALIVE_MS));
         let host = self.servers.current().to_owned();
-        self.request(device, RequestKind::SignIn(device.clone(), Stage::LoggingIn), What::LogIn { host })
+        self.request(device, RequestKind::SignIn(device.clone(), Stage::LoggingIn), RequestTarget::LogIn { host })
     }
 
     /// The next step of a log-in. It belongs to the service that waits for it, if there is one.

@@ -6,7 +6,7 @@
 use lyncpin_proto::id::Moment;
 
 use super::refusal::is_about_account;
-use super::wire::{Arrival, What};
+use super::wire::{Arrival, RequestTarget};
 use super::{IcwsDriver, Output, Received, RequestKind};
 
 /// The other servers are asked after this time without an answer to a heartbeat, and then at this interval.
@@ -59,7 +59,7 @@ impl IcwsDriver {
             return;
         }
         for host in self.servers.others() {
-            outputs.push(Output::Write(self.request("", RequestKind::AskBackup, What::LogIn { host })));
+            outputs.push(Output::Write(self.request("", RequestKind::AskBackup, RequestTarget::LogIn { host })));
         }
     }
 }

@@ -24,8 +24,8 @@ impl IcwsDriver {
             (kind, Some(member)) => format!("{kind} has no valid {member}").into(),
             (_, None) => return,
         };
-        let what = Unreadable { why, is_well_formed: message.is_object() };
-        outputs.push(Output::EventUnreadable { xref: None, what });
+        let error = Unreadable { why, is_well_formed: message.is_object() };
+        outputs.push(Output::EventUnreadable { xref: None, error });
         self.renewal.due = self.renewal.not_before.max(Some(now));
         self.renew_if_due(now, outputs);
     }

@@ -25,11 +25,12 @@ pub struct Request {
     pub id: u64,
     /// The phone whose user's session is meant; empty: the gateway's own session.
     pub session: String,
-    pub what: What,
+    #[serde(rename = "what")]
+    pub target: RequestTarget,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum What {
+pub enum RequestTarget {
     /// Opens the session at this server.
     LogIn { host: String },
     /// A request in the open session. `path` begins after the session id.

@@ -69,7 +69,7 @@ impl Replayed {
         for output in outputs.unwrap_or_default() {
             match output {
                 Output::Received(Received::Event(event)) => self.read.push(format!("line {line}: {:?}", event.body)),
-                Output::EventUnreadable { what, .. } => self.unreadable.push(format!("line {line}: {}", what.why)),
+                Output::EventUnreadable { error, .. } => self.unreadable.push(format!("line {line}: {}", error.why)),
                 _ => {}
             }
         }

@@ -78,17 +78,17 @@ mod tests {
     use super::*;
 
     /// Each word is a verdict, and each letter a problem. Returns the mails, with the number of their verdict.
-    fn mails(reported: &str, verdicts: &str) -> Vec<String> {
+    fn mails(reported: &str, health_statuses: &str) -> Vec<String> {
         let problem = |id: &str| {
-            let (says, remedy) = (String::new(), String::new());
-            AlertView { id: id.to_owned(), level: Level::Warn, node: None, says, remedy, runbook: None }
+            let (message, remedy) = (String::new(), String::new());
+            AlertView { id: id.to_owned(), level: Level::Warn, node: None, message, remedy, runbook: None }
         };
         let problems = |word: &str| -> Vec<AlertView> { word.matches(char::is_alphabetic).map(problem).collect() };
         let ids = |problems: &[AlertView]| problems.iter().map(|problem| problem.id.as_str()).collect::<String>();
         let mut debounce = Debounce::new(4);
         let mut reported = problems(reported);
         let mut mails = Vec::new();
-        for (n, word) in (1..).zip(verdicts.split(' ')) {
+        for (n, word) in (1..).zip(health_statuses.split(' ')) {
             if let Some(news) = debounce.step(&problems(word), &reported) {
                 mails.push(format!("{n}: +{} -{}", ids(&news.begun), ids(&news.ended)));
                 reported = news.into_open();

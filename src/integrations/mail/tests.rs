@@ -173,8 +173,8 @@ async fn a_refused_sender_is_reported_and_an_accepted_test_ends_the_pause() {
     Peer::greeted(&listener).await.answer("MAIL FROM", "554 5.2.252 SendAsDenied").await;
     ended(&mut outbox).await;
     tokio::join!(mailer.probe(), Peer::greeted(&listener));
-    let says = mailer.alert().unwrap().message;
-    assert!(says.contains("refuses the sender") && says.contains("SendAsDenied"), "{says}");
+    let message = mailer.alert().unwrap().message;
+    assert!(message.contains("refuses the sender") && message.contains("SendAsDenied"), "{message}");
     assert_eq!(outbox.due(&[CLARA]), None);
 
     assert!(tokio::join!(mailer.test(), Peer::accept_mail(&listener, &[(BEN, "250 OK")])).0.is_ok());

@@ -79,8 +79,8 @@ impl Health {
         let mut forbidden = self.forbidden.borrow_mut();
         forbidden.retain(|_, streak| streak.last_at.elapsed() < ALERT_LIFETIME);
         let failures = forbidden.get(user).map_or(0, |streak| streak.failures).saturating_add(1);
-        let says = format!("for Teams, the change of presence fails for {user}: {error}");
-        let alert = Alert::new(AlertKind::Teams, says, Step::Presence.remedy(error));
+        let message = format!("for Teams, the change of presence fails for {user}: {error}");
+        let alert = Alert::new(AlertKind::Teams, message, Step::Presence.remedy(error));
         if failures == FAILURES_MIN {
             error!("{}; {}", alert.message, alert.remedy);
         }

@@ -196,7 +196,7 @@ impl<'a> Sender<'a> {
                 };
                 Status::edit(self.records, receiver, &update).await?;
             }
-            let reason = report.failures.first().map(|failure| failure.says.as_str());
+            let reason = report.failures.first().map(|failure| failure.message.as_str());
             match report.state() {
                 state if state == stored.report.state() => {}
                 ReceiverState::Working => info!("the webhook receiver {name} works again"),

@@ -80,7 +80,7 @@ impl Status {
 
     pub fn alerts(&self, name: &str, now: Moment) -> Vec<Alert> {
         let report = &self.report;
-        let reason = report.failures.first().map_or("", |failure| &failure.says);
+        let reason = report.failures.first().map_or("", |failure| &failure.message);
         let problem = match report.state() {
             ReceiverState::Working | ReceiverState::NotReached => None,
             ReceiverState::Behind => Some("is more than five minutes behind".to_owned()),

@@ -14,7 +14,7 @@ pub struct Entry {
     pub seq: u64,
     pub ms: u64,
     #[serde(flatten)]
-    pub what: Occurrence,
+    pub kind: Occurrence,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -47,7 +47,8 @@ pub enum Occurrence {
     },
     /// A timer has expired.
     Timer {
-        what: String,
+        #[serde(rename = "what")]
+        description: String,
     },
     Fault {
         request: Request,
@@ -119,12 +120,12 @@ impl History {
         Self { entries: VecDeque::new(), entries_max, next_seq: 1 }
     }
 
-    pub fn add(&mut self, ms: u64, what: Occurrence) {
+    pub fn add(&mut self, ms: u64, kind: Occurrence) {
         if self.entries.len() >= self.entries_max {
             self.entries.pop_front();
         }
         if self.entries_max > 0 {
-            self.entries.push_back(Entry { seq: self.next_seq, ms, what });
+            self.entries.push_back(Entry { seq: self.next_seq, ms, kind });
         }
         self.next_seq += 1;
     }
@@ -146,7 +147,7 @@ mod tests {
     fn the_oldest_entries_are_dropped_and_counted() {
         let mut history = History::new(3);
         for n in 0..5 {
-            history.add(n, Occurrence::Timer { what: n.to_string() });
+            history.add(n, Occurrence::Timer { description: n.to_string() });
         }
         let seqs = |page: &HistoryPage| page.entries.iter().map(|entry| entry.seq).collect::<Vec<_>>();
         let all = history.page(0, 10);

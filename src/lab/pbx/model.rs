@@ -74,11 +74,11 @@ pub struct Applied {
     pub later: Vec<Later>,
 }
 
-/// A timer. The caller must pass `what` to [`Model::due`] after this time. It never needs to be cancelled.
+/// A timer. The caller must pass `due` to [`Model::due`] after this time. It never needs to be cancelled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Later {
     pub after_ms: u64,
-    pub what: Due,
+    pub due: Due,
 }
 
 /// The action of a timer. `alert` is the ringing to which it belongs.
@@ -97,8 +97,8 @@ pub(super) struct Emitted {
 }
 
 impl Emitted {
-    pub fn later(&mut self, after_ms: u64, what: Due) {
-        self.later.push(Later { after_ms, what });
+    pub fn later(&mut self, after_ms: u64, due: Due) {
+        self.later.push(Later { after_ms, due });
     }
 
     /// Adds one event for each device in the call. `event` gets that device's own connection.

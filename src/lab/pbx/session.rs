@@ -164,14 +164,14 @@ impl Switch {
             None
         };
         if let Some(error) = error {
-            let what = Occurrence::Session {
+            let occurrence = Occurrence::Session {
                 link: self.links[link].name.clone(),
                 peer: Some(peer),
                 application: start.application,
                 session: requested.to_owned(),
                 turn: SessionTurn::Refused,
             };
-            self.record(what);
+            self.record(occurrence);
             return documents::refused(REFUSED, error);
         }
 

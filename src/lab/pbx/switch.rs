@@ -161,9 +161,9 @@ impl Switch {
         }
     }
 
-    pub(super) fn record(&mut self, what: Occurrence) {
+    pub(super) fn record(&mut self, occurrence: Occurrence) {
         let ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        self.history.add(ms, what);
+        self.history.add(ms, occurrence);
     }
 
     /// Adds a new connection on a link; `None` if there are `connections_max` already.
@@ -240,7 +240,7 @@ impl Switch {
     /// Sends events to the monitors and sets timers. The answer must have been queued before.
     pub(super) fn execute(&mut self, applied: Applied) {
         for later in applied.later {
-            self.set_timer(Duration::from_millis(later.after_ms), Task::Model(later.what));
+            self.set_timer(Duration::from_millis(later.after_ms), Task::Model(later.due));
         }
         if !applied.events.is_empty() {
             self.changes.send_modify(|count| *count += 1);
@@ -329,7 +329,7 @@ impl Switch {
             let Reverse((_, _, task)) = self.timers.pop()?;
             match task {
                 Task::Model(due) if self.model.is_still_due(&due) => {
-                    self.record(Occurrence::Timer { what: format!("{due:?}") });
+                    self.record(Occurrence::Timer { description: format!("{due:?}") });
                     let applied = self.model.due(&due);
                     self.execute(applied);
                 }
@@ -344,13 +344,13 @@ impl Switch {
 
     pub(super) fn record_turn(&mut self, session: u64, peer: Option<SocketAddr>, turn: SessionTurn) {
         let Some(session) = self.sessions.get(&session) else { return };
-        let what = Occurrence::Session {
+        let occurrence = Occurrence::Session {
             link: self.links[session.link].name.clone(),
             peer,
             application: session.application.clone(),
             session: session.name.clone(),
             turn,
         };
-        self.record(what);
+        self.record(occurrence);
     }
 }

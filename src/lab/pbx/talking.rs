@@ -121,9 +121,9 @@ impl Model {
     }
 
     /// Executes a timer, unless it is obsolete. The outcome has no meaning.
-    pub fn due(&mut self, what: &Due) -> Applied {
+    pub fn due(&mut self, due: &Due) -> Applied {
         let mut output = Emitted::default();
-        match *what {
+        match *due {
             Due::OutsideAnswers { call, alert } => {
                 if let Some(at) = self.ringing(call, alert) {
                     // Only a party that still rings is found, so the answer is never refused.
@@ -145,8 +145,8 @@ impl Model {
     }
 
     /// Whether [`Model::due`] would still have an effect. An obsolete timer may be removed early.
-    pub(crate) fn is_still_due(&self, what: &Due) -> bool {
-        match *what {
+    pub(crate) fn is_still_due(&self, due: &Due) -> bool {
+        match *due {
             Due::OutsideAnswers { call, alert } | Due::RingTimeout { call, alert } => {
                 self.ringing(call, alert).is_some()
             }

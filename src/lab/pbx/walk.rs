@@ -101,7 +101,7 @@ fn walk(steps: &[Step]) -> Result<BTreeMap<&'static str, usize>, TestCaseError> 
     let mut done = BTreeMap::new();
     for (index, step) in steps.iter().enumerate() {
         let before = model.clone();
-        let (what, applied) = match step.0 {
+        let (description, applied) = match step.0 {
             200..=214 => (format!("ring {}", number(step.1)), {
                 let from = number(step.2);
                 model.ring(&number(step.1), (step.3 % 3 > 0).then_some(from.as_str()))
@@ -121,10 +121,10 @@ fn walk(steps: &[Step]) -> Result<BTreeMap<&'static str, usize>, TestCaseError> 
         };
         match &applied.outcome {
             Outcome::Failed(_) => {
-                prop_assert!(applied.events.is_empty() && applied.later.is_empty(), "{what} failed, yet spoke");
+                prop_assert!(applied.events.is_empty() && applied.later.is_empty(), "{description} failed, yet spoke");
                 let mut before = before;
                 before.next_call = model.next_call;
-                prop_assert!(before == model, "step {index}: {what} failed, yet changed something");
+                prop_assert!(before == model, "step {index}: {description} failed, yet changed something");
             }
             outcome => {
                 let text = format!("{outcome:?}");
@@ -133,9 +133,9 @@ fn walk(steps: &[Step]) -> Result<BTreeMap<&'static str, usize>, TestCaseError> 
             }
         }
         if let Err(broken) = model.check() {
-            prop_assert!(false, "step {index}: {what}: {broken}");
+            prop_assert!(false, "step {index}: {description}: {broken}");
         }
-        timers.extend(applied.later.into_iter().map(|later| later.what));
+        timers.extend(applied.later.into_iter().map(|later| later.due));
         for (device, event) in &applied.events {
             if let Some(view) = views.get_mut(&**device) {
                 view.apply(event);
@@ -144,7 +144,7 @@ fn walk(steps: &[Step]) -> Result<BTreeMap<&'static str, usize>, TestCaseError> 
         for (name, view) in &views {
             let snapshot = model.snapshot_device(name).expect("the device exists");
             let reported = view.matches(&snapshot);
-            prop_assert!(reported, "step {index}: {what}: {view:?}\nis not {snapshot:?}\nafter {:?}", applied.events);
+            prop_assert!(reported, "step {index}: {description}: {view:?}\nis not {snapshot:?}\nafter {:?}", applied.events);
         }
     }
     Ok(done)

@@ -171,10 +171,10 @@ fn acknowledged(call: &mut Call, cseq: u32, ack: &Message, faults: &mut Vec<Stri
 
 /// Text that belongs to the other side of the gateway.
 fn foreign(message: &Message, is_lync: bool) -> Vec<String> {
-    let what = message.headers.get("CSeq").unwrap_or_default();
+    let description = message.headers.get("CSeq").unwrap_or_default();
     if is_lync {
         let is_marked = message.headers.get("ms-call-source") == Some("non-ms-rtc");
-        return if is_marked { Vec::new() } else { vec![format!("{what} has no ms-call-source")] };
+        return if is_marked { Vec::new() } else { vec![format!("{description} has no ms-call-source")] };
     }
     let is_of_lync = |(name, value): &(&str, &str)| {
         let name = name.to_ascii_lowercase();
@@ -182,7 +182,7 @@ fn foreign(message: &Message, is_lync: bool) -> Vec<String> {
         (name.starts_with("ms-") && name != "ms-call-source") || OF_LYNC.iter().any(|part| value.contains(part))
     };
     let found = message.headers.iter().filter(is_of_lync);
-    found.map(|(name, value)| format!("{what} has Lync's {name}: {value}")).collect()
+    found.map(|(name, value)| format!("{description} has Lync's {name}: {value}")).collect()
 }
 
 fn tagged(mut response: Message) -> Message {

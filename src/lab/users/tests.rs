@@ -33,7 +33,7 @@ async fn users_sign_in_call_each_other_and_sign_out() {
     assert!(report.calls > 0 && report.calls_ok == report.calls, "{report}");
     assert!(report.ring.count > 0 && report.ring_outside.count > 0 && report.answer.count > 0, "{report}");
     let received = gateway.received_names();
-    let count = |what: &str| received.iter().filter(|h| *h == what).count();
+    let count = |description: &str| received.iter().filter(|h| *h == description).count();
     assert_eq!(count("INFO MakeCall") as u64, report.calls);
     assert!(count("INFO SingleStepTransferCall") > 0 && count("INFO HoldCall") > 0);
     assert_eq!(count("BYE"), 30);

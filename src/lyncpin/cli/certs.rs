@@ -57,7 +57,8 @@ pub struct Certs {
 #[derive(Clone, Debug, Serialize)]
 pub struct Made {
     pub file: PathBuf,
-    pub what: String,
+    #[serde(rename = "what")]
+    pub description: String,
     pub is_secret: bool,
     #[serde(skip)]
     text: String,
@@ -134,10 +135,10 @@ impl Certs {
         Ok(made)
     }
 
-    fn authority(&self, name: &str, what: &str, made: &mut Vec<Made>) -> Result<Authority, CertsError> {
+    fn authority(&self, name: &str, description: &str, made: &mut Vec<Made>) -> Result<Authority, CertsError> {
         let authority = Authority::create(name, CA_DAYS)?;
-        made.push(self.file(&format!("{name}.pem"), what, authority.certificate.clone(), false));
-        made.push(self.file(&format!("{name}.key"), &format!("{what}: its key"), authority.key.clone(), true));
+        made.push(self.file(&format!("{name}.pem"), description, authority.certificate.clone(), false));
+        made.push(self.file(&format!("{name}.key"), &format!("{description}: its key"), authority.key.clone(), true));
         Ok(authority)
     }
 
@@ -163,8 +164,8 @@ impl Certs {
         Ok(())
     }
 
-    fn file(&self, name: &str, what: &str, text: String, is_secret: bool) -> Made {
-        Made { file: self.dir.join(name), what: what.to_owned(), is_secret, text }
+    fn file(&self, name: &str, description: &str, text: String, is_secret: bool) -> Made {
+        Made { file: self.dir.join(name), description: description.to_owned(), is_secret, text }
     }
 
     /// Writes nothing if one of the files exists already. Never overwrites a file.
@@ -180,8 +181,8 @@ impl Certs {
     }
 
     fn print(&self, made: &[Made], out: &mut impl Write) -> io::Result<()> {
-        for Made { file, what, .. } in made {
-            writeln!(out, "{:<40} {what}", file.display().to_string())?;
+        for Made { file, description, .. } in made {
+            writeln!(out, "{:<40} {description}", file.display().to_string())?;
         }
         if self.voters().is_empty() {
             return Ok(());

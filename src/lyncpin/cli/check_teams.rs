@@ -83,8 +83,8 @@ impl CheckTeams {
     }
 }
 
-fn failed(out: &mut dyn Write, what: &str, reason: &dyn Display, remedy: &str) -> io::Result<ExitCode> {
-    writeln!(out, "FAILED  {what}: {reason}\n        -> {remedy}").map(|()| ExitCode::FAILURE)
+fn failed(out: &mut dyn Write, description: &str, reason: &dyn Display, remedy: &str) -> io::Result<ExitCode> {
+    writeln!(out, "FAILED  {description}: {reason}\n        -> {remedy}").map(|()| ExitCode::FAILURE)
 }
 
 /// The problem of the certificate for Teams, if any, for `lyncpin check-config`.

@@ -29,12 +29,12 @@ pub(crate) struct Contacts {
     #[arg(long, global = true)]
     json: bool,
     #[command(subcommand)]
-    what: What,
+    action: Action,
 }
 
 /// A subcommand of `lyncpin contacts`.
 #[derive(Debug, Subcommand)]
-enum What {
+enum Action {
     /// List the first 1,000 contacts, with their ids.
     List {
         /// Part of a name, a company or a number.
@@ -104,26 +104,26 @@ impl Contacts {
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
         let call = Call::new(&self.node)?;
         let find = |search: &str| call.get(&format!("{PATH}?limit=1000&search={}", escaped(search)));
-        let response = match &self.what {
-            What::List { like } => find(like.as_deref().unwrap_or_default())?,
-            What::Add(fields) => call.send(Method::Post, PATH, &fields.over(ContactFields::default()))?,
-            What::Edit { id, fields } => {
+        let response = match &self.action {
+            Action::List { like } => find(like.as_deref().unwrap_or_default())?,
+            Action::Add(fields) => call.send(Method::Post, PATH, &fields.over(ContactFields::default()))?,
+            Action::Edit { id, fields } => {
                 let stored = read::<ContactsView>(find(id)?)?.contacts.into_iter().find(|one| one.id == *id);
                 let stored = stored.ok_or_else(|| Failed::Reason(format!("no contact has the id {id:?}")))?;
                 let path = format!("{PATH}/{id}?version={}", stored.version);
                 call.send(Method::Put, &path, &fields.over(stored.contact))?
             }
-            What::Remove { id } => call.send(Method::Delete, &format!("{PATH}/{}", escaped(id)), &[])?,
-            What::Export { workbook: Some(file) } => {
+            Action::Remove { id } => call.send(Method::Delete, &format!("{PATH}/{}", escaped(id)), &[])?,
+            Action::Export { workbook: Some(file) } => {
                 let written = std::fs::write(file, call.bytes(&format!("{PATH}.xlsx"))?);
                 return written.map_err(|error| Failed::Reason(format!("{}: {error}", file.display())));
             }
-            What::Export { workbook: None } => return Ok(out.write_all(&call.bytes(&format!("{PATH}.csv"))?)?),
-            What::Import(import) => return import.run(&call, "contact", &Answers::default(), self.json, out),
+            Action::Export { workbook: None } => return Ok(out.write_all(&call.bytes(&format!("{PATH}.csv"))?)?),
+            Action::Import(import) => return import.run(&call, "contact", &Answers::default(), self.json, out),
         };
-        match self.what {
+        match self.action {
             _ if self.json => print_json(out, &response),
-            What::List { .. } => list(out, read(response)?),
+            Action::List { .. } => list(out, read(response)?),
             _ => Ok(writeln!(out, "{}", response["done"].as_str().unwrap_or_default())?),
         }
     }

@@ -31,12 +31,12 @@ pub(crate) struct Link {
     #[command(flatten)]
     node: NodeOptions,
     #[command(subcommand)]
-    what: What,
+    action: Action,
 }
 
 /// A subcommand of `lyncpin link`.
 #[derive(Debug, Subcommand)]
-enum What {
+enum Action {
     /// The acceptance test: try every service with real calls between three phones.
     Test {
         /// The extensions of three users, or their mail or SIP addresses. The first phone is tested.
@@ -72,13 +72,13 @@ enum What {
 
 impl Link {
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        exit_status(self.execute(out), "link", matches!(self.what, What::Test { json: true, .. }), out, err)
+        exit_status(self.execute(out), "link", matches!(self.action, Action::Test { json: true, .. }), out, err)
     }
 
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
         let call = || Call::new(&self.node);
-        match &self.what {
-            What::Test { phones, yes, json } => {
+        match &self.action {
+            Action::Test { phones, yes, json } => {
                 let view = if *json {
                     test(&call()?, phones, true, &mut io::sink())
                 } else {
@@ -87,13 +87,13 @@ impl Link {
                 if *json { print_json(out, &json!(view)) } else { show_results(&view, out) }?;
                 if view.has_passed { Ok(()) } else { Err(Failed::Reported) }
             }
-            What::Stop => {
+            Action::Stop => {
                 let answer = call()?.send(Method::Delete, ACCEPTANCE, &[])?;
                 Ok(writeln!(out, "{}", answer["done"].as_str().unwrap_or_default())?)
             }
-            What::Services => show_services(read(call()?.get("/api/v1/services")?)?, out),
-            What::Record { link, file, length } => record(&call()?, link, file, *length, out),
-            What::Replay { file } => show_replay(file, out),
+            Action::Services => show_services(read(call()?.get("/api/v1/services")?)?, out),
+            Action::Record { link, file, length } => record(&call()?, link, file, *length, out),
+            Action::Replay { file } => show_replay(file, out),
         }
     }
 }
@@ -109,7 +109,7 @@ fn test(
         read::<AcceptanceView>(call.send(Method::Post, ACCEPTANCE, request.to_string().as_bytes())?)
     };
     let mut view = begin(!is_confirmed)?;
-    writeln!(progress, "In this test, {}.", printable(&view.says))?;
+    writeln!(progress, "In this test, {}.", printable(&view.message))?;
     if !is_confirmed {
         let mut answer = String::new();
         if io::stdin().is_terminal() {
@@ -125,11 +125,11 @@ fn test(
     while view.is_running {
         std::thread::sleep(POLL_INTERVAL);
         let before = std::mem::replace(&mut view, read(call.get(ACCEPTANCE)?)?);
-        if view.is_running && view.says != before.says {
-            writeln!(progress, "  {}", printable(&view.says))?;
+        if view.is_running && view.message != before.message {
+            writeln!(progress, "  {}", printable(&view.message))?;
         }
     }
-    if view.says.is_empty() {
+    if view.message.is_empty() {
         return Err(Failed::Reason("the node has restarted during the test; hang up at the three phones".to_owned()));
     }
     Ok(view)
@@ -149,7 +149,7 @@ fn show_results(view: &AcceptanceView, out: &mut impl Write) -> Result<(), Faile
     writeln!(out)?;
     table(out, &["SERVICE", "RESULT", ""], &Vec::from_iter(view.steps.iter().map(row)))?;
     writeln!(out)?;
-    for line in view.numbers.iter().chain([&view.says]) {
+    for line in view.numbers.iter().chain([&view.message]) {
         writeln!(out, "{}", printable(line))?;
     }
     Ok(())

@@ -80,7 +80,7 @@ mod tests {
     fn a_node_is_lost_after_two_failed_polls_and_back_with_its_first_answer() {
         let mut others = Others::default();
         let looks = [false, false, true, false, true, false, false, false, true, true];
-        let message = looks.map(|is_answering| others.update(3, "node3", is_answering).map(|entry| entry.says));
+        let message = looks.map(|is_answering| others.update(3, "node3", is_answering).map(|entry| entry.message));
         let reported: Vec<(usize, String)> =
             message.into_iter().enumerate().filter_map(|(at, message)| Some((at, message?))).collect();
         assert_eq!(reported, [(6, "node3 does not answer".to_owned()), (8, "node3 answers again".to_owned())]);

@@ -29,8 +29,8 @@ const EXITS_WITHIN: Duration = Duration::from_secs(5);
 pub(super) fn start_entry() -> Entry {
     static IS_FIRST: AtomicBool = AtomicBool::new(true);
     let reason = if IS_FIRST.swap(false, Ordering::Relaxed) { PROCESS_STARTED } else { "" };
-    let says = format!("started, version {}", env!("CARGO_PKG_VERSION"));
-    Entry { reason: reason.to_owned(), ..Entry::new(Kind::Node, says) }
+    let message = format!("started, version {}", env!("CARGO_PKG_VERSION"));
+    Entry { reason: reason.to_owned(), ..Entry::new(Kind::Node, message) }
 }
 
 pub(super) async fn report((node, alerts): (Arc<Node>, Arc<Alerts>)) -> ! {
@@ -63,7 +63,7 @@ fn alert(entries: &[Entry], unit: &str, now_ms: u64) -> Option<Alert> {
             count += 1;
             cause = stall.take().or(cause);
         } else if entry.reason == STOOD_STILL {
-            stall = Some(&entry.says);
+            stall = Some(&entry.message);
         }
         // Only a node that runs records anything.
         was_running = !entry.is_stop();
@@ -118,12 +118,12 @@ impl Stalls {
         let Some((_, length)) = self.last.filter(|(ended_at, _)| ended_at.elapsed() < EXITS_WITHIN) else {
             return reason;
         };
-        let says = format!("stood still for {} ms", length.as_millis());
-        node.history.record(Entry { reason: STOOD_STILL.to_owned(), ..Entry::problem(Kind::Node, &says) });
+        let message = format!("stood still for {} ms", length.as_millis());
+        node.history.record(Entry { reason: STOOD_STILL.to_owned(), ..Entry::problem(Kind::Node, &message) });
         let node = node.clone();
         // Err: it panicked. The next start then lacks the cause.
         let _ = spawn_blocking(move || node.history.close()).await;
-        format!("{reason}; this process {says}")
+        format!("{reason}; this process {message}")
     }
 }
 
@@ -134,13 +134,13 @@ mod tests {
     /// The oldest first: P is the start of a process, g that of a further gateway, s a stop, and f a stall.
     fn says(events: &str, now_ms: u64) -> Option<String> {
         let entry = |event| {
-            let (reason, says) = match event {
+            let (reason, message) = match event {
                 'P' => (PROCESS_STARTED, "started"),
                 'g' => ("", "started"),
                 's' => ("", "stopped"),
                 _ => (STOOD_STILL, "stood still for 900 ms"),
             };
-            Entry { reason: reason.to_owned(), ..Entry::new(Kind::Node, says) }
+            Entry { reason: reason.to_owned(), ..Entry::new(Kind::Node, message) }
         };
         alert(&Vec::from_iter(events.chars().rev().map(entry)), "lyncpin", now_ms).map(|alert| alert.message)
     }

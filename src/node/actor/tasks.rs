@@ -8,16 +8,16 @@ use tracing::error;
 use crate::runtime;
 
 /// Runs a task in the background. A panic is logged.
-pub fn spawn(what: &'static str, task: impl Future<Output = ()> + Send + 'static) {
-    runtime::spawn(Box::pin(has_panicked(what, task).map(drop)));
+pub fn spawn(name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
+    runtime::spawn(Box::pin(has_panicked(name, task).map(drop)));
 }
 
 /// Runs a task and returns whether it panicked. If so, the caller must clean up after it, because the rest of
 /// the node waits for that.
-pub async fn has_panicked(what: &'static str, task: impl Future<Output = ()>) -> bool {
+pub async fn has_panicked(name: &'static str, task: impl Future<Output = ()>) -> bool {
     let has_panicked = AssertUnwindSafe(task).catch_unwind().await.is_err();
     if has_panicked {
-        error!(task = what, "a task has panicked and is given up; please report this with the lines above");
+        error!(task = name, "a task has panicked and is given up; please report this with the lines above");
     }
     has_panicked
 }

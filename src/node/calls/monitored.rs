@@ -8,7 +8,7 @@ use std::time::Duration;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_back::{CallBack, Settlement};
 use lyncpin_proto::machine::call_journal::{Journal, PhoneCall};
-use lyncpin_proto::machine::monitored_call::{Check, LegReport, MonitoredCall, Observer, Verdict, journal_of_call};
+use lyncpin_proto::machine::monitored_call::{Check, LegReport, MonitoredCall, Observer, CallBackDecision, journal_of_call};
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -177,29 +177,29 @@ impl CallFeed {
         checks
     }
 
-    pub(super) fn call_back_for(&self, verdict: &Verdict) -> Option<CallBack> {
-        let Verdict::Lost { call, users, system, is_external, .. } = verdict.clone() else { return None };
+    pub(super) fn call_back_for(&self, decision: &CallBackDecision) -> Option<CallBack> {
+        let CallBackDecision::Lost { call, users, system, is_external, .. } = decision.clone() else { return None };
         self.call_back(LostCall { call: *call, users, system, is_in_queue: false, is_external })
     }
 
     /// Corrects the call-back of a call that has returned. If the node fails before that, the call-back stays as it is.
-    pub(super) async fn revise_call_back(&self, verdicts: &[Verdict]) {
-        for verdict in verdicts {
-            let key = match verdict {
-                Verdict::Lost { is_revised: false, .. } => continue,
-                Verdict::Lost { call, .. } => &call.key,
-                Verdict::Reached { key, .. } => key,
+    pub(super) async fn revise_call_back(&self, decisions: &[CallBackDecision]) {
+        for decision in decisions {
+            let key = match decision {
+                CallBackDecision::Lost { is_revised: false, .. } => continue,
+                CallBackDecision::Lost { call, .. } => &call.key,
+                CallBackDecision::Reached { key, .. } => key,
             };
             let revise =
-                |stored: Option<&CallBack>| Ok::<_, !>(self.revised(stored, verdict).map_or(Edit::Keep, Edit::Put));
+                |stored: Option<&CallBack>| Ok::<_, !>(self.revised(stored, decision).map_or(Edit::Keep, Edit::Put));
             if let Err(error) = self.records.edit(&format!("{CALL_BACKS}{key}"), revise).await {
                 warn!(reason = %error, "the call-back of a call that has rung again cannot be corrected");
             }
         }
     }
 
-    fn revised(&self, stored: Option<&CallBack>, verdict: &Verdict) -> Option<CallBack> {
-        let Verdict::Reached { by, .. } = verdict else { return self.call_back_for(verdict) };
+    fn revised(&self, stored: Option<&CallBack>, decision: &CallBackDecision) -> Option<CallBack> {
+        let CallBackDecision::Reached { by, .. } = decision else { return self.call_back_for(decision) };
         let mut call_back = stored?.clone();
         call_back.settle(&Settlement { name: by.clone(), person: None, at_ms: self.clock.now().0 });
         Some(call_back)

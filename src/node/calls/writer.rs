@@ -183,7 +183,7 @@ impl CallFeed {
             match self.records.edit_with(&keys, decide).await {
                 Ok(()) => {
                     for draft in drafts.values() {
-                        self.revise_call_back(&draft.verdicts).await;
+                        self.revise_call_back(&draft.decisions).await;
                     }
                     return Ok(());
                 }
@@ -225,7 +225,7 @@ impl CallFeed {
             None => (stored.cloned().unwrap_or_default(), Vec::new()),
         };
         let now = self.clock.now();
-        let mut call_back = draft.and_then(|draft| self.call_back_for(draft.verdicts.first()?));
+        let mut call_back = draft.and_then(|draft| self.call_back_for(draft.decisions.first()?));
         for update in updates {
             match update {
                 // The draft contains these already.

@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 
 use super::dialog::{self, Path};
 use super::flow::{self, FlowEnd, Replies};
-use super::history::{Entry, Origin, What};
+use super::history::{Entry, Origin, EntryKind};
 use super::ids::Ids;
 use super::options::{Direction, FrontEndOptions, Spread};
 use super::redial::Redial;
@@ -298,9 +298,9 @@ impl Shared {
         self.users().remove(call_id);
     }
 
-    pub fn note(&self, user: &Arc<str>, what: impl FnOnce() -> What) {
+    pub fn note(&self, user: &Arc<str>, kind: impl FnOnce() -> EntryKind) {
         if let Some(history) = &self.options.history {
-            history.note(Entry { user: user.clone(), what: what() });
+            history.note(Entry { user: user.clone(), kind: kind() });
         }
     }
 

@@ -17,12 +17,13 @@ use crate::clock::since_epoch;
 pub struct Entry {
     /// The user's SIP URI.
     pub user: Arc<str>,
-    pub what: What,
+    #[serde(rename = "what")]
+    pub kind: EntryKind,
 }
 
 /// Times are microseconds since the Unix epoch, all from one monotonic clock of the process.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub enum What {
+pub enum EntryKind {
     Operation(Operation),
     Event { at_us: u64, cseq: u32, event: &'static str, call: String, xref: String },
     Violation { at_us: u64, violation: Violation },

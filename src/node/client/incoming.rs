@@ -8,7 +8,7 @@ use super::call_view::Surprise;
 use super::core::{Core, EARLY_EVENTS_MAX};
 use super::dialog::{self, CONTENT_TYPE, Order};
 use super::front_end::FlowId;
-use super::history::What;
+use super::history::EntryKind;
 use super::user_state::{Reaction, UserState};
 use super::{EventAnswer, Violation};
 
@@ -124,7 +124,7 @@ impl Core {
             self.early.push((cseq, event));
             return;
         }
-        state.front_end.note(&state.name, || What::Event {
+        state.front_end.note(&state.name, || EntryKind::Event {
             at_us: state.front_end.origin.at_us(Instant::now()),
             cseq,
             event: event.body.name(),

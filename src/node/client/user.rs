@@ -13,7 +13,7 @@ use super::call_view::CallView;
 use super::core::{Ready, Settlement};
 use super::dialog::Dialog;
 use super::front_end::FlowId;
-use super::history::{Operation, OperationResult, What};
+use super::history::{Operation, OperationResult, EntryKind};
 use super::reply::{Reply, Unanswered};
 use super::user_state::UserState;
 use super::{Direction, EventAnswer, RefreshMethod, Violation, classify};
@@ -203,7 +203,7 @@ impl RccUser {
                 result.as_ref().ok().and_then(|e| e.outcome.clone()).and_then(|outcome| {
                     Reply { outcome, took: Duration::ZERO, cseq: 0 }.call().map(|c| c.call.clone())
                 });
-            What::Operation(Operation {
+            EntryKind::Operation(Operation {
                 op,
                 target,
                 cseq: result.as_ref().map_or(0, |e| e.cseq),

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::core::Core;
 use super::front_end::{FlowId, Shared};
-use super::history::What;
+use super::history::EntryKind;
 use super::{UserOptions, Violation};
 
 /// Limit of stored violations for each user. More are only counted.
@@ -77,7 +77,7 @@ impl UserState {
     }
 
     pub fn report(&self, core: &mut Core, violation: Violation) {
-        self.front_end.note(&self.name, || What::Violation {
+        self.front_end.note(&self.name, || EntryKind::Violation {
             at_us: self.front_end.origin.at_us(Instant::now()),
             violation: violation.clone(),
         });

@@ -151,8 +151,8 @@ mod tests {
             (with(&incoming, Unknown, None), "unknown: was called, the result is not known"),
             (in_queue, "missed: a caller reached no user of the group 600, and left after 10 s"),
         ] {
-            let Entry { reason, says, is_problem, .. } = entry(&call, "Bob");
-            assert_eq!(format!("{reason}: {says}"), expected);
+            let Entry { reason, message, is_problem, .. } = entry(&call, "Bob");
+            assert_eq!(format!("{reason}: {message}"), expected);
             assert_eq!(is_problem, matches!(reason.as_str(), "congestion" | "failed"), "{expected}");
         }
     }

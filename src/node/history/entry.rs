@@ -80,8 +80,8 @@ pub struct Entry {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The event, in plain words and without numbers.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub says: String,
+    #[serde(rename = "says", skip_serializing_if = "String::is_empty")]
+    pub message: String,
     /// A stable name: `line_unknown`, `signed_out`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reason: String,
@@ -100,7 +100,7 @@ impl Entry {
     pub(crate) const STOPPED: &str = "stopped";
 
     pub fn new(kind: Kind, message: impl Into<String>) -> Self {
-        Self { kind, says: message.into(), ..Self::default() }
+        Self { kind, message: message.into(), ..Self::default() }
     }
 
     pub fn problem(kind: Kind, message: impl Into<String>) -> Self {
@@ -108,7 +108,7 @@ impl Entry {
     }
 
     pub fn is_stop(&self) -> bool {
-        self.says == Self::STOPPED
+        self.message == Self::STOPPED
     }
 }
 

@@ -218,7 +218,7 @@ fn days_and_space_are_bounded_and_the_oldest_entries_are_deleted_first() {
     let mut written = 0;
     for n in 0..100 {
         for _ in 0..200 {
-            let entry = Entry { says: "x".repeat(100), ..of_user(Kind::Call, &format!("{n}")) };
+            let entry = Entry { message: "x".repeat(100), ..of_user(Kind::Call, &format!("{n}")) };
             written += serde_json::to_vec(&entry).unwrap().len() as u64;
             history.record(entry);
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::pair_time::{self, AGREE_MS, Clocks, Standing};
+use lyncpin_proto::machine::pair_time::{self, AGREE_MS, Clocks, ClockSync};
 use lyncpin_proto::machine::session::Session;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,8 @@ const DATE_AGREES_MS: u64 = 30 * 60_000;
 pub struct Reading {
     wall_ms: u64,
     pair_ms: u64,
-    standing: Standing,
+    #[serde(rename = "standing")]
+    sync: ClockSync,
 }
 
 /// A [`Reading`], relative to this process's monotonic clock.
@@ -36,7 +37,7 @@ pub struct Compared(Clocks);
 impl Compared {
     /// Whether [`PairClock::join`] needs no further reading.
     pub(crate) fn is_decisive(self) -> bool {
-        self.0.standing == Standing::Serving
+        self.0.sync == ClockSync::Serving
     }
 }
 
@@ -66,7 +67,7 @@ pub struct PairClock {
 }
 
 struct State {
-    standing: Standing,
+    sync: ClockSync,
     /// The machines that have answered in the last round.
     others: Vec<Clocks>,
 }
@@ -74,7 +75,7 @@ struct State {
 impl PairClock {
     /// `clock` begins at the wall clock's time, which `wall_ms` reads.
     pub fn new(clock: Clock, wall_ms: impl Fn() -> u64 + Send + Sync + 'static) -> Self {
-        let state = Mutex::new(State { standing: Standing::Unset, others: Vec::new() });
+        let state = Mutex::new(State { sync: ClockSync::Unset, others: Vec::new() });
         Self { clock: clock.adjustable(), wall_ms: Box::new(wall_ms), state }
     }
 
@@ -84,7 +85,7 @@ impl PairClock {
 
     pub fn reading(&self) -> Reading {
         let state = self.state.lock();
-        Reading { wall_ms: (self.wall_ms)(), pair_ms: self.clock.now().0, standing: state.standing }
+        Reading { wall_ms: (self.wall_ms)(), pair_ms: self.clock.now().0, sync: state.sync }
     }
 
     /// Call it when the answer arrives.
@@ -94,7 +95,7 @@ impl PairClock {
         Compared(Clocks {
             wall_ms: ahead(reading.wall_ms),
             pair_ms: ahead(reading.pair_ms),
-            standing: reading.standing,
+            sync: reading.sync,
         })
     }
 
@@ -104,7 +105,7 @@ impl PairClock {
 
     fn own(&self, state: &State) -> Clocks {
         let wall_ms = self.ahead(Moment((self.wall_ms)()));
-        Clocks { wall_ms, pair_ms: self.clock.adjustment_ms(), standing: state.standing }
+        Clocks { wall_ms, pair_ms: self.clock.adjustment_ms(), sync: state.sync }
     }
 
     /// Sets the time of a node that has joined, before its actors start. Returns the size of the step.
@@ -117,14 +118,14 @@ impl PairClock {
         let chosen = pair_time::at_join(own, &others, || last_written(records).map(|at| self.ahead(at)));
         let mut state = self.state.lock();
         self.clock.set_adjustment_ms(chosen);
-        *state = State { standing: Standing::Serving, others };
+        *state = State { sync: ClockSync::Serving, others };
         chosen.saturating_sub(own.pair_ms)
     }
 
     /// The node begins to serve alone.
     pub fn leave(&self) {
         let mut state = self.state.lock();
-        state.standing = state.standing.min(Standing::Kept);
+        state.sync = state.sync.min(ClockSync::Kept);
     }
 
     /// Uses the readings of one round, and returns when the next one is due.
@@ -135,9 +136,9 @@ impl PairClock {
             // The witness has no timers in this time, so it can step.
             if is_witness && let Some(served) = pair_time::served(&state.others) {
                 self.clock.set_adjustment_ms(served);
-                state.standing = Standing::Kept;
+                state.sync = ClockSync::Kept;
             }
-            if state.standing == Standing::Serving { pair_time::pull(self.own(&state), &state.others) } else { 0 }
+            if state.sync == ClockSync::Serving { pair_time::pull(self.own(&state), &state.others) } else { 0 }
         };
         if direction == 0 {
             return sleep(ROUND).await;
@@ -151,7 +152,7 @@ impl PairClock {
 
     /// `None`: this process has only had its own wall clock so far.
     pub(crate) fn pair_ms(&self) -> Option<u64> {
-        (self.state.lock().standing != Standing::Unset).then(|| self.clock.now().0)
+        (self.state.lock().sync != ClockSync::Unset).then(|| self.clock.now().0)
     }
 
     /// `is_only_voter`: there is no machine that could answer.
@@ -160,7 +161,7 @@ impl PairClock {
         let own = self.own(&state);
         let is_own = |time: i64| time.abs_diff(own.wall_ms) <= DATE_AGREES_MS;
         if state.others.is_empty() && !is_only_voter {
-            let has_jumped = own.standing != Standing::Unset && !is_own(own.pair_ms);
+            let has_jumped = own.sync != ClockSync::Unset && !is_own(own.pair_ms);
             return if has_jumped { Date::Contradicted } else { Date::Unconfirmed };
         }
         match pair_time::agreed_wall(own, &state.others, DATE_AGREES_MS) {
@@ -172,7 +173,7 @@ impl PairClock {
     pub(crate) fn differences(&self, is_only_voter: bool) -> Differences {
         let state = self.state.lock();
         let own = self.own(&state);
-        if own.standing == Standing::Unset || (state.others.is_empty() && !is_only_voter) {
+        if own.sync == ClockSync::Unset || (state.others.is_empty() && !is_only_voter) {
             return Differences::default();
         }
         let agreed = pair_time::agreed_wall(own, &state.others, AGREE_MS);
@@ -180,7 +181,7 @@ impl PairClock {
         Differences {
             // Without a majority, the clock that has left the pair's time is the suspect.
             own_ms: ahead(own.wall_ms, agreed.unwrap_or(own.pair_ms)),
-            pair_ms: agreed.filter(|_| own.standing == Standing::Serving).and_then(|wall| ahead(own.pair_ms, wall)),
+            pair_ms: agreed.filter(|_| own.sync == ClockSync::Serving).and_then(|wall| ahead(own.pair_ms, wall)),
         }
     }
 }

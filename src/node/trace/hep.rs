@@ -12,7 +12,7 @@ use lyncpin_proto::sip::Message;
 use tracing::{info, warn};
 
 use super::Ends;
-use super::line::Way;
+use super::line::Direction;
 use super::mask::{masked_message, without_keys};
 
 /// Copies that can wait to be sent. Further ones are dropped and counted.
@@ -69,7 +69,7 @@ impl Collector {
         self.lost.load(Ordering::Relaxed)
     }
 
-    pub(super) fn copy(&self, at_us: u64, direction: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
+    pub(super) fn copy(&self, at_us: u64, direction: Direction, ends: &Ends, message: &Message, bytes: &Bytes) {
         let masked = if self.shows_numbers {
             std::str::from_utf8(bytes).ok().map(without_keys)
         } else {
@@ -124,12 +124,12 @@ fn connect((host, port): &(String, u16)) -> io::Result<UdpSocket> {
 }
 
 /// One HEP3 packet. `None`: the message is too long for a datagram.
-pub fn packet(at_us: u64, direction: Way, ends: &Ends, agent: u32, call_id: &str, text: &[u8]) -> Option<Vec<u8>> {
+pub fn packet(at_us: u64, direction: Direction, ends: &Ends, agent: u32, call_id: &str, text: &[u8]) -> Option<Vec<u8>> {
     let mut out = b"HEP3\0\0".to_vec();
     let local = ends.local.unwrap_or_else(|| super::pcap::unknown(ends.peer));
     let (from, to) = match direction {
-        Way::In => (ends.peer, local),
-        Way::Out => (local, ends.peer),
+        Direction::In => (ends.peer, local),
+        Direction::Out => (local, ends.peer),
     };
     match (from.ip().to_canonical(), to.ip().to_canonical()) {
         (IpAddr::V4(from), IpAddr::V4(to)) => {
@@ -183,10 +183,10 @@ mod tests {
         let peer = "192.0.2.10:5060".parse().expect("an address");
         let ends = Ends { flow: 1, local: None, peer, is_secure: false };
         for _ in 0..COPIES_MAX + 7 {
-            collector.copy(1, Way::In, &ends, &message, &bytes);
+            collector.copy(1, Direction::In, &ends, &message, &bytes);
         }
         assert_eq!(collector.lost(), 7);
         let long = Bytes::from(vec![b'x'; DATAGRAM_BYTES_MAX]);
-        assert_eq!(packet(1, Way::In, &ends, 1, "1", &long), None, "it does not fit into a datagram");
+        assert_eq!(packet(1, Direction::In, &ends, 1, "1", &long), None, "it does not fit into a datagram");
     }
 }

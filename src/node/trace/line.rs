@@ -14,20 +14,20 @@ pub struct Line {
     /// Microseconds since 1970.
     pub at_us: u64,
     #[serde(flatten)]
-    pub what: What,
+    pub kind: LineKind,
 }
 
 /// The direction, as seen from this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Way {
+pub enum Direction {
     In,
     Out,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum What {
+pub enum LineKind {
     /// The first line: the traced users and devices.
     Begun {
         node: String,
@@ -41,7 +41,8 @@ pub enum What {
     },
     /// A SIP message.
     Sip {
-        way: Way,
+        #[serde(rename = "way")]
+        direction: Direction,
         flow: u64,
         local: Option<SocketAddr>,
         peer: SocketAddr,
@@ -52,7 +53,8 @@ pub enum What {
     },
     /// A CSTA message to the PBX or from it.
     Cti {
-        way: Way,
+        #[serde(rename = "way")]
+        direction: Direction,
         link: String,
         /// `MakeCall`, `DeliveredEvent`.
         summary: String,
@@ -64,10 +66,10 @@ pub enum What {
     Ended { why: String },
 }
 
-impl What {
-    pub(super) fn of_sip(direction: Way, ends: &Ends, message: &Message, text: String) -> Self {
+impl LineKind {
+    pub(super) fn of_sip(direction: Direction, ends: &Ends, message: &Message, text: String) -> Self {
         let Ends { flow, local, peer, is_secure } = *ends;
-        Self::Sip { way: direction, flow, local, peer, is_secure, summary: summary(message), text }
+        Self::Sip { direction, flow, local, peer, is_secure, summary: summary(message), text }
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::io::{self, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use super::line::{Line, Way, What};
+use super::line::{Line, Direction, LineKind};
 
 /// Limit for one segment: an IP packet with its headers stays below 65,536 bytes.
 const SEGMENT_BYTES_MAX: usize = 60_000;
@@ -42,7 +42,7 @@ impl<W: Write> Capture<W> {
 
     /// Writes a SIP message. Ignores all other lines.
     pub fn take(&mut self, line: &Line) -> io::Result<()> {
-        let What::Sip { way: direction, flow, local, peer, text, .. } = &line.what else { return Ok(()) };
+        let LineKind::Sip { direction, flow, local, peer, text, .. } = &line.kind else { return Ok(()) };
         let local = local.unwrap_or_else(|| unknown(*peer));
         if !self.flows.contains_key(flow) {
             if self.flows.len() >= FLOWS_MAX {
@@ -59,11 +59,11 @@ impl<W: Write> Capture<W> {
             let (theirs, ours) = self.flows.get(flow).copied().unwrap_or((1, 1));
             let bytes = piece.len() as u32;
             let next = match direction {
-                Way::In => {
+                Direction::In => {
                     self.packet(line.at_us, *peer, local, (theirs, ours), PUSH | ACK, piece)?;
                     (theirs.wrapping_add(bytes), ours)
                 }
-                Way::Out => {
+                Direction::Out => {
                     self.packet(line.at_us, local, *peer, (ours, theirs), PUSH | ACK, piece)?;
                     (theirs, ours.wrapping_add(bytes))
                 }

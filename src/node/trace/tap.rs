@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
 use super::hep::Collector;
-use super::line::{Line, Way, What};
+use super::line::{Line, Direction, LineKind};
 use super::mask::{masked_message, masked_xml, without_keys, without_secrets};
 use super::recording::Intake;
 use super::{Ends, Filter};
@@ -81,7 +81,7 @@ impl Tap {
     pub fn begin(
         self: &Arc<Self>,
         whom: Filter,
-        first: What,
+        first: LineKind,
         shows_numbers: bool,
         length: Duration,
     ) -> Result<Tracing, TooMany> {
@@ -95,7 +95,7 @@ impl Tap {
         self.listeners.fetch_add(1, Ordering::Relaxed);
         drop(traces);
         let until = Instant::now() + length;
-        let next = Some(Line { at_us: now_us(), what: first });
+        let next = Some(Line { at_us: now_us(), kind: first });
         Ok(Tracing { tap: self.clone(), trace, taken, next, until, is_over: false })
     }
 
@@ -129,7 +129,7 @@ impl Tap {
     /// A SIP message was received.
     pub(crate) fn received(&self, ends: impl FnOnce() -> Ends, message: &Message) {
         if self.is_open() {
-            self.sip(Way::In, &ends(), message, &message.to_bytes());
+            self.sip(Direction::In, &ends(), message, &message.to_bytes());
         }
     }
 
@@ -138,14 +138,14 @@ impl Tap {
         if self.is_open()
             && let Ok(message) = Message::parse(bytes)
         {
-            self.sip(Way::Out, &ends(), &message, bytes);
+            self.sip(Direction::Out, &ends(), &message, bytes);
         }
     }
 
-    fn sip(&self, direction: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
+    fn sip(&self, direction: Direction, ends: &Ends, message: &Message, bytes: &Bytes) {
         let (at_us, bytes) = (now_us(), &without_secrets(bytes));
         if let Some(intake) = self.recording.lock().as_mut() {
-            intake.copy(if direction == Way::In { Kind::FromClient } else { Kind::ToClient }, bytes);
+            intake.copy(if direction == Direction::In { Kind::FromClient } else { Kind::ToClient }, bytes);
         }
         if let Some(collector) = &self.collector {
             collector.copy(at_us, direction, ends, message, bytes);
@@ -154,7 +154,7 @@ impl Tap {
             if trace.whom.is_in(message) {
                 let text = String::from_utf8_lossy(bytes);
                 let text = if trace.shows_numbers { without_keys(&text) } else { masked_message(&text) };
-                self.send_line(&trace, Line { at_us, what: What::of_sip(direction, ends, message, text) });
+                self.send_line(&trace, Line { at_us, kind: LineKind::of_sip(direction, ends, message, text) });
             }
         }
     }
@@ -170,13 +170,13 @@ impl Tap {
         }
     }
 
-    /// A link sends a CSTA message for a session, or has received one. `what`: its name and its XML.
+    /// A link sends a CSTA message for a session, or has received one. `describe`: its name and its XML.
     pub(crate) fn cti(
         &self,
-        direction: Way,
+        direction: Direction,
         link: &str,
         session: &SessionId,
-        what: impl FnOnce() -> (String, Vec<u8>),
+        describe: impl FnOnce() -> (String, Vec<u8>),
     ) {
         if !self.is_open() {
             return;
@@ -185,12 +185,12 @@ impl Tap {
         if theirs.is_empty() {
             return;
         }
-        let (at_us, (summary, xml)) = (now_us(), what());
+        let (at_us, (summary, xml)) = (now_us(), describe());
         for trace in theirs {
             let text = String::from_utf8_lossy(&xml);
             let text = if trace.shows_numbers { without_keys(&text) } else { masked_xml(&text) };
-            let what = What::Cti { way: direction, link: link.to_owned(), summary: summary.clone(), text };
-            self.send_line(&trace, Line { at_us, what });
+            let describe = LineKind::Cti { direction, link: link.to_owned(), summary: summary.clone(), text };
+            self.send_line(&trace, Line { at_us, kind: describe });
         }
     }
 
@@ -225,7 +225,7 @@ pub struct Tracing {
 }
 
 impl Tracing {
-    /// Returns the lines in order, [`What::Ended`] last, and then `None`.
+    /// Returns the lines in order, [`LineKind::Ended`] last, and then `None`.
     pub async fn next(&mut self) -> Option<Line> {
         if let Some(line) = self.next.take() {
             return Some(line);
@@ -236,18 +236,18 @@ impl Tracing {
         match timeout_at(self.until, self.taken.recv()).await {
             Ok(Some((0, line))) => Some(line),
             Ok(Some((count, line))) => {
-                let lost = Line { at_us: line.at_us, what: What::Lost { count } };
+                let lost = Line { at_us: line.at_us, kind: LineKind::Lost { count } };
                 self.next = Some(line);
                 Some(lost)
             }
             Ok(None) | Err(_) => {
                 self.is_over = true;
-                let ended = Line { at_us: now_us(), what: What::Ended { why: "its time is over".to_owned() } };
+                let ended = Line { at_us: now_us(), kind: LineKind::Ended { why: "its time is over".to_owned() } };
                 match self.trace.lost.swap(0, Ordering::Relaxed) {
                     0 => Some(ended),
                     count => {
                         self.next = Some(ended);
-                        Some(Line { at_us: now_us(), what: What::Lost { count } })
+                        Some(Line { at_us: now_us(), kind: LineKind::Lost { count } })
                     }
                 }
             }

@@ -33,8 +33,8 @@ fn ends() -> Ends {
     Ends { flow: 7, local: Some(local), peer, is_secure: true }
 }
 
-fn begun() -> What {
-    What::Begun {
+fn begun() -> LineKind {
+    LineKind::Begun {
         node: "node1".into(),
         users: vec![],
         devices: vec![],
@@ -108,8 +108,8 @@ async fn no_trace_shows_a_media_key_or_the_digest_of_a_password() {
     let tap = Arc::new(Tap::new(1, None));
     let mut tracing = tap.begin(alice(), begun(), true, Duration::from_secs(60)).unwrap();
     tap.sent(ends, &Bytes::from(message("c2Vj+/V0")));
-    assert_eq!(tracing.next().await.unwrap().what, begun());
-    let What::Sip { text, .. } = tracing.next().await.unwrap().what else { panic!("SIP") };
+    assert_eq!(tracing.next().await.unwrap().kind, begun());
+    let LineKind::Sip { text, .. } = tracing.next().await.unwrap().kind else { panic!("SIP") };
     assert_eq!(text, message("xxxxxxxx"));
 }
 
@@ -134,7 +134,7 @@ proptest::proptest! {
 async fn without_a_listener_no_message_is_read() {
     let tap = Arc::new(Tap::new(1, None));
     tap.received(|| panic!("the ends are asked for"), &Message::parse(&info()).unwrap());
-    tap.cti(Way::Out, "cm1", &SessionId::new("s"), || panic!("the XML is written"));
+    tap.cti(Direction::Out, "cm1", &SessionId::new("s"), || panic!("the XML is written"));
     let tracing = tap.begin(alice(), begun(), false, Duration::from_secs(60)).unwrap();
     assert!(tap.is_open());
     assert_eq!(tap.begin(alice(), begun(), false, Duration::from_secs(60)).err(), Some(TooMany { traces_max: 1 }));
@@ -155,15 +155,15 @@ async fn a_trace_shows_the_users_messages_and_their_sessions_links_alone() {
     tap.sent(ends, &other);
     tap.sent(ends, &Bytes::from_static(b"\r\n"));
     let xml = || ("MakeCall".to_owned(), b"<called>14255550101</called>".to_vec());
-    tap.cti(Way::Out, "cm1", &his, || panic!("bob's"));
-    tap.cti(Way::Out, "cm1", &hers, xml);
+    tap.cti(Direction::Out, "cm1", &his, || panic!("bob's"));
+    tap.cti(Direction::Out, "cm1", &hers, xml);
     for (tracing, number) in [(&mut masked, "xxxxxxxxx01"), (&mut whole, "14255550101")] {
-        assert_eq!(tracing.next().await.unwrap().what, begun());
-        let What::Sip { way, summary, text, peer, .. } = tracing.next().await.unwrap().what else { panic!("SIP") };
-        assert_eq!((way, summary.as_str(), peer), (Way::In, "INFO MakeCall", ends().peer));
+        assert_eq!(tracing.next().await.unwrap().kind, begun());
+        let LineKind::Sip { direction, summary, text, peer, .. } = tracing.next().await.unwrap().kind else { panic!("SIP") };
+        assert_eq!((direction, summary.as_str(), peer), (Direction::In, "INFO MakeCall", ends().peer));
         assert!(text.contains(&format!("tel:+{number}")), "{text}");
-        let What::Cti { way, link, summary, text } = tracing.next().await.unwrap().what else { panic!("CTI") };
-        assert_eq!((way, link.as_str(), summary.as_str()), (Way::Out, "cm1", "MakeCall"));
+        let LineKind::Cti { direction, link, summary, text } = tracing.next().await.unwrap().kind else { panic!("CTI") };
+        assert_eq!((direction, link.as_str(), summary.as_str()), (Direction::Out, "cm1", "MakeCall"));
         assert_eq!(text, format!("<called>{number}</called>"));
     }
 }
@@ -176,29 +176,29 @@ async fn a_slow_listener_loses_lines_and_gets_their_number() {
         receive_sample(&tap);
     }
     assert_eq!(tap.lost(), 5);
-    assert_eq!(tracing.next().await.unwrap().what, begun());
+    assert_eq!(tracing.next().await.unwrap().kind, begun());
     for _ in 0..TRACE_LINES_MAX {
-        assert!(matches!(tracing.next().await.unwrap().what, What::Sip { .. }));
+        assert!(matches!(tracing.next().await.unwrap().kind, LineKind::Sip { .. }));
     }
     receive_sample(&tap);
-    assert_eq!(tracing.next().await.unwrap().what, What::Lost { count: 5 }, "before what came next");
-    assert!(matches!(tracing.next().await.unwrap().what, What::Sip { .. }));
+    assert_eq!(tracing.next().await.unwrap().kind, LineKind::Lost { count: 5 }, "before what came next");
+    assert!(matches!(tracing.next().await.unwrap().kind, LineKind::Sip { .. }));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_trace_ends_by_itself_with_a_notice() {
     let tap = Arc::new(Tap::new(1, None));
     let mut tracing = tap.begin(alice(), begun(), false, Duration::from_secs(60)).unwrap();
-    assert_eq!(tracing.next().await.unwrap().what, begun());
-    assert!(matches!(tracing.next().await.unwrap().what, What::Ended { .. }));
+    assert_eq!(tracing.next().await.unwrap().kind, begun());
+    assert!(matches!(tracing.next().await.unwrap().kind, LineKind::Ended { .. }));
     assert_eq!(tracing.next().await, None);
 }
 
 #[test]
 fn a_line_reads_back_as_it_was_written() {
     let message = Message::parse(&info()).unwrap();
-    let what = What::of_sip(Way::Out, &ends(), &message, "INFO ...".into());
-    let line = Line { at_us: 1_700_000_000_123_456, what };
+    let kind = LineKind::of_sip(Direction::Out, &ends(), &message, "INFO ...".into());
+    let line = Line { at_us: 1_700_000_000_123_456, kind };
     let text = serde_json::to_string(&line).unwrap();
     assert!(text.contains("\"kind\":\"sip\"") && text.contains("\"way\":\"out\""), "{text}");
     assert_eq!(serde_json::from_str::<Line>(&text).unwrap(), line);
@@ -228,12 +228,12 @@ fn copies_reach_a_collector_as_hep3_and_are_masked() {
     receive_sample(&tap);
     tap.sent(ends, &info());
     let mut taken = [0; 65_536];
-    for way in [Way::In, Way::Out] {
+    for direction in [Direction::In, Direction::Out] {
         let length = socket.recv(&mut taken).unwrap();
         let found = chunks(&taken[..length]);
         let value = |kind: u16| &found.iter().find(|(of, _)| *of == kind).unwrap_or_else(|| panic!("{kind}")).1[..];
         let (us, peer) = ((3_u16, 7_u16), (4_u16, 8_u16));
-        let (us, peer) = if way == Way::Out { (us, peer) } else { (peer, us) };
+        let (us, peer) = if direction == Direction::Out { (us, peer) } else { (peer, us) };
         assert_eq!((value(us.0), value(us.1)), (&[192, 0, 2, 31][..], &5061_u16.to_be_bytes()[..]));
         assert_eq!((value(peer.0), value(peer.1)), (&[192, 0, 2, 10][..], &49152_u16.to_be_bytes()[..]));
         assert_eq!((value(1), value(2), value(11)), (&[2][..], &[6][..], &[1][..]), "IPv4, TCP, SIP");
@@ -248,7 +248,7 @@ fn copies_reach_a_collector_as_hep3_and_are_masked() {
 #[test]
 fn ipv6_ends_have_chunks_of_their_own() {
     let ends = Ends { local: None, peer: "[2001:db8::1]:5061".parse().unwrap(), ..ends() };
-    let found = chunks(&packet(1, Way::In, &ends, 1, "c", b"text").unwrap());
+    let found = chunks(&packet(1, Direction::In, &ends, 1, "c", b"text").unwrap());
     let peer: std::net::Ipv6Addr = "2001:db8::1".parse().unwrap();
     assert!(found.contains(&(1, vec![10])) && found.contains(&(5, peer.octets().to_vec())), "{found:?}");
 }

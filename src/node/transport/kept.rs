@@ -84,10 +84,10 @@ impl KeptEngine {
 
     fn copy(&self) {
         let Some(copies) = &self.copies else { return };
-        for (what, path) in [("certificate", &self.files.certificate), ("authorities", &self.files.authorities)] {
-            let kept = files::read(path).and_then(|bytes| copies.last_good.keep(&copies.file(what), &bytes));
+        for (description, path) in [("certificate", &self.files.certificate), ("authorities", &self.files.authorities)] {
+            let kept = files::read(path).and_then(|bytes| copies.last_good.keep(&copies.file(description), &bytes));
             if let Err(error) = kept {
-                tracing::warn!(reason = %error, what, "no copy can be kept for a start with broken files");
+                tracing::warn!(reason = %error, what = description, "no copy can be kept for a start with broken files");
             }
         }
     }
@@ -126,12 +126,12 @@ impl KeptEngine {
 }
 
 impl Copies {
-    fn file(&self, what: &str) -> String {
-        format!("{}-{what}.pem", self.name)
+    fn file(&self, description: &str) -> String {
+        format!("{}-{description}.pem", self.name)
     }
 
-    fn path(&self, what: &str) -> std::path::PathBuf {
-        self.last_good.path(&self.file(what))
+    fn path(&self, description: &str) -> std::path::PathBuf {
+        self.last_good.path(&self.file(description))
     }
 }
 

@@ -87,7 +87,7 @@ pub(super) struct FirstBytes {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum FirstVerdict {
+pub(super) enum Inspection {
     /// Too few bytes to decide: a double CRLF is a keep-alive (RFC 5626 §3.5.1), and also the beginning of a
     /// header.
     Undecided,
@@ -96,7 +96,7 @@ pub(super) enum FirstVerdict {
 }
 
 impl FirstBytes {
-    pub(super) fn inspect(&mut self, fresh: &[u8]) -> FirstVerdict {
+    pub(super) fn inspect(&mut self, fresh: &[u8]) -> Inspection {
         let taken = fresh.len().min(self.seen.len() - self.count);
         self.seen[self.count..self.count + taken].copy_from_slice(&fresh[..taken]);
         self.count += taken;
@@ -104,11 +104,11 @@ impl FirstBytes {
         // The fifth byte of the signature is zero. No SIP message and no keep-alive has a zero there.
         let prefix = &SIGNATURE[..5];
         if seen.starts_with(prefix) || seen == VERSION_1 {
-            FirstVerdict::ProxyHeader
+            Inspection::ProxyHeader
         } else if prefix.starts_with(seen) || VERSION_1.starts_with(seen) {
-            FirstVerdict::Undecided
+            Inspection::Undecided
         } else {
-            FirstVerdict::Harmless
+            Inspection::Harmless
         }
     }
 }
@@ -209,10 +209,10 @@ mod tests {
 
     #[test]
     fn first_bytes_distinguish_a_header_from_a_keep_alive_however_they_are_cut() {
-        use FirstVerdict::{Harmless, ProxyHeader, Undecided};
+        use Inspection::{Harmless, ProxyHeader, Undecided};
         let last = |chunks: &[&[u8]]| {
             let mut first = FirstBytes::default();
-            chunks.iter().map(|chunk| first.inspect(chunk)).find(|verdict| *verdict != Undecided).unwrap_or(Undecided)
+            chunks.iter().map(|chunk| first.inspect(chunk)).find(|inspection| *inspection != Undecided).unwrap_or(Undecided)
         };
         for size in 1..=SIGNATURE.len() {
             assert_eq!(last(&SIGNATURE.chunks(size).collect::<Vec<_>>()), ProxyHeader, "chunks of {size}");

@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 use tokio::net::{TcpStream, UnixStream};
 
 use super::gate::{Gate, Guard};
-use super::proxy::{FirstBytes, FirstVerdict};
+use super::proxy::{FirstBytes, Inspection};
 use super::slot::Slot;
 use super::{Counters, Refused};
 
@@ -185,9 +185,9 @@ impl AsyncRead for Stream {
                 let before = buffer.filled().len();
                 ready!(Pin::new(socket).poll_read(context, buffer))?;
                 match unproven.first.inspect(&buffer.filled()[before..]) {
-                    FirstVerdict::Undecided => {}
-                    FirstVerdict::Harmless => this.settle(),
-                    FirstVerdict::ProxyHeader => {
+                    Inspection::Undecided => {}
+                    Inspection::Harmless => this.settle(),
+                    Inspection::ProxyHeader => {
                         buffer.set_filled(before);
                         if unproven.counters.count(Refused::ProxyHeaderUnexpected) {
                             let reason = Refused::ProxyHeaderUnexpected.name();

@@ -168,11 +168,11 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     }
     listeners(config, found);
     check_fqdn(config, found);
-    for (side, what) in [(TrunkSide::Lync, "Mediation Server"), (TrunkSide::Phones, "phone system")] {
+    for (side, description) in [(TrunkSide::Lync, "Mediation Server"), (TrunkSide::Phones, "phone system")] {
         if trunk.peers.iter().all(|peer| peer.side != side) {
             found.push(
                 Problem::fault("no_trunk_peer", "trunk.peers")
-                    .allowed(format!("calls need a {what}, and none is named"))
+                    .allowed(format!("calls need a {description}, and none is named"))
                     .remedy(format!("add a [[trunk.peers]] table with side = {:?}", side.keyword())),
             );
         }

@@ -116,7 +116,7 @@ pub enum Note {
     /// too many open.
     RefusedHere { service: &'static str },
     /// Result of a command whose answer was lost with its link or its node.
-    Settled { service: &'static str, verdict: &'static str },
+    Settled { service: &'static str, resolution: &'static str },
     /// The client is answered with this error. Questions have no such note.
     CommandFailed { service: Box<Service>, error: CommandError },
 }

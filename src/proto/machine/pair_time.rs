@@ -21,7 +21,7 @@ pub const AGREE_MS: u64 = 5_000;
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Standing {
+pub enum ClockSync {
     /// It is only this machine's wall clock, as it was at the start.
     Unset,
     /// The machine had it from the pair, and writes no replicated records.
@@ -35,7 +35,7 @@ pub enum Standing {
 pub struct Clocks {
     pub wall_ms: i64,
     pub pair_ms: i64,
-    pub standing: Standing,
+    pub sync: ClockSync,
 }
 
 /// The wall-clock time that most of these machines show, within `tolerance_ms`.
@@ -56,24 +56,24 @@ fn walls(own: Clocks, others: &[Clocks]) -> Vec<i64> {
 /// The time in which a node serves that has just joined. `last_written`: the latest time in the records.
 pub fn at_join(own: Clocks, others: &[Clocks], last_written: impl FnOnce() -> Option<i64>) -> i64 {
     // A monotonic clock stands still while its machine is suspended. So of two equal ones, the later one is right.
-    let best = others.iter().chain([&own]).max_by_key(|clocks| (clocks.standing, clocks.pair_ms)).unwrap_or(&own);
-    let chosen = match (own.standing, best.standing) {
-        (Standing::Serving, _) => own.pair_ms,
-        (_, Standing::Serving | Standing::Kept) => best.pair_ms,
-        (_, Standing::Unset) => agreed_wall(own, others, AGREE_MS).unwrap_or_else(|| {
+    let best = others.iter().chain([&own]).max_by_key(|clocks| (clocks.sync, clocks.pair_ms)).unwrap_or(&own);
+    let chosen = match (own.sync, best.sync) {
+        (ClockSync::Serving, _) => own.pair_ms,
+        (_, ClockSync::Serving | ClockSync::Kept) => best.pair_ms,
+        (_, ClockSync::Unset) => agreed_wall(own, others, AGREE_MS).unwrap_or_else(|| {
             // Without records the earliest one is chosen.
             let written = last_written().unwrap_or(i64::MIN);
             walls(own, others).into_iter().min_by_key(|wall| wall.abs_diff(written)).unwrap_or(own.wall_ms)
         }),
     };
     // A node that was alone corrects small differences, too: its sign-ins are ordered against those of the other node.
-    let is_right = own.standing == Standing::Unset && chosen.abs_diff(own.pair_ms) < EQUAL_MS;
+    let is_right = own.sync == ClockSync::Unset && chosen.abs_diff(own.pair_ms) < EQUAL_MS;
     if is_right { own.pair_ms } else { chosen }
 }
 
 /// The time of a node that serves, if one has answered.
 pub fn served(others: &[Clocks]) -> Option<i64> {
-    others.iter().filter(|other| other.standing == Standing::Serving).map(|other| other.pair_ms).max()
+    others.iter().filter(|other| other.sync == ClockSync::Serving).map(|other| other.pair_ms).max()
 }
 
 /// In which direction a node that serves must move its time: -1, 0 or 1. The other node counts more than wall clocks.
@@ -85,17 +85,17 @@ pub fn pull(own: Clocks, others: &[Clocks]) -> i64 {
 
 #[cfg(test)]
 mod tests {
-    use super::Standing::{Kept, Serving, Unset};
+    use super::ClockSync::{Kept, Serving, Unset};
     use super::*;
 
     const HOUR: i64 = 3_600_000;
 
     fn started(wall_ms: i64) -> Clocks {
-        Clocks { wall_ms, pair_ms: wall_ms, standing: Unset }
+        Clocks { wall_ms, pair_ms: wall_ms, sync: Unset }
     }
 
-    fn has(pair_ms: i64, standing: Standing) -> Clocks {
-        Clocks { wall_ms: 0, pair_ms, standing }
+    fn has(pair_ms: i64, sync: ClockSync) -> Clocks {
+        Clocks { wall_ms: 0, pair_ms, sync }
     }
 
     #[test]

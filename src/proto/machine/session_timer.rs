@@ -70,22 +70,22 @@ impl Asked {
         self.is_supported && self.interval_s.is_some_and(|seconds| seconds < rules.min_se_s)
     }
 
-    /// `standing`: the previous agreement of this dialog. `None`: the session has no timer.
-    pub fn agree(&self, standing: Option<Agreed>, rules: &Rules) -> Option<Agreed> {
+    /// `previous`: the previous agreement of this dialog. `None`: the session has no timer.
+    pub fn agree(&self, previous: Option<Agreed>, rules: &Rules) -> Option<Agreed> {
         let shortest = self.min_s.max(INTERVAL_S_MIN);
         let requested = match (self.interval_s, self.is_supported) {
             (Some(seconds), true) => seconds,
             // A proxy has set it for the client. It is raised, because the client would not understand a 422
             // (RFC 4028 §8.1, erratum 1687).
             (Some(seconds), false) => seconds.max(rules.min_se_s),
-            (None, true) => standing.map_or(rules.session_expires_s, |standing| standing.interval_s).max(shortest),
+            (None, true) => previous.map_or(rules.session_expires_s, |previous| previous.interval_s).max(shortest),
             (None, false) => return None,
         };
         let refresher = match (self.is_supported, self.refresher) {
             (false, _) => Refresher::Uas,
             (true, Some(chosen)) => chosen,
             // The client leaves the choice to us: the present refresher continues. At first it is the client.
-            (true, None) => standing.map_or(Refresher::Uac, |standing| standing.refresher),
+            (true, None) => previous.map_or(Refresher::Uac, |previous| previous.refresher),
         };
         // A very long interval is lowered, but never below the client's minimum.
         let interval_s = requested.min(rules.idle_expires_s.max(shortest));

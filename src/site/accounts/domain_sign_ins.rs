@@ -11,7 +11,7 @@ use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::{Config, Secret};
 use lyncpin_proto::machine::access::AccountStatus;
 use lyncpin_users::active_directory::poll::tls;
-use lyncpin_users::active_directory::{Cause, DomainAccounts, NotSignedIn, Person, Refusal, Standing};
+use lyncpin_users::active_directory::{Cause, DomainAccounts, NotSignedIn, Person, Refusal, DomainAccountStatus};
 use parking_lot::{Mutex, MutexGuard};
 use tracing::warn;
 
@@ -37,7 +37,7 @@ pub struct DomainSignIns {
 struct Faults {
     lost_groups: Vec<Cause>,
     /// By objectGUID, with the account's name. They are looked up until they can be read.
-    unreadable: BTreeMap<String, (String, Standing)>,
+    unreadable: BTreeMap<String, (String, DomainAccountStatus)>,
 }
 
 /// A look-up that is repeated. Each has its own time of grace, so one that succeeds does not cover for one that fails.
@@ -97,11 +97,11 @@ impl Review {
         if is_password_replaced(person.password_set_ms, (began_ms, password_set_ms), self.now_ms) {
             return AccountStatus::Ended;
         }
-        match person.standing {
-            Standing::Enabled => AccountStatus::Valid,
-            Standing::PartlyKnown => in_grace(began_ms),
-            Standing::Hidden(_) => AccountStatus::Unconfirmed,
-            Standing::Disabled | Standing::Expired => AccountStatus::Ended,
+        match person.status {
+            DomainAccountStatus::Enabled => AccountStatus::Valid,
+            DomainAccountStatus::PartlyKnown => in_grace(began_ms),
+            DomainAccountStatus::Hidden(_) => AccountStatus::Unconfirmed,
+            DomainAccountStatus::Disabled | DomainAccountStatus::Expired => AccountStatus::Ended,
         }
     }
 
@@ -168,7 +168,7 @@ impl DomainSignIns {
         let checked = self.accounts.sign_in_if(name, password, groups, admit).await;
         let is_down = matches!(checked, Err(Refusal::NotSignedIn(NotSignedIn::Down(_))));
         if let Err(Refusal::Hidden { id, account, attribute }) = &checked {
-            self.faults().note(id, account, Standing::Hidden(attribute));
+            self.faults().note(id, account, DomainAccountStatus::Hidden(attribute));
         }
         checked.inspect_err(on_refusal).map_err(|error| DomainRefusal { reason: error.to_string(), is_down })
     }
@@ -211,8 +211,8 @@ impl DomainSignIns {
         for id in ids {
             faults.unreadable.remove(id);
         }
-        for Person { account, standing, .. } in &answer.people {
-            faults.note(&account.id, &account.name, *standing);
+        for Person { account, status, .. } in &answer.people {
+            faults.note(&account.id, &account.name, *status);
         }
         Some(answer.people.into_iter().map(|person| (person.account.id.clone(), person)).collect())
     }
@@ -235,11 +235,11 @@ impl DomainSignIns {
     }
 
     pub(crate) fn alerts(&self) -> Vec<Alert> {
-        let alert = |says: String, hint: &str| Alert::new(AlertKind::DomainSignIns, says, hint);
+        let alert = |message: String, hint: &str| Alert::new(AlertKind::DomainSignIns, message, hint);
         let faults = self.faults();
         let lost = |cause: &Cause| alert(format!("a group gives its members no role: {cause}"), cause.remedy());
-        let unreadable = faults.unreadable.values().next().map(|(account, standing)| match standing {
-            Standing::Hidden(attribute) => alert(
+        let unreadable = faults.unreadable.values().next().map(|(account, status)| match status {
+            DomainAccountStatus::Hidden(attribute) => alert(
                 format!("{account} cannot sign in, because the gateway's account may not read its {attribute}"),
                 "let the account in [active_directory] user read the account restrictions of all users",
             ),
@@ -269,10 +269,10 @@ impl DomainSignIns {
 }
 
 impl Faults {
-    fn note(&mut self, id: &str, account: &str, standing: Standing) {
-        let is_unreadable = matches!(standing, Standing::Hidden(_) | Standing::PartlyKnown);
+    fn note(&mut self, id: &str, account: &str, status: DomainAccountStatus) {
+        let is_unreadable = matches!(status, DomainAccountStatus::Hidden(_) | DomainAccountStatus::PartlyKnown);
         if is_unreadable && self.unreadable.len() < UNREADABLE_MAX {
-            self.unreadable.insert(id.to_owned(), (account.to_owned(), standing));
+            self.unreadable.insert(id.to_owned(), (account.to_owned(), status));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use lyncpin_admin::NotDone;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
-use lyncpin_admin::auth::password::Verdict;
+use lyncpin_admin::auth::password::PasswordCheck;
 use lyncpin_admin::backend_slot::BackendSlot;
 
 use super::Accounts;
@@ -19,7 +19,7 @@ pub(crate) async fn check_local(
     by: Guesser,
     (typed, password): (&str, &str),
     has_domain: bool,
-) -> Result<Option<(Verdict, Option<Account>)>, NotDone> {
+) -> Result<Option<(PasswordCheck, Option<Account>)>, NotDone> {
     let node = slot.backend();
     let book = SiteAccounts::of(&*node)?.load()?;
     // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot be
@@ -37,6 +37,6 @@ pub(crate) async fn check_local(
     // All names of an account share one limit of wrong passwords.
     let counted = account.as_ref().map_or(typed, |account| &account.name);
     let hash = account.as_ref().map(|account| account.password.clone());
-    let verdict = slot.guesses.check_local(by, counted, hash, password.to_owned()).await;
-    Ok((verdict == Verdict::Granted || !may_be_of_domain).then_some((verdict, account)))
+    let check = slot.guesses.check_local(by, counted, hash, password.to_owned()).await;
+    Ok((check == PasswordCheck::Granted || !may_be_of_domain).then_some((check, account)))
 }

@@ -75,7 +75,7 @@ pub(super) async fn restore(node: &Arc<Node>, saved: &[Record], is_preview: bool
         return Ok(tally);
     };
 
-    let identity = |entry: &Entry| (entry.at_ms, entry.user.clone(), entry.says.clone());
+    let identity = |entry: &Entry| (entry.at_ms, entry.user.clone(), entry.message.clone());
     let mut present: BTreeSet<_> = changes(node, until_ms).await.iter().map(identity).collect();
     missing.retain(|entry| present.insert(identity(entry)));
     tally.restored = missing.len();

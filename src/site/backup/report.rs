@@ -58,7 +58,7 @@ impl Report {
         fingerprint(text.as_bytes()) >> (u64::BITS - f64::MANTISSA_DIGITS)
     }
 
-    /// Each tally with the `what` of its [`SkippedView`], and the word for one of its items.
+    /// Each tally with the `kind` of its [`SkippedView`], and the word for one of its items.
     fn parts(&self) -> [(&'static str, &'static str, &Tally); 15] {
         [
             ("accounts", "account", &self.accounts),
@@ -81,7 +81,7 @@ impl Report {
 
     fn skipped(&self, name_of: &dyn Fn(&Address) -> Option<String>) -> Vec<SkippedView> {
         let mut skipped = Vec::new();
-        for (what, thing, tally) in self.parts() {
+        for (kind, thing, tally) in self.parts() {
             for (error, (count, names)) in &tally.skipped {
                 let names = Vec::from_iter(names.iter().map(|name| readable(name, name_of)));
                 let mut subject = counted(*count, thing);
@@ -90,16 +90,16 @@ impl Report {
                     subject += &format!(" ({}{more})", names.join(", "));
                 }
                 let (reason, words) = error.describe();
-                let mut says = format!("{subject}: {words}");
+                let mut message = format!("{subject}: {words}");
                 if thing == SECTION {
-                    says += &format!(
+                    message += &format!(
                         ". `lyncpin ctl config restore {}` uses all settings of the backup instead",
                         self.settings.saved_as
                     );
                 }
-                let (what, reason) = (what.to_owned(), reason.to_owned());
+                let (kind, reason) = (kind.to_owned(), reason.to_owned());
                 let is_problem = thing == SECTION || error.is_problem();
-                skipped.push(SkippedView { what, reason, count: *count, names, subject, says, is_problem });
+                skipped.push(SkippedView { kind, reason, count: *count, names, subject, message, is_problem });
             }
         }
         skipped
@@ -107,11 +107,11 @@ impl Report {
 
     pub fn view(self, is_preview: bool, name_of: &dyn Fn(&Address) -> Option<String>) -> RestoredView {
         let (mut summary, mut restored) = (Vec::new(), Vec::new());
-        for (at, (what, thing, tally)) in self.parts().into_iter().enumerate() {
+        for (at, (description, thing, tally)) in self.parts().into_iter().enumerate() {
             if at < ALWAYS_NAMED || (tally.restored > 0 && thing != CHANGE) {
                 summary.push(counted(tally.restored, thing));
             }
-            if tally.restored > 0 && what != "settings" {
+            if tally.restored > 0 && description != "settings" {
                 restored.push(counted(tally.restored, thing));
             }
         }

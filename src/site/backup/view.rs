@@ -69,7 +69,8 @@ pub struct RestoredView {
 pub struct SkippedView {
     /// `accounts`, `users`, `choices`, `sessions` or `records`.
     #[schema(schema_with = skipped_kind)]
-    pub what: String,
+    #[serde(rename = "what")]
+    pub kind: String,
     /// A stable name: `present`, `changed`, `removed` ...
     #[schema(schema_with = skip_reason)]
     pub reason: String,
@@ -81,7 +82,8 @@ pub struct SkippedView {
     #[schema(required)]
     pub subject: String,
     /// All this in one sentence.
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
     /// They should have come back: the restore is incomplete.
     pub is_problem: bool,
 }

@@ -128,9 +128,9 @@ impl Feature for PairAddress {
             let remedy = "see docs/install/address.md#if-it-fails";
             alerts.push(Alert::new(AlertKind::PairAddress, message, remedy));
         }
-        if let Some(says) = self.second_holder.lock().clone() {
+        if let Some(sentence) = self.second_holder.lock().clone() {
             let remedy = "give that machine another address, and exclude this one from DHCP";
-            alerts.push(Alert::new(AlertKind::AddressInUse, says, remedy));
+            alerts.push(Alert::new(AlertKind::AddressInUse, sentence, remedy));
         }
         alerts.extend(self.name_test.alert());
         if let Some(test) = &self.port_test {

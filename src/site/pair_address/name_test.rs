@@ -170,7 +170,7 @@ impl NameTest {
 
     fn failed_target(&self) -> Option<Alert> {
         self.targets.lock().iter().find_map(|target| {
-            let says = target.failure().filter(|_| target.state.lock().worked_at.elapsed() > FAILS_AFTER)?;
+            let message = target.failure().filter(|_| target.state.lock().worked_at.elapsed() > FAILS_AFTER)?;
             let remedy = if self.is_witness {
                 "check the firewall of the node that serves, and the routers and DNS between the witness and the pair; if \
                  the witness is no longer meant to reach the pages, restart it"
@@ -181,7 +181,7 @@ impl NameTest {
                 "check the name in DNS, and the balancer if there is one; if only the nodes cannot use the name, \
                  set test_name = false in [pair_address]"
             };
-            Some(Alert::new(AlertKind::WayIn, says, remedy))
+            Some(Alert::new(AlertKind::WayIn, message, remedy))
         })
     }
 

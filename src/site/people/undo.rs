@@ -87,7 +87,7 @@ impl People {
         while self.register.0.store().read(&format!("{PREFIX}{at_ms:012x}/0")).is_some() {
             at_ms += 1;
         }
-        let request = AnsweredView { id: format!("{at_ms:012x}"), says: summary(answered), at_ms };
+        let request = AnsweredView { id: format!("{at_ms:012x}"), message: summary(answered), at_ms };
         let addresses: BTreeSet<Address> = answered.iter().map(|(question, _)| question.address.clone()).collect();
         let mut entries = self.entries_at(addresses).await;
         let mut accounts: BTreeMap<Address, Vec<Account>> = BTreeMap::new();
@@ -173,7 +173,7 @@ impl People {
         self.request_review();
         self.review().await?;
         self.forget_answers(|key| key.starts_with(&format!("{PREFIX}{id}/"))).await?;
-        Ok(Done::new(format!("undid {}", first.request.says)))
+        Ok(Done::new(format!("undid {}", first.request.message)))
     }
 
     /// Refuses to undo a later removal, or to take an address from a person whom the answers did not concern.

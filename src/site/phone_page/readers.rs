@@ -19,7 +19,7 @@ use lyncpin_proto::machine::access::PersonStatus;
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::directory::Directory;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
-use lyncpin_users::active_directory::Standing;
+use lyncpin_users::active_directory::DomainAccountStatus;
 use tokio::time::Instant;
 
 use super::PhonePage;
@@ -154,7 +154,7 @@ impl PhonePage {
     ) -> Result<(), PhoneError> {
         let Some(id) = phone.domain_holder() else { return Ok(()) };
         let is_disabled =
-            review.person(id).is_some_and(|person| matches!(person.standing, Standing::Disabled | Standing::Expired));
+            review.person(id).is_some_and(|person| matches!(person.status, DomainAccountStatus::Disabled | DomainAccountStatus::Expired));
         let is_its = |account: &PhoneAccount| account.domain() == Some(id) || *account == PhoneAccount::Provider;
         if !is_disabled || !phone.accounts_used_since(0).any(is_its) {
             return Ok(());

@@ -94,7 +94,7 @@ impl NodeSettings {
 
     /// `name`: this node. Viewers read alerts, so these name no values.
     pub(crate) fn alerts(&self, name: &str) -> Vec<Alert> {
-        let alert = |what: AlertKind, says, remedy: &str| Alert::new(what, says, remedy);
+        let alert = |description: AlertKind, sentence, remedy: &str| Alert::new(description, sentence, remedy);
         let hint = "the previous settings stay in use; correct the setting, or restore an earlier version";
         let mut alerts = Vec::from_iter(self.error().map(|error| alert(AlertKind::SettingsUnusable, error, hint)));
         for of_node in self.differences.lock().chunk_by(|one, next| one.node == next.node) {

@@ -1,7 +1,7 @@
 //! An account of the provider, and how it is found in Active Directory.
 
 use lyncpin_proto::config::sign_on::SignOn;
-use lyncpin_users::active_directory::{DomainAccounts, NameKind, Person, Standing};
+use lyncpin_users::active_directory::{DomainAccounts, NameKind, Person, DomainAccountStatus};
 
 use super::error::SignOnError;
 use crate::accounts::page_refusal::PageRefusal;
@@ -34,8 +34,8 @@ pub(crate) fn name_kind(settings: &SignOn) -> NameKind {
 pub(crate) fn usable(mut people: Vec<Person>) -> Result<Option<Person>, PageRefusal> {
     match people.as_slice() {
         [_, _, ..] => Err(PageRefusal::NotCertain),
-        [Person { standing: Standing::Hidden(_), .. }] => Err(PageRefusal::DomainRefuses),
-        [person] if !person.standing.is_usable() => Err(PageRefusal::AccountDisabled),
+        [Person { status: DomainAccountStatus::Hidden(_), .. }] => Err(PageRefusal::DomainRefuses),
+        [person] if !person.status.is_usable() => Err(PageRefusal::AccountDisabled),
         _ => Ok(people.pop()),
     }
 }

@@ -70,15 +70,15 @@ impl Client {
     /// Returns the document, and by how much the provider's clock is ahead.
     async fn read(
         &self,
-        what: &'static str,
+        resource: &'static str,
         url: &HttpUrl,
         headers: &[(&str, &str)],
     ) -> Result<(Value, Option<i64>), SignOnError> {
         let response = self.http().send(Method::GET, url, headers, Vec::new()).await?;
         match (response.status, serde_json::from_slice(&response.body)) {
             (200, Ok(document @ Value::Object(_))) => Ok((document, response.clock_ahead_s)),
-            (200, _) => Err(SignOnError::Malformed { what }),
-            (status, _) => Err(SignOnError::Status { what, status }),
+            (200, _) => Err(SignOnError::Malformed { resource }),
+            (status, _) => Err(SignOnError::Status { resource, status }),
         }
     }
 
@@ -89,7 +89,7 @@ impl Client {
 
     pub async fn discover(&self) -> Result<Arc<Discovery>, SignOnError> {
         let url = format!("{}/.well-known/openid-configuration", self.issuer.as_str().trim_end_matches('/'));
-        let malformed = |what| SignOnError::Malformed { what };
+        let malformed = |resource| SignOnError::Malformed { resource };
         let (document, ahead_s) = self.read(DISCOVERY, &url.parse().map_err(|_| malformed(DISCOVERY))?, &[]).await?;
         if document["issuer"] != self.issuer.as_str() {
             return Err(SignOnError::OtherIssuer { found: shown(&document["issuer"]) });
@@ -185,7 +185,7 @@ impl Client {
             (401, _) | (_, Some("invalid_client")) => Err(SignOnError::ClientRefused { reply }),
             (_, Some("unauthorized_client")) => Err(SignOnError::NotRegistered { reply }),
             (200 | 400 | 403, _) => Err(SignOnError::RequestRefused { reply }),
-            (status, _) => Err(SignOnError::Status { what: "token", status }),
+            (status, _) => Err(SignOnError::Status { resource: "token", status }),
         }
     }
 
@@ -193,7 +193,7 @@ impl Client {
     pub async fn redeem(&self, code: &str, pending: &Pending, page: &str, needed: &str) -> Result<Claims, SignOnError> {
         let discovery = self.discovery().await?;
         let tokens = self.request_token(&discovery, &self.secret().await?, code_form(code, pending, page)).await?;
-        let token = tokens["id_token"].as_str().ok_or(SignOnError::Malformed { what: "answer with the ID token" })?;
+        let token = tokens["id_token"].as_str().ok_or(SignOnError::Malformed { resource: "answer with the ID token" })?;
         let nonce = pending.nonce();
         let expected = Expected { issuer: self.issuer.as_str(), client_id: self.client_id(), nonce: &nonce };
         let mut claims = match id_token::verify(token, &discovery.keys, &expected) {

@@ -11,10 +11,10 @@ use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
 pub(crate) enum SignOnError {
     #[error("the provider does not answer: {0}")]
     Unreachable(#[from] HttpError),
-    #[error("the provider answers the request for its {what} with status {status}")]
-    Status { what: &'static str, status: u16 },
-    #[error("the provider's {what} cannot be read, or names an address without TLS")]
-    Malformed { what: &'static str },
+    #[error("the provider answers the request for its {resource} with status {status}")]
+    Status { resource: &'static str, status: u16 },
+    #[error("the provider's {resource} cannot be read, or names an address without TLS")]
+    Malformed { resource: &'static str },
     #[error("the provider's issuer is {found}, which is not the configured one")]
     OtherIssuer { found: String },
     #[error("the client secret cannot be read: {0}")]

@@ -53,7 +53,7 @@ async fn check_secret(
     match client.request_token(discovery, secret, made_up.clone()).await {
         Err(SignOnError::CodeRefused { .. }) => {}
         Err(error) => return Err(error),
-        Ok(_) => return Err(SignOnError::Malformed { what: "answer to a wrong code" }),
+        Ok(_) => return Err(SignOnError::Malformed { resource: "answer to a wrong code" }),
     }
     // A provider may check the code before the secret. A request without a code then shows more (RFC 6749 §4.4).
     let without_code = vec![("grant_type", "client_credentials".to_owned())];
@@ -84,8 +84,8 @@ async fn check_secret_at_entra(client: &Client, discovery: &Discovery, secret: &
 /// Begins a sign-in as a browser does. A provider answers an unknown redirect address itself, and sends other errors to that
 /// address (RFC 6749 §4.1.2.1).
 async fn check_page(client: &Client, discovery: &Discovery, pending: &Pending, page: &str) -> Result<(), SignOnError> {
-    let what = "sign-in page";
-    let url = client.sign_in_url(discovery, pending, page).parse().map_err(|_| SignOnError::Malformed { what })?;
+    let resource = "sign-in page";
+    let url = client.sign_in_url(discovery, pending, page).parse().map_err(|_| SignOnError::Malformed { resource })?;
     let response = client.http().send(Method::GET, &url, &[("accept", "application/json")], Vec::new()).await?;
     let reply = match response.status {
         400 | 403 => serde_json::from_slice(&response.body).unwrap_or_default(),
@@ -95,7 +95,7 @@ async fn check_page(client: &Client, discovery: &Discovery, pending: &Pending, p
         },
         // With 401, AD FS asks the browser for the Windows account.
         200..300 | 401 => return Ok(()),
-        status => return Err(SignOnError::Status { what, status }),
+        status => return Err(SignOnError::Status { resource, status }),
     };
     Err(SignOnError::PageRefused { page: page.to_owned(), reply: described(response.status, &reply) })
 }

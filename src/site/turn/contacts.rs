@@ -7,13 +7,13 @@ use lyncpin_proto::alert::{Alert, AlertKind};
 /// Lets each other node ask all machines. `None`: every request was answered.
 pub async fn find_cut(pair: &ClusterNode) -> Option<Alert> {
     for (node, answer) in request_all::<Vec<String>>(pair, &AdminRequest::SilentMachines).await {
-        let says = match answer {
+        let message = match answer {
             Ok(silent) if silent.is_empty() => continue,
             Ok(silent) => format!("there is no connection from {node} to {}", silent.join(" and ")),
             Err(_) => format!("{node} does not answer"),
         };
         let remedy = "check the network between the machines".to_owned();
-        return Some(Alert::new(AlertKind::VotersApart, says, remedy));
+        return Some(Alert::new(AlertKind::VotersApart, message, remedy));
     }
     None
 }

@@ -104,7 +104,7 @@ impl StopTurn {
         let mut process = *THIS_PROCESS;
         if let Some((holder, stop)) = planned_stop(self.pair.replica()) {
             for machine in backend.cluster().await.unwrap_or_default().nodes {
-                if machine.name == holder && holder != self.pair.name() && machine.says.is_some() {
+                if machine.name == holder && holder != self.pair.name() && machine.status.is_some() {
                     return Err(NotDone::refused(TurnError::OfRunningMachine(machine.label().to_owned())));
                 }
             }

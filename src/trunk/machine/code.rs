@@ -4,7 +4,7 @@ use lyncpin_proto::config::{Trunk, TrunkCode};
 use lyncpin_proto::sip::Message;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum FailureAction {
     /// The peer has failed, not the call. The next one gets it. Without a next one the answer is 503, after which Lync
     /// tries its next gateway.
     TryNext,
@@ -19,19 +19,19 @@ const NO_LINE: [u16; 6] = [34, 38, 41, 42, 44, 47];
 const ANSWERED_ELSEWHERE: u16 = 26;
 
 /// `cause`: from the Reason header.
-pub(super) fn verdict(trunk: &Trunk, status: u16, cause: Option<u16>) -> Verdict {
+pub(super) fn failure_action(trunk: &Trunk, status: u16, cause: Option<u16>) -> FailureAction {
     let fits = |code: &&TrunkCode| code.received == status && (code.cause.is_none() || code.cause == cause);
     if let Some(code) = trunk.code.iter().find(fits) {
-        return if code.sent == 503 { Verdict::TryNext } else { Verdict::Answer(code.sent) };
+        return if code.sent == 503 { FailureAction::TryNext } else { FailureAction::Answer(code.sent) };
     }
     match status {
-        401 | 407 | 408 | 430 | 500 | 502..=504 => Verdict::TryNext,
-        _ if cause.is_some_and(|cause| NO_LINE.contains(&cause)) => Verdict::TryNext,
+        401 | 407 | 408 | 430 | 500 | 502..=504 => FailureAction::TryNext,
+        _ if cause.is_some_and(|cause| NO_LINE.contains(&cause)) => FailureAction::TryNext,
         // The caller has not cancelled the call.
-        487 => Verdict::Answer(480),
+        487 => FailureAction::Answer(480),
         // Redirections that the gateway cannot follow.
-        300..=399 => Verdict::Answer(480),
-        _ => Verdict::Answer(status),
+        300..=399 => FailureAction::Answer(480),
+        _ => FailureAction::Answer(status),
     }
 }
 

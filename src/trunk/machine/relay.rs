@@ -72,8 +72,8 @@ impl Step<'_> {
         }
         let clash = self.clash(no, message);
         let Some(leg) = self.leg(no) else { return };
-        let standing = leg.timer.agreed().unwrap_or(settings.local_timer());
-        let agreed = requested_timer.agree(Some(standing), &settings.rules);
+        let previous = leg.timer.agreed().unwrap_or(settings.local_timer());
+        let agreed = requested_timer.agree(Some(previous), &settings.rules);
         served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), requested_timer.is_supported));
         match clash {
             Some(491) => self.answer(no, &served, 491, None),

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::address::{called, caller, dialled_target, loop_mark, own_params, peer_at, peer_uri, subscriber};
 use super::answered_elsewhere::answered_in_lync;
 use super::attempt::{Attempt, Stage, Wanted, companion};
-use super::code::{self, Verdict};
+use super::code::{self, FailureAction};
 use super::header::Crossing;
 use super::identity::{self, Parties};
 use super::leg::{Leg, State, Timer};
@@ -313,11 +313,11 @@ impl Step<'_> {
             return self.try_next(480);
         }
         let (is_distrusted, has_rung) = (attempt.is_distrusted(message), attempt.has_rung(status));
-        let verdict = match code::verdict(&self.at.settings.trunk, status, code::cause_in(message)) {
-            Verdict::Answer(400) if is_distrusted => Verdict::TryNext,
-            verdict => verdict,
+        let action = match code::failure_action(&self.at.settings.trunk, status, code::cause_in(message)) {
+            FailureAction::Answer(400) if is_distrusted => FailureAction::TryNext,
+            action => action,
         };
-        let is_good = !is_distrusted && (verdict != Verdict::TryNext || has_rung && status == 408);
+        let is_good = !is_distrusted && (action != FailureAction::TryNext || has_rung && status == 408);
         self.effects.push(Effect::Tried { peer: attempt.peer.clone(), is_good });
         if is_distrusted {
             self.effects.push(Effect::Note(Note::NotTrusted { peer: attempt.peer.clone(), status }));
@@ -325,13 +325,13 @@ impl Step<'_> {
         let is_emergency = self.is_emergency();
         // A node that was cut off has passed on the caller's CANCEL, after this node had taken the call over.
         let is_cancelled = is_emergency && status == 487 && self.call.checks.is_some();
-        match verdict {
+        match action {
             _ if is_cancelled => self.refuse(487, None),
             // After 503 Lync would ring the same phone through its next gateway.
-            Verdict::TryNext if has_rung && !is_emergency => self.try_elsewhere(480, None),
-            Verdict::TryNext => self.try_next_server(&attempt.peer),
-            Verdict::Answer(status) if is_emergency && has_next_peer && status < 600 => self.try_next(status),
-            Verdict::Answer(status) => self.try_elsewhere(status, Some(message)),
+            FailureAction::TryNext if has_rung && !is_emergency => self.try_elsewhere(480, None),
+            FailureAction::TryNext => self.try_next_server(&attempt.peer),
+            FailureAction::Answer(status) if is_emergency && has_next_peer && status < 600 => self.try_next(status),
+            FailureAction::Answer(status) => self.try_elsewhere(status, Some(message)),
         }
     }
 

@@ -35,13 +35,13 @@ pub fn test<F: Future>(test: F) -> F::Output {
     LocalSet::new().block_on(&runtime, test)
 }
 
-pub async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
+pub async fn until(description: &str, mut is_so: impl FnMut() -> bool) {
     let polling = async {
         while !is_so() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, polling).await.expect(what);
+    tokio::time::timeout(PATIENCE, polling).await.expect(description);
 }
 
 /// The trunks of the nodes that run, by name.

@@ -36,7 +36,7 @@ pub(crate) use self::gap::Gap;
 pub use self::left_out::{LeftOutAccounts, by_reason};
 use self::reader::Reader;
 pub use self::reader::Survey;
-pub use self::sign_in::{DomainAccount, DomainAccounts, NameKind, NotSignedIn, Person, Refusal, Standing};
+pub use self::sign_in::{DomainAccount, DomainAccounts, NameKind, NotSignedIn, Person, Refusal, DomainAccountStatus};
 
 /// The users in Active Directory, as they were last read. Call [`read`](Self::read) every `poll_s`.
 pub struct ActiveDirectory(Reader<Connection>);

@@ -100,8 +100,8 @@ impl ContactChanges {
             self.changed.clear();
             view.version = version;
         } else if view.users == 0 || loss.is_some() {
-            let Problem { allowed: says, remedy, .. } = problems.swap_remove(0);
-            return Err(ContactRefused::File { says, remedy });
+            let Problem { allowed: message, remedy, .. } = problems.swap_remove(0);
+            return Err(ContactRefused::File { message, remedy });
         }
         Ok(ImportView { is_entered: !terms.dry_run, ..view })
     }

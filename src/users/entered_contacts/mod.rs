@@ -59,8 +59,8 @@ enum ContactRefused {
     NoNumber { number: String },
     #[error("a contact cannot have a PIN, because everybody can read the phone book; remove the keys after {number}")]
     HasPin { number: String },
-    #[error("{says}; {remedy}")]
-    File { says: String, remedy: String },
+    #[error("{message}; {remedy}")]
+    File { message: String, remedy: String },
 }
 
 /// A stored contact with `tel:` URIs.

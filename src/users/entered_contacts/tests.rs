@@ -78,7 +78,7 @@ fn a_doubtful_number_is_a_warning_and_removes_nothing() {
         site.import("name;phone\nEve;0171 1234567");
         let view = site.import_with(&format!("name;phone\nTom;030 5550\nEve;{number}"), json!({"replace": true}));
         let warning = &view.problems[0];
-        assert_eq!((view.faults, warning.line, warning.says.contains("Eve")), (0, Some(3), true), "{number}");
+        assert_eq!((view.faults, warning.line, warning.message.contains("Eve")), (0, Some(3), true), "{number}");
         assert_eq!(site.listed(), ["Eve: 0171 1234567", "Tom: 030 5550"], "{number}");
     }
 }

@@ -80,7 +80,8 @@ pub struct CandidateView {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct AnsweredView {
     pub id: String,
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
     pub at_ms: u64,
 }
 

@@ -359,7 +359,7 @@ pub fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProb
     let unlinked = system.and_then(|system| backend.feature::<Users>().ok()?.list.unlinked_system(system));
     let faults = faults_of(&user.appearance).into_iter().chain(unlinked).map(|fault| FieldProblemView {
         field: if fault.key == "sip" { "user".to_owned() } else { fault.key },
-        says: fault.allowed,
+        message: fault.allowed,
         remedy: fault.remedy,
     });
     let texts = ["name", "department", "title", "mail"].into_iter().zip(user.person.texts());
@@ -367,7 +367,7 @@ pub fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProb
     let long = texts.filter(|(_, text)| text.chars().count() > PERSON_CHARS_MAX);
     let long = long.map(|(field, _)| FieldProblemView {
         field: field.to_owned(),
-        says: format!("the text has more than {PERSON_CHARS_MAX} characters"),
+        message: format!("the text has more than {PERSON_CHARS_MAX} characters"),
         remedy: "shorten it".to_owned(),
     });
     faults.chain(long).collect()
@@ -382,6 +382,6 @@ pub struct Invalid {
 
 pub fn unfit(fields: Vec<FieldProblemView>) -> Response {
     let details: Vec<String> =
-        fields.iter().map(|one| format!("{}: {}; {}", one.field, one.says, one.remedy)).collect();
+        fields.iter().map(|one| format!("{}: {}; {}", one.field, one.message, one.remedy)).collect();
     (StatusCode::UNPROCESSABLE_ENTITY, Json(Invalid { error: details.join(". "), fields })).into_response()
 }

@@ -120,12 +120,12 @@ pub fn shared() -> &'static Lab {
 }
 
 /// Reads until the condition holds.
-pub async fn read_until(what: &str, directory: &mut ActiveDirectory, is_so: impl Fn(&ActiveDirectory) -> bool) {
+pub async fn read_until(description: &str, directory: &mut ActiveDirectory, is_so: impl Fn(&ActiveDirectory) -> bool) {
     let probe = async || {
         if !is_so(directory) {
             directory.read().await.unwrap();
         }
         is_so(directory)
     };
-    WAIT_FOR_DOMAIN.every_ms(200).until_async(what, probe).await;
+    WAIT_FOR_DOMAIN.every_ms(200).until_async(description, probe).await;
 }

@@ -10,18 +10,18 @@ use crate::support::wait::{WAIT, until};
 #[ignore = "needs Asterisk and root"]
 fn a_missing_context_is_critical_and_so_are_the_failed_calls_of_several_people() {
     with_all(Wanted { cti: "dial_context = \"from-internl\"", ..Wanted::default() }, async |site, [ann, bob]| {
-        let verdict = || site.gateway.json("/api/v1/health");
-        WAIT.every_ms(100).until("the verdict is critical", || verdict()["level"] == "bad").await;
+        let health = || site.gateway.json("/api/v1/health");
+        WAIT.every_ms(100).until("the verdict is critical", || health()["level"] == "bad").await;
         let expected =
             "node1: CTI link pbx: no number can be dialled: the context \"from-internl\" does not exist in Asterisk";
-        assert_eq!(verdict()["headline"], expected);
+        assert_eq!(health()["headline"], expected);
 
         for (person, is_shown) in [(ann, false), (bob, true)] {
             for _ in 0..3 {
                 assert_eq!(refused(person.make_call("tel:5104").await), "invalidCalledDeviceID");
             }
             let text = "all recent calls over pbx have failed, for 2 people; the last reason: invalidCalledDeviceID";
-            assert_eq!(verdict().to_string().contains(text), is_shown, "{}", verdict());
+            assert_eq!(health().to_string().contains(text), is_shown, "{}", health());
         }
     });
 }

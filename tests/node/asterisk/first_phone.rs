@@ -46,7 +46,7 @@ fn with_an_active_directory_and_an_asterisk_people_control_their_phones_without_
         }
 
         let began = Instant::now();
-        let step = |what: &str| println!("{:>6.1} s  {what}", began.elapsed().as_secs_f64());
+        let step = |description: &str| println!("{:>6.1} s  {description}", began.elapsed().as_secs_f64());
         let settings = link("pbx", asterisk, Wanted::default()) + &domain.settings("");
         let report = check_directory(&settings);
         assert!(phones.clone().all(|phone| report.contains(&line_of(phone))), "{report}");

@@ -11,8 +11,8 @@ use crate::support::wait::{Lazy, until};
 
 async fn until_trouble(site: &Site<'_>, words: &[&str]) {
     let trouble = || site.gateway.links().into_iter().next().and_then(|link| link.last_error).unwrap_or_default();
-    let what = || format!("the link's trouble has {words:?}: {:?}", trouble());
-    until(Lazy(what), || words.iter().all(|word| trouble().contains(word))).await;
+    let description = || format!("the link's trouble has {words:?}: {:?}", trouble());
+    until(Lazy(description), || words.iter().all(|word| trouble().contains(word))).await;
 }
 
 /// A separate Asterisk, which the test may break.

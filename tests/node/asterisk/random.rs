@@ -109,11 +109,11 @@ async fn settled(site: &Site<'_>, log: &[String]) -> BTreeMap<String, bool> {
         last.replace(all);
         is_so
     };
-    let what = || {
+    let description = || {
         let views: Vec<_> = site.people.iter().map(|person| (&person.phone, person.view().calls().to_vec())).collect();
         format!("after {log:#?}\nAsterisk has {:#?}\nthe clients show {views:?}", last.borrow())
     };
-    until(Lazy(what), agree).await;
+    until(Lazy(description), agree).await;
     let parties = last.take().into_iter().filter(|one| text(one, "channel").starts_with("PJSIP/"));
     parties.map(|one| (text(&one, "channel").to_owned(), one["state"] == "Ringing")).collect()
 }

@@ -41,8 +41,8 @@ impl<'a> Phone<'a> {
     }
 
     /// `rings`, `asked_to_pick_up` or `missed`.
-    pub fn count(&self, what: &str) -> u64 {
-        self.act("state")[what].as_u64().unwrap_or_default()
+    pub fn count(&self, description: &str) -> u64 {
+        self.act("state")[description].as_u64().unwrap_or_default()
     }
 
     /// This field of each call, oldest first.

@@ -92,7 +92,7 @@ fn a_session_that_crashes_during_make_call_answers_it_and_dials_once() {
 /// Number of questions about "do not disturb" that the PBX has received.
 async fn questions(rig: &Rig) -> usize {
     let is_question =
-        |entry: &&Entry| matches!(&entry.what, Occurrence::Service { service: Service::GetDoNotDisturb { .. }, .. });
+        |entry: &&Entry| matches!(&entry.kind, Occurrence::Service { service: Service::GetDoNotDisturb { .. }, .. });
     history(rig.pbx()).await.iter().filter(is_question).count()
 }
 

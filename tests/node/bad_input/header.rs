@@ -3,7 +3,7 @@
 #[path = "../../protocol/sip/torture_messages.rs"]
 mod torture_messages;
 
-use self::torture_messages::{Case, Verdict};
+use self::torture_messages::{Case, Handling};
 use super::raw::{CSTA, Raw, invite, one_shot, options, status_request, statuses, whole};
 use super::rig::{account, run};
 
@@ -176,9 +176,9 @@ fn malformed_headers_are_refused_and_never_reinterpreted() {
 fn every_torture_message_sent_whole_is_answered_or_dropped() {
     run("", "", async |rig| {
         rig.under(async {
-            for Case { name, source, bytes, verdict } in torture_messages::all() {
+            for Case { name, source, bytes, handling } in torture_messages::all() {
                 let answers = one_shot(rig.address(), &bytes, true).await;
-                let may_succeed = verdict == Verdict::Framed && bytes.starts_with(b"OPTIONS");
+                let may_succeed = handling == Handling::Framed && bytes.starts_with(b"OPTIONS");
                 for status in statuses(&answers) {
                     assert!(status >= 400 || may_succeed && status == 200, "{source}, {name}: {status}");
                 }

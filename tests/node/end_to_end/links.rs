@@ -72,8 +72,8 @@ pub(super) fn credentials(pbx: &mut PbxOptions) {
 
 /// How often an application session took this turn, according to the PBX.
 async fn turns(rig: &super::rig::Rig, wanted: SessionTurn) -> usize {
-    let is_wanted = |what: &Occurrence| matches!(what, Occurrence::Session { turn, .. } if *turn == wanted);
-    rig.history().await.iter().filter(|entry| is_wanted(&entry.what)).count()
+    let is_wanted = |description: &Occurrence| matches!(description, Occurrence::Session { turn, .. } if *turn == wanted);
+    rig.history().await.iter().filter(|entry| is_wanted(&entry.kind)).count()
 }
 
 #[test]

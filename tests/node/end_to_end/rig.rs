@@ -124,7 +124,7 @@ impl Rig {
     /// How many services with this name the PBX has received.
     pub async fn asked(&self, name: &str) -> usize {
         use lyncpin_lab::pbx::Occurrence;
-        let is_it = |entry: &&Entry| match &entry.what {
+        let is_it = |entry: &&Entry| match &entry.kind {
             Occurrence::Service { service, .. } => service.name() == name,
             _ => false,
         };

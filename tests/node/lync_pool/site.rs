@@ -88,8 +88,8 @@ impl Plan {
 }
 
 impl Site {
-    pub async fn until(&self, what: &str, holds: impl FnMut() -> bool) {
-        WAIT_FOR_POOL.every_ms(100).until(Lazy(|| format!("{what}\n{}", self.status())), holds).await;
+    pub async fn until(&self, description: &str, holds: impl FnMut() -> bool) {
+        WAIT_FOR_POOL.every_ms(100).until(Lazy(|| format!("{description}\n{}", self.status())), holds).await;
     }
 
     pub fn status(&self) -> String {

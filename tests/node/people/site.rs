@@ -172,7 +172,7 @@ impl Site {
         if ask(self.page, token, "POST", "phone/command", call).await.0 != 200 {
             return None;
         }
-        self.phones.history(0).await.into_iter().rev().find_map(|entry| match entry.what {
+        self.phones.history(0).await.into_iter().rev().find_map(|entry| match entry.kind {
             Occurrence::Service { service: Service::MakeCall { calling, .. }, .. } => Some(calling),
             _ => None,
         })

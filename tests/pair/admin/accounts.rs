@@ -181,9 +181,9 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
 }
 
 /// Runs `lyncpin ctl` with this text as its standard input.
-fn ctl(at: SocketAddr, what: &[&str], input: &str) -> (bool, String) {
+fn ctl(at: SocketAddr, description: &[&str], input: &str) -> (bool, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-    command.args(["ctl", "--admin", &format!("http://{at}")]).args(what).env("LYNCPIN_TOKEN", TOKEN);
+    command.args(["ctl", "--admin", &format!("http://{at}")]).args(description).env("LYNCPIN_TOKEN", TOKEN);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
     let run = child.wait_with_output().unwrap();

@@ -92,21 +92,21 @@ impl Document {
         }
     }
 
-    fn fits(&self, value: &Value, schema: &Value, what: &str) {
-        let faults = self.faults(value, schema, what);
-        assert!(faults.is_empty(), "{what}: {faults:#?}");
+    fn fits(&self, value: &Value, schema: &Value, description: &str) {
+        let faults = self.faults(value, schema, description);
+        assert!(faults.is_empty(), "{description}: {faults:#?}");
     }
 
     /// Compares an answer with those of its operation. Returns whether it has a schema.
-    fn has(&self, what: &str, operation: &Value, answer: &Answer) -> bool {
+    fn has(&self, description: &str, operation: &Value, answer: &Answer) -> bool {
         let reply = self.resolved(&operation["responses"][answer.status.to_string()]);
-        assert!(reply.is_object(), "{what}: {} is not in the document", answer.status);
+        assert!(reply.is_object(), "{description}: {} is not in the document", answer.status);
         let Some(content) = reply["content"][&answer.kind].as_object() else {
-            panic!("{what}: {} as {:?} is not in the document", answer.status, answer.kind)
+            panic!("{description}: {} as {:?} is not in the document", answer.status, answer.kind)
         };
-        let has_schema = answer.kind == "application/json" && !what.ends_with("/api/openapi.json");
+        let has_schema = answer.kind == "application/json" && !description.ends_with("/api/openapi.json");
         if has_schema {
-            self.fits(&answer.body, &content["schema"], what);
+            self.fits(&answer.body, &content["schema"], description);
         }
         has_schema
     }
@@ -319,9 +319,9 @@ async fn every_command_result_matches_the_document() {
         Done { done: "drained".into(), moved: 2, pause_max_ms: Some(3), drained: Some(drained), ..Done::default() };
     let ended = DrainEndedView { at_ms: 1, why: "node1 does not answer".into() };
     let alert = Alert::new(AlertKind::UsersFile, "x", "y");
-    let (what, reason, names) = ("accounts".into(), "removed".into(), vec!["anna".into()]);
+    let (kind, reason, names) = ("accounts".into(), "removed".into(), vec!["anna".into()]);
     let skipped =
-        SkippedView { what, reason, count: 1, names, subject: "x".into(), says: "x".into(), is_problem: false };
+        SkippedView { kind, reason, count: 1, names, subject: "x".into(), message: "x".into(), is_problem: false };
     for (name, value) in [
         ("RestoredView", serde_json::to_value(RestoredView { skipped: vec![skipped], ..RestoredView::default() })),
         ("BackupView", serde_json::to_value(BackupView::default())),

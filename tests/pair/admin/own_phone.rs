@@ -83,8 +83,8 @@ pub fn hang_up(device: &str) -> Request {
 
 /// Asks `colleague` during a call, returns to the caller, asks again, and ends in a conference.
 async fn consult_and_confer(page: &Stream, node: SocketAddr, token: &str, colleague: &str, answer: impl AsyncFn()) {
-    let order = async |what: Value, states: &[&str]| {
-        assert_eq!(command(node, token, what.clone()).await, "200 -", "{what}");
+    let order = async |description: Value, states: &[&str]| {
+        assert_eq!(command(node, token, description.clone()).await, "200 -", "{description}");
         page.until_rows("calls", &["state"], states).await;
     };
     let id = |at: usize| page.last("calls")[at]["id"].clone();
@@ -110,7 +110,7 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         let (home, other) = site.home_and_other().await;
         let (node, path) = (site.pages[&other], "events?people=true");
         let (at_home, page) = (Stream::open(site.pages[&home], &zoe, path).await, Stream::open(node, &zoe, path).await);
-        let order = async |what: Value| assert_eq!(command(node, &zoe, what).await, "200 -");
+        let order = async |description: Value| assert_eq!(command(node, &zoe, description).await, "200 -");
         let recent = async |expected: &[&str]| {
             for page in [&at_home, &page] {
                 page.until_rows("recent", &["result", "is_pending", "is_new"], expected).await;

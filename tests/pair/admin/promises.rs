@@ -15,7 +15,7 @@ async fn changes(node: &SingleNode, last: &str) -> Vec<String> {
         let entries = history["entries"].as_array().unwrap().iter().rev();
         entries.map(|entry| entry["says"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
-    until_async("the history has the last change", async || read().await.iter().any(|says| says.starts_with(last)))
+    until_async("the history has the last change", async || read().await.iter().any(|message| message.starts_with(last)))
         .await;
     read().await
 }
@@ -37,7 +37,7 @@ fn the_audit_names_accounts_roles_and_downloads() {
             "downloaded a backup",
             "downloaded the history",
         ] {
-            assert!(history.iter().any(|says| says.starts_with(expected)), "{expected}: {history:#?}");
+            assert!(history.iter().any(|message| message.starts_with(expected)), "{expected}: {history:#?}");
             assert!(log.lines().any(|line| line.contains("audit: ") && line.contains(expected)), "{expected}: {log}");
         }
         assert!(!log.contains(PASSWORD));

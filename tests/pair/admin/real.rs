@@ -106,8 +106,8 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         });
         let status = status.await;
         let trouble = &status["node"]["troubles"][0];
-        let (says, remedy) = (trouble["says"].as_str().unwrap(), trouble["remedy"].as_str().unwrap());
-        assert!(says.contains("the last good one with 4 users") && says.contains("line 6"), "{trouble:#}");
+        let (message, remedy) = (trouble["says"].as_str().unwrap(), trouble["remedy"].as_str().unwrap());
+        assert!(message.contains("the last good one with 4 users") && message.contains("line 6"), "{trouble:#}");
         assert!(remedy.contains("check-config"), "{trouble:#}");
         assert_eq!(pair.metric(1, "lyncpin_input_broken{input=\"users_file\"}"), 1.0);
         assert!(
@@ -129,8 +129,8 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         assert!(pair.ctl(1, &["reload"]).await.0);
         let differ = |status: &Value| status["cluster"]["troubles"][0]["what"] == "users_differ";
         let status = pair.until_status(1, differ).await;
-        let says = status["cluster"]["troubles"][0]["says"].as_str().unwrap();
-        assert!(says.contains("node1 has 4 users, node2 has 5 users"), "{says}");
+        let message = status["cluster"]["troubles"][0]["says"].as_str().unwrap();
+        assert!(message.contains("node1 has 4 users, node2 has 5 users"), "{message}");
         assert_eq!(status["node"]["troubles"], json!([]));
         intrude(pair.sip_address(1)).await;
         for asked in [1, 2, 3] {
@@ -172,16 +172,16 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
         let users = signed_in(&mut pair, 4).await;
         assert!(users[0].make_call("tel:+12065550100").await.unwrap().is_done());
         intrude(pair.sip_address(1)).await;
-        let has = |found: &Value, kind: &str, node: &str, says: &str| {
+        let has = |found: &Value, kind: &str, node: &str, message: &str| {
             let mut entries = found["entries"].as_array().unwrap().iter();
             entries.any(|entry| {
-                entry["kind"] == kind && entry["node"] == node && entry["says"].as_str().unwrap().contains(says)
+                entry["kind"] == kind && entry["node"] == node && entry["says"].as_str().unwrap().contains(message)
             })
         };
         for asked in [1, 2, 3] {
             pair.until_ctl(asked, &["history"], |found| {
                 let kinds = [("refusal", "refused"), ("node", "started, version")];
-                kinds.iter().all(|(kind, says)| has(found, kind, "node1", says))
+                kinds.iter().all(|(kind, message)| has(found, kind, "node1", message))
                     && has(found, "node", "node2", "started")
                     && (has(found, "session", "node1", "signed in") || has(found, "session", "node2", "signed in"))
             })

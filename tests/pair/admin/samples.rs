@@ -49,7 +49,7 @@ pub fn well() -> Value {
             "calls": calls,
         })
     };
-    let happened = |at: u64, kind: &str, is_problem: bool, by: &str, says: &str| {
+    let happened = |at: u64, kind: &str, is_problem: bool, by: &str, message: &str| {
         let is_of_user = !matches!(kind, "takeover" | "node" | "link");
         let of_user = |text: &str| if is_of_user { text.to_owned() } else { String::new() };
         json!({
@@ -59,7 +59,7 @@ pub fn well() -> Value {
             "user_name": of_user("Alice Ager"), "device": of_user("5101"),
             "number": if kind == "call" { "xxx02" } else { "" },
             "name": if kind == "call" { "Bob Ager" } else { "" },
-            "says": says, "reason": if kind == "refusal" { "line_unknown" } else { "" },
+            "says": message, "reason": if kind == "refusal" { "line_unknown" } else { "" },
             "remedy": if kind == "refusal" { "give the line to a user here" } else { "" },
         })
     };

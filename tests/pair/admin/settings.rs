@@ -159,8 +159,8 @@ fn files_that_differ_are_reported_key_by_key_and_not_adopted() {
         let pair = Pair::start_beside("wan", 1, false, None, beside).await;
         let expected = json!([{ "node": "node2", "key": "dial_plan.outside_line", "here": "\"0\"", "there": "\"9\"" }]);
         pair.until_ctl(1, &["config", "diff"], |differences| *differences == expected).await;
-        let (is_well, verdict) = pair.ctl(1, &["check"]).await;
-        assert!(!is_well && verdict.to_string().contains("differ: dial_plan.outside_line"), "{verdict}");
+        let (is_well, health) = pair.ctl(1, &["check"]).await;
+        assert!(!is_well && health.to_string().contains("differ: dial_plan.outside_line"), "{health}");
 
         assert!(adopt(&pair, 1).await.0);
         let before = fs::read(config_of(pair.folder(), 2)).unwrap();

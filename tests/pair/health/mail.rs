@@ -15,9 +15,9 @@ fn reports(mails: &[String], problem: &str) -> usize {
     news.filter(|new| new.contains(problem)).count()
 }
 
-async fn until_mails(server: &MailServer, what: &str, are_wanted: impl Fn(&[String]) -> bool) {
+async fn until_mails(server: &MailServer, description: &str, are_wanted: impl Fn(&[String]) -> bool) {
     let probe = || accept_if(server.mails.borrow().clone(), |mails| are_wanted(mails));
-    WAIT.every_ms(50).at_most_s(90).until(what, probe).await;
+    WAIT.every_ms(50).at_most_s(90).until(description, probe).await;
 }
 
 async fn until_reported(server: &MailServer, problem: &str) {

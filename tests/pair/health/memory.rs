@@ -48,8 +48,8 @@ fn a_witness_that_crashes_again_and_again_is_a_warning_but_planned_restarts_are_
             }
             pair.spawn(3);
         }
-        let verdict = until_ctl(&pair, 1, "check", 1, "it had 3 unplanned restarts within an hour").await;
-        assert!(verdict.contains("journalctl -u lyncpin-witness"), "{verdict}");
+        let health = until_ctl(&pair, 1, "check", 1, "it had 3 unplanned restarts within an hour").await;
+        assert!(health.contains("journalctl -u lyncpin-witness"), "{health}");
     });
 }
 

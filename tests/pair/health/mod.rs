@@ -17,15 +17,15 @@ use crate::support::voters::Phones;
 use crate::support::wait::{WAIT, accept_if};
 
 /// The exit status and the output of `lyncpin ctl`.
-async fn ctl(pair: &Pair, id: u32, what: &str) -> (i32, String) {
+async fn ctl(pair: &Pair, id: u32, description: &str) -> (i32, String) {
     let mut command = pair.ctl_command(id);
-    command.arg(what);
+    command.arg(description);
     let run = tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap();
     (run.status.code().unwrap(), String::from_utf8([run.stdout, run.stderr].concat()).unwrap())
 }
 
-async fn until_ctl(pair: &Pair, id: u32, what: &str, status: i32, text: &str) -> String {
-    let probe = async || accept_if(ctl(pair, id, what).await, |found| found.0 == status && found.1.contains(text));
+async fn until_ctl(pair: &Pair, id: u32, description: &str, status: i32, text: &str) -> String {
+    let probe = async || accept_if(ctl(pair, id, description).await, |found| found.0 == status && found.1.contains(text));
     WAIT.every_ms(300).at_most_s(90).until_async(text, probe).await.1
 }
 

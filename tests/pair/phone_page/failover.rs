@@ -100,10 +100,10 @@ fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
         // The session moves to the other node, and its client stays.
         site.pair.order(home, "drain").await;
         let call = site.until_at(other, &zoe, talks).await["calls"][0]["id"].clone();
-        for what in ["hold", "resume"] {
-            let command = json!({ "do": what, "call": call });
-            assert_eq!(Sent::command(site.pages[&other], &zoe, "", &command).status().await, Some(200), "{what}");
-            site.until_at(other, &zoe, |phone| talks(phone) == (what == "resume")).await;
+        for description in ["hold", "resume"] {
+            let command = json!({ "do": description, "call": call });
+            assert_eq!(Sent::command(site.pages[&other], &zoe, "", &command).status().await, Some(200), "{description}");
+            site.until_at(other, &zoe, |phone| talks(phone) == (description == "resume")).await;
         }
 
         site.pair.kill(home);

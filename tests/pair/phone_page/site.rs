@@ -105,10 +105,10 @@ impl Site {
     }
 
     /// Waits until the phone's state is as wanted.
-    pub async fn until(&self, token: &str, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
+    pub async fn until(&self, token: &str, description: &str, is_so: impl Fn(&Value) -> bool) -> Value {
         let read = async || ask(self.page, token, "GET", "/api/v1/phone", Value::Null).await;
         let probe = async || accept_if(read().await, |(status, phone)| *status == 200 && is_so(phone));
-        WAIT.every_ms(50).until_async(what, probe).await.1
+        WAIT.every_ms(50).until_async(description, probe).await.1
     }
 
     /// Waits until the session of this user is as wanted.

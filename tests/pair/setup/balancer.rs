@@ -42,7 +42,7 @@ async fn open(host: &str, path: &str, node: &Machine) -> Body {
 /// HAProxy prefers the first node for the admin page, and a failover test does not change that.
 async fn the_admin_page_is_proven_only_through_the_balancer(name: &str, first: &Machine, second: &Machine) {
     let until_says = async |words: &str| {
-        first.until("/api/v1/health", |verdict| verdict["says"].to_string().contains(words)).await;
+        first.until("/api/v1/health", |health| health["says"].to_string().contains(words)).await;
     };
     let _pages = [open(name, EVENTS, first).await, open(&second.address.to_string(), EVENTS, second).await];
     POLL.until_async("a failover test passes", async || first.try_to_operate(&["ctl", "rehearse"]).await).await;
@@ -157,12 +157,12 @@ fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
         let outdated = start_haproxy(&second, &without_second);
         first.until_problem("not_balanced/node2").await;
         drop(outdated);
-        let (verdict, _) = first.until_problem("way_in/node1").await;
-        assert!(verdict["says"].as_str().unwrap().contains("some users could not telephone"), "{verdict}");
+        let (health, _) = first.until_problem("way_in/node1").await;
+        assert!(health["says"].as_str().unwrap().contains("some users could not telephone"), "{health}");
         first.until_problem("way_in/node3").await;
 
         let haproxy = start_haproxy(&second, &printed);
-        first.until("/api/v1/health", |verdict| verdict["headline"] == "All is well").await;
+        first.until("/api/v1/health", |health| health["headline"] == "All is well").await;
         pages_load(&name, &authority).await;
         POLL.until_async("SIP is answered", async || answers((address, 5065).into()).await).await;
         the_admin_page_is_proven_only_through_the_balancer(&name, &first, &second).await;

@@ -148,8 +148,8 @@ fn a_node_grows_into_a_pair_and_is_replaced_while_its_users_stay_signed_in() {
         first.start();
         first.until_excluded().await;
         first.start();
-        let (verdict, _) = first.until_problem("replaced/node1").await;
-        assert_eq!(verdict["headline"], "this machine was replaced or removed, and serves no users");
+        let (health, _) = first.until_problem("replaced/node1").await;
+        assert_eq!(health["headline"], "this machine was replaced or removed, and serves no users");
         let (_, problem) = second.until_problem("replaced_is_running/node1").await;
         assert!(problem["says"].as_str().unwrap().contains(&format!("{}:7400", first.address)), "{problem}");
         first.kill();

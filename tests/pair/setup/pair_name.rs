@@ -58,8 +58,8 @@ fn a_name_that_leads_to_one_node_is_a_problem_and_prevents_a_rehearsal() {
         first.configure(serde_json::json!({ "pair_address": { "test_name": true } })).await;
         let (_second, _) = Machine::set_up(&["join", &tokens_in(&welcome)[0]]).await;
         let (witness, _) = Machine::set_up(&["join", &tokens_in(&welcome)[1]]).await;
-        let (verdict, _) = witness.until_problem("name_of_one_node/node2").await;
-        assert!(!verdict["says"].to_string().contains("any one machine"), "{verdict}");
+        let (health, _) = witness.until_problem("name_of_one_node/node2").await;
+        assert!(!health["says"].to_string().contains("any one machine"), "{health}");
         let is_named =
             async || first.try_to_operate(&["ctl", "rehearse"]).await.unwrap_err().stderr.contains("only node1 has");
         POLL.until_async("the refusal names it", is_named).await;

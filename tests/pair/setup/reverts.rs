@@ -27,10 +27,10 @@ impl Machine {
 
     /// Returns the verdict, and its problem of this id.
     pub(super) async fn until_problem(&self, id: &str) -> (Value, Value) {
-        let find = |verdict: &Value| verdict["problems"].as_array()?.iter().find(|one| one["id"] == id).cloned();
-        let verdict = self.until("/api/v1/health", |verdict| find(verdict).is_some()).await;
-        let problem = find(&verdict).unwrap();
-        (verdict, problem)
+        let find = |health: &Value| health["problems"].as_array()?.iter().find(|one| one["id"] == id).cloned();
+        let health = self.until("/api/v1/health", |health| find(health).is_some()).await;
+        let problem = find(&health).unwrap();
+        (health, problem)
     }
 }
 
@@ -52,9 +52,9 @@ fn reverted_machines_join_again_and_the_only_copy_of_an_account_is_saved() {
         second.copy("snapshot", "data");
         second.start();
         second.until_excluded().await;
-        let (verdict, problem) = witness.until_problem("older_data/node2").await;
+        let (health, problem) = witness.until_problem("older_data/node2").await;
         assert_eq!(problem["says"], "node2 has older data than it had");
-        assert!(!verdict.to_string().contains("survives") && !verdict.to_string().contains("no_answer"), "{verdict}");
+        assert!(!health.to_string().contains("survives") && !health.to_string().contains("no_answer"), "{health}");
         second.start();
         assert_ne!(first.until_redundant().await["nodes"][1]["id"], former_id);
         second.until_account("ada").await;
@@ -88,8 +88,8 @@ fn reverted_machines_join_again_and_the_only_copy_of_an_account_is_saved() {
         }
         fs::remove_dir_all(first.path("data/diverged-1")).unwrap();
         second
-            .until("/api/v1/health", |verdict| {
-                !verdict.to_string().contains("_data/") && !verdict.to_string().contains("lost_changes")
+            .until("/api/v1/health", |health| {
+                !health.to_string().contains("_data/") && !health.to_string().contains("lost_changes")
             })
             .await;
     });

@@ -82,8 +82,8 @@ impl Site {
     /// Waits until the first node's status names these files as unanswered.
     pub async fn until_named(&self, files: &[&str]) {
         let are_named = |alert: &serde_json::Value| {
-            let says = alert["says"].as_str().unwrap().replace("/dev/stderr", "node1.log");
-            alert["what"] == "file_unanswered" && files.iter().all(|file| says.contains(file))
+            let message = alert["says"].as_str().unwrap().replace("/dev/stderr", "node1.log");
+            alert["what"] == "file_unanswered" && files.iter().all(|file| message.contains(file))
         };
         self.pair.until_status(1, |status| status["node"]["troubles"].as_array().unwrap().iter().any(are_named)).await;
     }

@@ -26,7 +26,7 @@ const NO_QUORUM: &str = "no quorum: this node does not act";
 
 /// The addresses that sent services for a device, in order, without repetitions in a row.
 fn senders(history: &[Entry], device: &str) -> Vec<SocketAddr> {
-    let asked = |entry: &Entry| match &entry.what {
+    let asked = |entry: &Entry| match &entry.kind {
         Occurrence::Service { service, peer, .. } if names(service, device) => Some(*peer),
         _ => None,
     };
@@ -167,18 +167,18 @@ async fn round(
     is_answered_again(&stages, pair.sip[&survivor]).await;
     for (stage, outcome) in stages.iter().zip(&outcome) {
         let is_refused = fault == Fault::CutOff && moment == Moment::Sent && stage.act != Act::Incoming;
-        let what = format!("{fault:?} at {moment:?}: {:?} of {}", stage.act, stage.user().name());
+        let description = format!("{fault:?} at {moment:?}: {:?} of {}", stage.act, stage.user().name());
         match outcome {
-            ClientOutcome::Refused(why) if is_refused => assert!(why.contains("503"), "{what}: {why}"),
+            ClientOutcome::Refused(why) if is_refused => assert!(why.contains("503"), "{description}: {why}"),
             // A snapshot of one line does not show whether calls were joined.
             ClientOutcome::Unknown(_) if moment == Moment::Asked && stage.act == Act::Conference => {}
             ClientOutcome::Refused(why) if !is_quiet => {
-                assert!(why.contains("503") || why.contains("500"), "{what}: {why}")
+                assert!(why.contains("503") || why.contains("500"), "{description}: {why}")
             }
-            outcome => assert_eq!((outcome, is_refused && is_quiet), (&ClientOutcome::Done, false), "{what}"),
+            outcome => assert_eq!((outcome, is_refused && is_quiet), (&ClientOutcome::Done, false), "{description}"),
         }
         if stage.was.0.is_some() {
-            assert_eq!((stage.user().remote_tag(), stage.user().xref()), stage.was, "{what}");
+            assert_eq!((stage.user().remote_tag(), stage.user().xref()), stage.was, "{description}");
         }
         if !stage.user().is_signed_in() {
             sign_in(stage.user()).await;
@@ -203,18 +203,18 @@ async fn round(
     all_is_well(pair, lines).await;
     let history = pair.history(began).await;
     for (stage, outcome) in stages.iter().zip(&outcome) {
-        let what = format!("{fault:?} at {moment:?}: {:?} of {}", stage.act, stage.user().name());
+        let description = format!("{fault:?} at {moment:?}: {:?} of {}", stage.act, stage.user().name());
         let owners = senders(&history, &device(stage.n));
         let different: BTreeSet<&SocketAddr> = owners.iter().collect();
-        assert_eq!(different.len(), owners.len(), "{what}: two owners acted in turn: {owners:?}");
+        assert_eq!(different.len(), owners.len(), "{description}: two owners acted in turn: {owners:?}");
         let Some(service) = stage.act.service() else { continue };
         let did = asks(&history, service, &device(stage.n));
         match outcome {
             ClientOutcome::Done => {
-                assert!(matches!(did[..], [Did::Ok | Did::Call(_)]), "{what}: done, and the PBX did {did:?}")
+                assert!(matches!(did[..], [Did::Ok | Did::Call(_)]), "{description}: done, and the PBX did {did:?}")
             }
-            ClientOutcome::Refused(why) => assert!(did.is_empty(), "{what}: {why}, and the PBX did {did:?}"),
-            ClientOutcome::Unknown(why) => assert!(did.len() <= 1, "{what}: {why}, and the PBX did {did:?}"),
+            ClientOutcome::Refused(why) => assert!(did.is_empty(), "{description}: {why}, and the PBX did {did:?}"),
+            ClientOutcome::Unknown(why) => assert!(did.len() <= 1, "{description}: {why}, and the PBX did {did:?}"),
         }
     }
     // The client's last response has no effect on the phone: it rings until a user acts.

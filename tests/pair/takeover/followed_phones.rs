@@ -35,7 +35,7 @@ async fn count(pair: &Pair, after: u64, is_meant: fn(&Service) -> bool) -> usize
     let history = pair.history(after).await;
     history
         .iter()
-        .filter(|entry| matches!(&entry.what, Occurrence::Service { service, .. } if is_meant(service)))
+        .filter(|entry| matches!(&entry.kind, Occurrence::Service { service, .. } if is_meant(service)))
         .count()
 }
 
@@ -79,8 +79,8 @@ async fn until_standby_has_ended(pair: &Pair) {
     for id in [1, 2] {
         pair.until_status(id, |status| status["node"]["troubles"].to_string().contains("standby_ended")).await;
     }
-    let is_only_noted = |verdict: &Value| {
-        verdict["level"] == "ok" && verdict["says"].to_string().contains("ended the standby monitors")
+    let is_only_noted = |health: &Value| {
+        health["level"] == "ok" && health["says"].to_string().contains("ended the standby monitors")
     };
     pair.until_ctl(1, &["check"], is_only_noted).await;
     until_monitors(pair, 2, 0).await;

@@ -26,11 +26,11 @@ pub fn link(centre: &PbxLab, folder: &Path) -> String {
 
 /// The numbers that the contact centre has dialled for users.
 async fn dialled(centre: &PbxLab) -> Vec<String> {
-    let number = |what| match what {
+    let number = |description| match description {
         Occurrence::Service { service: Service::MakeCall { called, .. }, did: Did::Call(_), .. } => Some(called),
         _ => None,
     };
-    pbx::history(centre).await.into_iter().filter_map(|entry| number(entry.what)).collect()
+    pbx::history(centre).await.into_iter().filter_map(|entry| number(entry.kind)).collect()
 }
 
 #[test]

@@ -18,8 +18,8 @@ use crate::support::wait::{WAIT, accept_if};
 const PATH: &str = "/api/v1/rehearsal";
 const PROMISE: &str = "the loss of any one machine";
 
-async fn until_verdict(pair: &Pair, id: u32, is_wanted: impl Fn(&str) -> bool) {
-    pair.until_ctl(id, &["check"], |verdict| is_wanted(&verdict.to_string())).await;
+async fn until_health(pair: &Pair, id: u32, is_wanted: impl Fn(&str) -> bool) {
+    pair.until_ctl(id, &["check"], |health| is_wanted(&health.to_string())).await;
 }
 
 async fn until_ended(pair: &Pair, id: u32) -> Value {
@@ -78,7 +78,7 @@ fn a_call_continues_through_a_rehearsal_whose_result_outlasts_its_node() {
         let refusal = pair.until_ctl(2, &["rehearse"], |output| !output.to_string().contains("in progress")).await;
         assert!(refusal.to_string().contains("node1 does not answer"), "{refusal}");
         pair.restart(1).await;
-        until_verdict(&pair, 1, |verdict| verdict.contains(PROMISE)).await;
+        until_health(&pair, 1, |health| health.contains(PROMISE)).await;
         assert!(until_ended(&pair, 1).await["passed_at_ms"].is_u64());
         pair.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
         pair.views_are_true(&users).await;
@@ -102,12 +102,12 @@ fn users_return_from_a_standby_that_lacks_their_phone_and_the_verdict_names_the_
         until_node_1_has(&pair, 2).await;
         whole.ask(Request::Ring { device: device(1), from: None }).await;
         whole.views_are_true(&users).await;
-        let is_named = |verdict: &str| verdict.contains("node2: it failed the last failover test");
-        until_verdict(&pair, 3, |verdict| is_named(verdict) && !verdict.contains(PROMISE)).await;
+        let is_named = |health: &str| health.contains("node2: it failed the last failover test");
+        until_health(&pair, 3, |health| is_named(health) && !health.contains(PROMISE)).await;
 
         partial.ask(Request::AddDevices { first: (FIRST + 1).to_string(), count: 1 }).await;
         assert!(rehearse(&pair, 1).await["passed_at_ms"].is_u64());
-        until_verdict(&pair, 3, |verdict| verdict.contains(PROMISE)).await;
+        until_health(&pair, 3, |health| health.contains(PROMISE)).await;
     });
 }
 
@@ -129,7 +129,7 @@ fn a_rehearsal_moves_no_user_until_the_nodes_reach_the_front_end_and_then_needs_
             Pair::start_beside("wan", 2, false, None, Beside { keepalive_s: 600, ..Beside::default() }).await;
         let (users, front_end, address) = behind_a_firewall(&mut pair).await;
         sign_in_at_node_1(&pair, &users, &front_end).await;
-        until_verdict(&pair, 3, |verdict| verdict.contains("failover is untested") && verdict.contains("All is well"))
+        until_health(&pair, 3, |health| health.contains("failover is untested") && health.contains("All is well"))
             .await;
         let failure = rehearse(&pair, 1).await["error"].to_string();
         assert!(
@@ -149,11 +149,11 @@ fn a_rehearsal_moves_no_user_until_the_nodes_reach_the_front_end_and_then_needs_
         let passed = rehearse(&pair, 1).await;
         assert_eq!(passed["untested"], json!(["requests from Lync at node2"]));
         let (untested, proven) = ("untested for requests from Lync at node2:", "It is proven for connections to Lync.");
-        until_verdict(&pair, 3, |verdict| verdict.contains(untested) && verdict.contains(proven)).await;
+        until_health(&pair, 3, |health| health.contains(untested) && health.contains(proven)).await;
 
         users[0].use_flow(front_end.connect(pair.sip[&2]).await.unwrap());
         insist(&users[0], async || users[0].refresh().await).await;
-        until_verdict(&pair, 3, |verdict| verdict.contains("The pair survives")).await;
+        until_health(&pair, 3, |health| health.contains("The pair survives")).await;
     });
 }
 
@@ -163,15 +163,15 @@ fn undelivered_events_are_a_problem_and_a_takeover_proves_only_the_way_that_clie
         let mut pair = Pair::start(2).await;
         let (users, front_end, address) = behind_a_firewall(&mut pair).await;
         sign_in_at_node_1(&pair, &users, &front_end).await;
-        until_verdict(&pair, 3, |verdict| verdict.contains("untested for requests from Lync at node2")).await;
+        until_health(&pair, 3, |health| health.contains("untested for requests from Lync at node2")).await;
         pair.kill(1);
         pair.ask_pbx(Request::Ring { device: device(0), from: None }).await;
         let problem = format!("front end 127.0.0.1 at port {}, so the events of 1 session wait", address.port());
-        until_verdict(&pair, 3, |verdict| verdict.contains(&problem)).await;
+        until_health(&pair, 3, |health| health.contains(&problem)).await;
         front_end.connect(pair.sip[&2]).await.unwrap();
         insist(&users[0], async || users[0].refresh().await).await;
         pair.restart(1).await;
         let (untested, proven) = ("untested for connections to Lync:", "It is proven for requests from Lync.");
-        until_verdict(&pair, 3, |verdict| verdict.contains(untested) && verdict.contains(proven)).await;
+        until_health(&pair, 3, |health| health.contains(untested) && health.contains(proven)).await;
     });
 }

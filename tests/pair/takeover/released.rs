@@ -55,26 +55,26 @@ fn lost(old: &Value, new: &Value, place: &str, found: &mut Vec<String>) {
     }
 }
 
-fn nothing_is_lost(old: &Value, new: &Value, what: &str) {
+fn nothing_is_lost(old: &Value, new: &Value, description: &str) {
     let mut found = Vec::new();
     lost(old, new, "", &mut found);
-    assert_eq!(found, Vec::<String>::new(), "{what}");
+    assert_eq!(found, Vec::<String>::new(), "{description}");
 }
 
 /// Every session can be read completely, and loses nothing when it is written again.
-fn has_all_sessions(machine: &Machine, what: &str) {
+fn has_all_sessions(machine: &Machine, description: &str) {
     let mut calls = 0;
     for record in machine.scan(SESSIONS) {
         let (session, _) = envelope::decode::<Session>(Session::KIND, Session::KEYS, &record.body)
-            .unwrap_or_else(|why| panic!("{what}, {}: {why:?}", record.key));
+            .unwrap_or_else(|why| panic!("{description}, {}: {why:?}", record.key));
         let written = envelope::encode(Session::KIND, &session, &Unknown::default()).expect("a record is JSON");
         let json = |body: &[u8]| serde_json::from_slice::<Value>(&body[2..]).expect("JSON behind the envelope");
         assert_eq!(written[..2], record.body[..2], "the envelope is of another form");
-        nothing_is_lost(&json(&record.body), &json(&written), &format!("{what}, {}", record.key));
+        nothing_is_lost(&json(&record.body), &json(&written), &format!("{description}, {}", record.key));
         calls += usize::from(!session.calls.is_empty());
     }
-    assert_eq!(machine.scan(SESSIONS).count(), USERS, "{what}");
-    assert!(calls >= USERS / 2, "{what}: {calls} users have calls");
+    assert_eq!(machine.scan(SESSIONS).count(), USERS, "{description}");
+    assert!(calls >= USERS / 2, "{description}: {calls} users have calls");
 }
 
 fn unpacked() -> TempDir {

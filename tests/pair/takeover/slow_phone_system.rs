@@ -47,7 +47,7 @@ impl Site {
     async fn phones_read(&self, after: u64) -> usize {
         let mut read = BTreeSet::new();
         for entry in self.pair.history(after).await {
-            if let Occurrence::Service { service: Service::SnapshotDevice { device }, .. } = entry.what {
+            if let Occurrence::Service { service: Service::SnapshotDevice { device }, .. } = entry.kind {
                 read.insert(device);
             }
         }
@@ -196,7 +196,7 @@ fn phones_without_a_monitor_are_counted_and_prolong_the_reported_pause() {
         limit_requests(&pair.phones.pbx, 5);
         pair.kill(1);
         until("the metric counts them", || pair.metric(2, "lyncpin_phones_unmonitored") > 0.0).await;
-        pair.until_ctl(2, &["check"], |verdict| verdict.to_string().contains("node2 does not monitor")).await;
+        pair.until_ctl(2, &["check"], |health| health.to_string().contains("node2 does not monitor")).await;
         limit_requests(&pair.phones.pbx, 50);
         let status = pair.until_status(2, |status| status["node"]["service"]["last_takeover"].is_object()).await;
         assert_eq!(site.phones_read(before).await, USERS);

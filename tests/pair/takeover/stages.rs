@@ -253,7 +253,7 @@ impl Stage {
 
 /// How the PBX handled each service of this name for this device.
 pub fn asks<'a>(history: &'a [Entry], service: &str, device: &str) -> Vec<&'a Did> {
-    let about = |entry: &'a Entry| match &entry.what {
+    let about = |entry: &'a Entry| match &entry.kind {
         Occurrence::Service { service: asked, did, .. } if asked.name() == service && names(asked, device) => Some(did),
         _ => None,
     };

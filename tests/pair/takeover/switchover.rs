@@ -72,7 +72,7 @@ fn a_switchover_prepares_the_monitors_and_takes_many_records_with_one_entry() {
         for user in &users {
             assert!(user.do_not_disturb().await.unwrap().is_done());
         }
-        let is_start = |entry: Entry| match entry.what {
+        let is_start = |entry: Entry| match entry.kind {
             Occurrence::Service { service: Service::MonitorStart { .. }, .. } => Some(true),
             Occurrence::Service { service: Service::MonitorStop { .. }, .. } => Some(false),
             _ => None,

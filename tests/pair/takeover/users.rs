@@ -46,8 +46,8 @@ fn a_users_file_changed_on_one_node_serves_at_both_and_an_old_one_does_not_come_
         assert!(users[3].sign_in().await.is_err(), "removed at node 1, and refused by both");
         let differ = |status: &Value| status["cluster"]["troubles"][0]["what"] == "users_differ";
         let seen = pair.until_status(2, |status| differ(status)).await;
-        let says = seen["cluster"]["troubles"][0]["says"].as_str().unwrap();
-        assert!(says.contains("node1 has 3 users, node2 has 4 users; all nodes use the file of node1"), "{says}");
+        let message = seen["cluster"]["troubles"][0]["says"].as_str().unwrap();
+        assert!(message.contains("node1 has 3 users, node2 has 4 users; all nodes use the file of node1"), "{message}");
         pair.kill(2);
         pair.restart(2).await;
         assert_eq!(

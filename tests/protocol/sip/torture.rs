@@ -7,13 +7,13 @@ use bytes::Bytes;
 use lyncpin_proto::sip::stream::{Frame, Framer, Limits, StreamFault};
 use lyncpin_proto::sip::{Malformed, Message, NameAddr, StartLine, Uri, Via};
 
-use super::torture_messages::Verdict::{self, Answered, Closed, Cut, Dropped, Framed, Waits};
+use super::torture_messages::Handling::{self, Answered, Closed, Cut, Dropped, Framed, Waits};
 use super::torture_messages::{
     Case, ESCAPED_CONTROLS, PASSWORD_MARKS, TOKEN_MARKS, UNUSUAL_REASON, USER_MARKS, WORD_MARKS, all, long, multipart,
     sdp,
 };
 
-fn frames(bytes: &[u8], piece: usize) -> (Vec<Frame>, Verdict) {
+fn frames(bytes: &[u8], piece: usize) -> (Vec<Frame>, Handling) {
     let mut framer = Framer::new(Limits::default());
     let mut frames = Vec::new();
     for piece in bytes.chunks(piece) {
@@ -33,7 +33,7 @@ fn frames(bytes: &[u8], piece: usize) -> (Vec<Frame>, Verdict) {
 }
 
 /// The result for the first message.
-fn verdict(bytes: &[u8]) -> Verdict {
+fn handling_of(bytes: &[u8]) -> Handling {
     let (whole, rest) = frames(bytes, bytes.len());
     assert_eq!(frames(bytes, 1), (whole.clone(), rest), "fed byte by byte");
     match whole.into_iter().next() {
@@ -70,8 +70,8 @@ fn vias(name: &str) -> Vec<Via> {
 
 #[test]
 fn every_message_gets_its_verdict() {
-    for Case { name, source, bytes, verdict: expected } in all() {
-        assert_eq!(verdict(&bytes), expected, "{source}: {name}");
+    for Case { name, source, bytes, handling: expected } in all() {
+        assert_eq!(handling_of(&bytes), expected, "{source}: {name}");
     }
 }
 
@@ -97,7 +97,7 @@ fn every_section_of_both_rfcs_has_a_message() {
 
 #[test]
 fn a_message_that_is_read_prints_its_own_bytes_unless_it_was_folded() {
-    for Case { name, bytes, .. } in all().into_iter().filter(|case| case.verdict == Framed) {
+    for Case { name, bytes, .. } in all().into_iter().filter(|case| case.handling == Framed) {
         let message = Message::parse(&bytes).expect("framed");
         let printed = message.to_bytes();
         assert_eq!(Message::parse(&printed).as_ref(), Ok(&message), "{name}");

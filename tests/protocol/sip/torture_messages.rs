@@ -3,14 +3,14 @@
 //! Each message is one well-formed request with a few changes. A malformed message has only one fault, so that no
 //! other fault can hide it. `tests/node/bad_input` sends the same messages to a running gateway.
 
-use Verdict::{Answered, Closed, Cut, Dropped, Framed, Waits};
+use Handling::{Answered, Closed, Cut, Dropped, Framed, Waits};
 use bytes::Bytes;
 use lyncpin_proto::sip::Malformed::{self, MethodMismatch, Missing, Repeated, StartLine};
 use lyncpin_proto::sip::stream::StreamFault;
 
 /// The result of a message for the owner of a TCP or TLS flow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum Handling {
     /// A message for the layers above.
     Framed,
     /// Rejected with this status. The flow stays open.
@@ -31,11 +31,11 @@ pub struct Case {
     /// The section that describes the class, such as `RFC 4475 §3.1.1.1`.
     pub source: String,
     pub bytes: Bytes,
-    pub verdict: Verdict,
+    pub handling: Handling,
 }
 
 /// A row of the tables below: name, section, verdict, message.
-type Row = (&'static str, &'static str, Verdict, Draft);
+type Row = (&'static str, &'static str, Handling, Draft);
 
 /// Every message. The names are unique.
 pub fn all() -> Vec<Case> {
@@ -48,8 +48,8 @@ pub fn all() -> Vec<Case> {
     ];
     let mut cases = Vec::new();
     for (rfc, rows) in tables {
-        for (name, section, verdict, draft) in rows {
-            cases.push(Case { name, source: format!("RFC {rfc} §{section}"), bytes: draft.bytes(name), verdict });
+        for (name, section, handling, draft) in rows {
+            cases.push(Case { name, source: format!("RFC {rfc} §{section}"), bytes: draft.bytes(name), handling });
         }
     }
     cases
@@ -158,7 +158,7 @@ impl Draft {
     }
 }
 
-fn bad_value(name: &'static str) -> Verdict {
+fn bad_value(name: &'static str) -> Handling {
     Answered(400, Malformed::Value { name })
 }
 

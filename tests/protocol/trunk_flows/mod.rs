@@ -61,13 +61,13 @@ fn play(script: &str) -> String {
 }
 
 fn run(rig: &mut Rig, input: &str) {
-    let (who, what) = input.split_once(' ').unwrap_or((input, ""));
+    let (who, description) = input.split_once(' ').unwrap_or((input, ""));
     match who {
-        "wait" => return rig.wait(what.parse().expect("milliseconds")),
-        "show" => return rig.shown.extend(what.split(' ').map(str::to_owned)),
-        "plan" => return rig.set_dial_plan(&what.replace('|', "\n")),
-        _ if what == "tls" => return rig.use_tls(who),
-        _ if what.starts_with("password ") => return rig.set_account(who, &what["password ".len()..]),
+        "wait" => return rig.wait(description.parse().expect("milliseconds")),
+        "show" => return rig.shown.extend(description.split(' ').map(str::to_owned)),
+        "plan" => return rig.set_dial_plan(&description.replace('|', "\n")),
+        _ if description == "tls" => return rig.use_tls(who),
+        _ if description.starts_with("password ") => return rig.set_account(who, &description["password ".len()..]),
         "resume" => {
             rig.resume();
             return rig.settle();
@@ -79,7 +79,7 @@ fn run(rig: &mut Rig, input: &str) {
         }
         _ => {}
     }
-    let (word, mut rest) = what.split_once(' ').unwrap_or((what, ""));
+    let (word, mut rest) = description.split_once(' ').unwrap_or((description, ""));
     let mut option = |name: &str| {
         let (value, after) = rest.strip_prefix(name)?.split_once(' ').unwrap_or((&rest[name.len()..], ""));
         rest = after;

@@ -294,7 +294,7 @@ async fn may_restart_a_server(site: &Site, node: u32, spreads_monitors: bool) ->
     if !spreads_monitors {
         return status["health"]["level"] == "ok";
     }
-    status["health"]["says"].as_str().is_some_and(|says| says.contains("may be restarted"))
+    status["health"]["says"].as_str().is_some_and(|message| message.contains("may be restarted"))
 }
 
 async fn is_link_back(site: &Site, node: u32) -> bool {
@@ -355,9 +355,9 @@ fn add_rows(
     of_builds: &[Option<Figures>],
     table: &mut Table,
 ) {
-    let mut add = |what: &str, goal: Goal, figure: fn(&Figures) -> f64| {
+    let mut add = |description: &str, goal: Goal, figure: fn(&Figures) -> f64| {
         let values = of_builds.iter().map(|figures| figures.as_ref().map_or(f64::NAN, figure));
-        table.add(&format!("{name}: {what}"), goal, values);
+        table.add(&format!("{name}: {description}"), goal, values);
     };
     let goal_if = |has_goal: bool, limit: f64| if has_goal { Goal::AtMost(limit) } else { Goal::None };
     let shown_within_ms = fault.shown_within_ms(has_monitors);

@@ -134,11 +134,11 @@ fn name_of((load, fault): Case) -> String {
 
 fn add_rows(site: &str, all_goal: Goal, case: Case, of_builds: &[&Samples], table: &mut Table) {
     let name = format!("{site}, {}", name_of(case));
-    let mut add = |what: &str, per_cent, goal, of: fn(&Samples) -> &[f64]| {
+    let mut add = |description: &str, per_cent, goal, of: fn(&Samples) -> &[f64]| {
         let count = of(of_builds[0]).len();
         if count > 0 {
             let values = of_builds.iter().map(|samples| percentile(of(samples).iter().copied(), per_cent));
-            table.add(&format!("{name}: {what}, p{per_cent} of {count}, ms"), goal, values);
+            table.add(&format!("{name}: {description}, p{per_cent} of {count}, ms"), goal, values);
         }
     };
     add("the pair's address", 50, Goal::NOT_WORSE, |samples| &samples.address);

@@ -62,7 +62,7 @@ impl Requests {
         for entry in self.pbx.history(self.last_seq).await? {
             self.last_seq = entry.seq;
             let after_ms = entry.ms - *self.began_ms.get_or_insert(entry.ms);
-            if let Occurrence::Service { peer, service, .. } = entry.what
+            if let Occurrence::Service { peer, service, .. } = entry.kind
                 && !matches!(service, Service::RequestSystemStatus { .. })
             {
                 let phone = Asked::of(0, 0, &service, true).user;

@@ -8,7 +8,7 @@ use lyncpin_cluster::machine::Command;
 use lyncpin_cluster::raft::{Types, Vote, Voter};
 use lyncpin_cluster::replica::{PROPOSAL_MS, Peers, Proposed};
 use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
-use lyncpin_cluster::standings::{COMPARE_TIMEOUT, Standing};
+use lyncpin_cluster::standings::{COMPARE_TIMEOUT, VoterState};
 use lyncpin_cluster::store::CommitError;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
@@ -54,11 +54,11 @@ impl Peers for Links {
         })
     }
 
-    fn compare(&self, voter: u64, standing: Standing) -> BoxFuture<'static, Option<Standing>> {
+    fn compare(&self, voter: u64, voter_state: VoterState) -> BoxFuture<'static, Option<VoterState>> {
         let Self { net, own } = self.clone();
         Box::pin(async move {
-            match net.ask(own, voter, Question::Standing(standing), COMPARE_TIMEOUT).await {
-                Ok(Answer::Standing(answer)) => Some(answer),
+            match net.ask(own, voter, Question::VoterState(voter_state), COMPARE_TIMEOUT).await {
+                Ok(Answer::VoterState(answer)) => Some(answer),
                 _ => None,
             }
         })

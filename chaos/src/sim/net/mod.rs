@@ -14,7 +14,7 @@ use lyncpin_cluster::messages::AppendAnswer;
 use lyncpin_cluster::raft::{Types, Vote};
 use lyncpin_cluster::replica::Proposed;
 use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
-use lyncpin_cluster::standings::Standing;
+use lyncpin_cluster::standings::VoterState;
 use lyncpin_cluster::store::CommitError;
 use lyncpin_cluster::wire;
 use openraft::raft::{
@@ -47,7 +47,7 @@ pub enum Question {
     Propose(Command),
     ReadIndex,
     Probe(Probe),
-    Standing(Standing),
+    VoterState(VoterState),
     /// A message between gateways.
     PeerMessage(Vec<u8>),
 }
@@ -64,7 +64,7 @@ impl Question {
         match self {
             Self::Append(request) => !request.entries.is_empty(),
             Self::Probe(probe) => probe.is_large(),
-            Self::Snapshot(..) | Self::Propose(_) | Self::PeerMessage(_) | Self::Standing(_) => true,
+            Self::Snapshot(..) | Self::Propose(_) | Self::PeerMessage(_) | Self::VoterState(_) => true,
             Self::Heartbeat(_) | Self::Vote(_) | Self::PreVote(_) | Self::TransferLeader(_) | Self::ReadIndex => false,
         }
     }
@@ -96,7 +96,7 @@ pub enum Answer {
     Propose(Proposed),
     ReadIndex(Result<Option<u64>, CommitError>),
     Probe,
-    Standing(Standing),
+    VoterState(VoterState),
     PeerMessage(Vec<u8>),
 }
 

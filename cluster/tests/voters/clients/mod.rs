@@ -72,8 +72,8 @@ impl History {
 
     pub fn summary(&self) -> String {
         let mut summary = String::new();
-        let mut add_count = |what: &str, which: fn(&Outcome) -> bool| {
-            let _ = write!(summary, "{what} {}, ", self.count(which));
+        let mut add_count = |description: &str, which: fn(&Outcome) -> bool| {
+            let _ = write!(summary, "{description} {}, ", self.count(which));
         };
         add_count("done", |outcome| matches!(outcome, Outcome::Done(_)));
         add_count("found", |outcome| matches!(outcome, Outcome::Found(_)));

@@ -219,7 +219,7 @@ impl Lab {
         .await
     }
 
-    pub async fn until<T>(&self, what: &str, look: impl Fn() -> Option<T>) -> T {
+    pub async fn until<T>(&self, description: &str, look: impl Fn() -> Option<T>) -> T {
         let found = async {
             loop {
                 if let Some(found) = look() {
@@ -237,7 +237,7 @@ impl Lab {
                 let acks = acks.map(Iterator::collect::<Vec<_>>);
                 (node.status(), node.failed().borrow().clone(), ended, acks)
             });
-            panic!("{what}: {:#?}", states.collect::<Vec<_>>())
+            panic!("{description}: {:#?}", states.collect::<Vec<_>>())
         })
     }
 

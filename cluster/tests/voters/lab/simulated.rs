@@ -15,7 +15,7 @@ use lyncpin_cluster::node::{FEATURE_LEVEL, LocalNode, failure_detector, watchdog
 use lyncpin_cluster::raft::{Types, Vote, Voter};
 use lyncpin_cluster::replica::{Parts, Peers, Proposed, Replica};
 use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
-use lyncpin_cluster::standings::Standing;
+use lyncpin_cluster::standings::VoterState;
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{Change, Claims, Command, CommitError, FencedStore};
 use openraft::async_runtime::WatchReceiver;
@@ -208,7 +208,7 @@ impl Simulated {
         }
     }
 
-    pub async fn until(&self, what: &str, is_so: impl Fn() -> bool) {
+    pub async fn until(&self, description: &str, is_so: impl Fn() -> bool) {
         let began = Instant::now();
         let mut seen = String::new();
         while !is_so() {
@@ -218,7 +218,7 @@ impl Simulated {
                 println!("{:?}: {now}", began.elapsed());
                 seen = now;
             }
-            assert!(began.elapsed() < PATIENCE, "{what}: {:?}", self.syncs);
+            assert!(began.elapsed() < PATIENCE, "{description}: {:?}", self.syncs);
             sleep(STEP * 5).await;
         }
     }
@@ -309,8 +309,8 @@ impl Peers for Network {
         Box::pin(async move { leader.ok_or(CommitError::NoQuorum)?.read_index_here().await })
     }
 
-    fn compare(&self, _: u64, _: Standing) -> BoxFuture<'static, Option<Standing>> {
-        Box::pin(async { Some(Standing::default()) })
+    fn compare(&self, _: u64, _: VoterState) -> BoxFuture<'static, Option<VoterState>> {
+        Box::pin(async { Some(VoterState::default()) })
     }
 
     fn probe(&self, to: u64, probe: Probe) -> BoxFuture<'static, bool> {

@@ -26,7 +26,7 @@ use self::login::{Logins, Refusals};
 use super::accounts::Accounts;
 use super::http::{Answer, Call, Http, NoAnswer};
 use super::sse::{Event, EventReader};
-use super::wire::{ACCOUNTS_FILE, Arrival, Method, Reply, Request, What, written};
+use super::wire::{ACCOUNTS_FILE, Arrival, Method, Reply, Request, RequestTarget, written};
 use crate::{BoxedStream, Connecting, Connector, CtiAddress};
 
 /// Bytes between driver and client that wait to be read.
@@ -194,16 +194,16 @@ impl Client {
     /// The session of a request. A user's log-in and a log-out end the former one for all later requests.
     fn session_for(&self, request: &Request) -> Option<Arc<Session>> {
         let mut sessions = self.sessions.lock();
-        match &request.what {
-            What::LogIn { .. } if request.session.is_empty() => {
+        match &request.target {
+            RequestTarget::LogIn { .. } if request.session.is_empty() => {
                 sessions.entry(String::new()).or_default();
                 None
             }
-            What::LogIn { .. } => {
+            RequestTarget::LogIn { .. } => {
                 sessions.insert(request.session.clone(), (request.id, None));
                 None
             }
-            What::Resource { method: Method::Delete, path, .. } if path == "/connection" => {
+            RequestTarget::Resource { method: Method::Delete, path, .. } if path == "/connection" => {
                 sessions.remove(&request.session).and_then(|(_, session)| session)
             }
             _ => sessions.get(&request.session).and_then(|(_, session)| session.clone()),
@@ -211,20 +211,20 @@ impl Client {
     }
 
     async fn execute(&self, request: Request, session: Option<Arc<Session>>, replies: &mpsc::Sender<Reply>) {
-        let Request { id, session: name, what } = request;
-        let arrival = match (what, session) {
-            (What::LogIn { host }, _) => self.log_in(id, &name, host).await,
-            (What::Accounts, _) => match self.accounts.people() {
+        let Request { id, session: name, target } = request;
+        let arrival = match (target, session) {
+            (RequestTarget::LogIn { host }, _) => self.log_in(id, &name, host).await,
+            (RequestTarget::Accounts, _) => match self.accounts.people() {
                 Ok(accounts) => Arrival::Accounts { accounts },
                 Err(error) => Arrival::Failed { why: error.to_string() },
             },
             (_, None) => Arrival::Answer { status: StatusCode::UNAUTHORIZED.as_u16(), body: Value::Null },
-            (What::Resource { method, path, body }, Some(session)) => {
+            (RequestTarget::Resource { method, path, body }, Some(session)) => {
                 let call = session.call(method, &path, &body, JSON);
                 answered(self.http.call(&session.host, call).await)
             }
-            (What::Names, Some(session)) => self.names(&session).await,
-            (What::Listen, Some(session)) => self.listen(id, &session, replies).await,
+            (RequestTarget::Names, Some(session)) => self.names(&session).await,
+            (RequestTarget::Listen, Some(session)) => self.listen(id, &session, replies).await,
         };
         // Err: the link has gone.
         let _ = replies.send(Reply { id, arrival }).await;

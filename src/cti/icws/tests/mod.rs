@@ -58,13 +58,13 @@ impl Talk {
     #[track_caller]
     fn next(&mut self, session: &str, wanted: &str) -> (u64, Value) {
         assert!(!self.requests.is_empty(), "no request is left: {wanted}");
-        let Request { id, session: sender, what } = self.requests.remove(0);
-        let (text, body) = match what {
-            What::LogIn { host } => (format!("LogIn {host}"), Value::Null),
-            What::Listen => ("Listen".to_owned(), Value::Null),
-            What::Accounts => ("Accounts".to_owned(), Value::Null),
-            What::Names => ("Names".to_owned(), Value::Null),
-            What::Resource { method, path, body } => (format!("{method:?} {path}").replacen("Get", "GET", 1), body),
+        let Request { id, session: sender, target } = self.requests.remove(0);
+        let (text, body) = match target {
+            RequestTarget::LogIn { host } => (format!("LogIn {host}"), Value::Null),
+            RequestTarget::Listen => ("Listen".to_owned(), Value::Null),
+            RequestTarget::Accounts => ("Accounts".to_owned(), Value::Null),
+            RequestTarget::Names => ("Names".to_owned(), Value::Null),
+            RequestTarget::Resource { method, path, body } => (format!("{method:?} {path}").replacen("Get", "GET", 1), body),
         };
         assert_eq!((sender.as_str(), text.as_str()), (session, wanted));
         (id, body)
@@ -191,10 +191,10 @@ fn the_page_of_a_proxy_is_no_heartbeat() {
     assert_eq!(ask(200, json!({"connectionState": 2})), [Output::Received(Received::Terminated)]);
     for status in [200, 502, 504] {
         let outputs = ask(status, Value::Null);
-        let [Output::Received(Received::Unreadable { ticket: None, what })] = &outputs[..] else {
+        let [Output::Received(Received::Unreadable { ticket: None, error })] = &outputs[..] else {
             panic!("{status}: {outputs:?}")
         };
-        assert!(!what.is_well_formed && what.why.contains(&status.to_string()), "{}", what.why);
+        assert!(!error.is_well_formed && error.why.contains(&status.to_string()), "{}", error.why);
     }
 }
 

@@ -127,8 +127,8 @@ fn an_unreadable_message_is_reported_and_renews_the_subscriptions_at_a_bounded_r
         queue("interactionsRemoved", json!("7")),
     ] {
         let (mut talk, stream) = Talk::monitored(json!([]));
-        let what = Unreadable { why: why.into(), is_well_formed: !message.is_string() };
-        let reported = [Output::EventUnreadable { xref: None, what }];
+        let error = Unreadable { why: why.into(), is_well_formed: !message.is_string() };
+        let reported = [Output::EventUnreadable { xref: None, error }];
         for _ in 0..3 {
             assert_eq!(talk.message(stream, message.clone()), reported);
         }

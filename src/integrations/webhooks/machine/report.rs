@@ -32,7 +32,8 @@ pub(crate) struct Report {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct WebhookFailure {
     pub at_ms: u64,
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
 }
 
 /// `behind`: the end of a call has waited for five minutes. `gone`: the receiver has answered 410, and gets nothing.
@@ -58,10 +59,10 @@ impl Report {
     }
 
     pub(super) fn note_failure(&mut self, reason: &str, now: Moment) {
-        let says: String = reason.chars().take(REASON_CHARS_MAX).collect();
+        let message: String = reason.chars().take(REASON_CHARS_MAX).collect();
         self.failures_in_a_row = self.failures_in_a_row.saturating_add(1);
-        self.failures.retain(|failure| failure.says != says);
-        self.failures.insert(0, WebhookFailure { at_ms: now.0, says });
+        self.failures.retain(|failure| failure.message != message);
+        self.failures.insert(0, WebhookFailure { at_ms: now.0, message });
         self.failures.truncate(FAILURES_MAX);
     }
 }

@@ -106,7 +106,7 @@ async fn every_kth_answer_is_dropped_although_the_service_was_done() {
     let answered: Vec<bool> = page
         .entries
         .iter()
-        .filter_map(|entry| match &entry.what {
+        .filter_map(|entry| match &entry.kind {
             Occurrence::Service { is_answered, .. } => Some(*is_answered),
             _ => None,
         })
@@ -187,7 +187,7 @@ async fn all_links_share_the_limit_of_requests_in_order_of_arrival() {
 
     let mut senders = Vec::new();
     for entry in control.history(after).await.unwrap() {
-        if let Occurrence::Service { application, .. } = entry.what {
+        if let Occurrence::Service { application, .. } = entry.kind {
             senders.push(application);
         }
     }

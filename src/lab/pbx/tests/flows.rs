@@ -23,7 +23,7 @@ impl Stage {
 
     fn play(&mut self, line: &str) -> Vec<String> {
         let applied = self.apply(&line.split(' ').collect::<Vec<_>>());
-        self.timers.extend(applied.later.into_iter().map(|later| later.what));
+        self.timers.extend(applied.later.into_iter().map(|later| later.due));
         self.model.check().unwrap();
         let mut lines = vec![format!("< {}", describe(&applied.outcome))];
         lines.extend(applied.events.iter().map(|(device, event)| format!("{device}: {}", short(event))));

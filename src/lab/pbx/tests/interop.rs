@@ -49,7 +49,7 @@ impl Line {
                 Output::Write(bytes) | Output::WriteToAct(bytes) | Output::WriteFor { bytes, .. } => {
                     self.stream.write_all(&bytes).await.unwrap();
                 }
-                Output::EventUnreadable { xref, what } => panic!("an event of {xref:?}: {}", what.why),
+                Output::EventUnreadable { xref, error } => panic!("an event of {xref:?}: {}", error.why),
                 Output::Phones { phones, .. } => panic!("{phones:?}"),
                 Output::Advise(advice) => panic!("{advice}"),
                 Output::Centre(news) => panic!("{news:?}"),

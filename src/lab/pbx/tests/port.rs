@@ -53,7 +53,7 @@ async fn phones_are_worked_by_lines_of_json() {
 async fn nonsense_is_answered_and_changes_nothing() {
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();
     let mut port = port(&pbx).await;
-    for (line, what) in [
+    for (line, description) in [
         ("garbage", "unreadable"),
         ("[]", "unreadable"),
         (r#"{"op":"explode"}"#, "unreadable"),
@@ -67,7 +67,7 @@ async fn nonsense_is_answered_and_changes_nothing() {
         (r#"{"op":"add_devices","first":"1","count":99999999999}"#, "cannot_add_devices"),
     ] {
         let reply = ask(&mut port, line).await;
-        assert_eq!((&reply["ok"], &reply["error"]["what"]), (&false.into(), &what.into()), "{line}");
+        assert_eq!((&reply["ok"], &reply["error"]["what"]), (&false.into(), &description.into()), "{line}");
     }
     let refused = ask(&mut port, r#"{"op":"dial","device":"5101","to":"5101"}"#).await;
     assert_eq!(refused["reply"], "refused");

@@ -198,10 +198,10 @@ async fn the_history_has_the_sender_service_and_result() {
         did: Did::Call("1001".into()),
         is_answered: true,
     };
-    assert_eq!(page.entries[1].what, made);
-    let Occurrence::Service { did, .. } = &page.entries[2].what else { panic!() };
+    assert_eq!(page.entries[1].kind, made);
+    let Occurrence::Service { did, .. } = &page.entries[2].kind else { panic!() };
     assert_eq!(*did, Did::Refused(Failure::StateIncompatibility("invalidCallingDeviceState".into())));
-    assert!(matches!(&page.entries[3].what, Occurrence::Phone { did: Did::Ok, .. }));
+    assert!(matches!(&page.entries[3].kind, Occurrence::Phone { did: Did::Ok, .. }));
     let text = serde_json::to_string(&page).unwrap();
     assert_eq!(serde_json::from_str::<HistoryPage>(&text).unwrap(), page);
 }

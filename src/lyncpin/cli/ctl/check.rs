@@ -64,12 +64,12 @@ fn ask(call: Call) -> Result<HealthStatus, Failed> {
 }
 
 fn report(health: &HealthStatus, out: &mut impl Write) -> io::Result<()> {
-    let HealthStatus { level, headline, says, problems, sessions, calls, .. } = health;
+    let HealthStatus { level, headline, message, problems, sessions, calls, .. } = health;
     let figures = format!("sessions={sessions} calls={calls} problems={}", problems.len());
-    writeln!(out, "LYNCPIN {} - {} | {figures}\n{}", level.label(), plugin_text(headline), plugin_text(says))?;
+    writeln!(out, "LYNCPIN {} - {} | {figures}\n{}", level.label(), plugin_text(headline), plugin_text(message))?;
     for problem in problems {
-        let (says, remedy) = (plugin_text(&problem.to_string()), plugin_text(&problem.remedy));
-        writeln!(out, "{}: {says}\n  -> {remedy}", problem.level.label())?;
+        let (message, remedy) = (plugin_text(&problem.to_string()), plugin_text(&problem.remedy));
+        writeln!(out, "{}: {message}\n  -> {remedy}", problem.level.label())?;
     }
     Ok(())
 }

@@ -79,7 +79,7 @@ fn row(entry: &HistoryEntryView) -> Vec<String> {
     };
     // The text of a call or of a session's end already has its reason.
     let reason = if matches!(entry.kind, Kind::Call | Kind::Session) { "" } else { &entry.reason };
-    let parts = [&entry.says, reason, &entry.name, &entry.number];
+    let parts = [&entry.message, reason, &entry.name, &entry.number];
     let parts: Vec<&str> = parts.into_iter().filter(|text| !text.is_empty()).collect();
     vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who, parts.join(", ")]
 }

@@ -185,7 +185,7 @@ impl Machine {
     /// The witness needs no drain, and neither does a node that has no phone system yet.
     fn has_users(&self, cluster: &ClusterView) -> bool {
         let Some(machine) = self.among(cluster) else { return false };
-        let Some(NodeView { service: Some(service), .. }) = &machine.says else { return false };
+        let Some(NodeView { service: Some(service), .. }) = &machine.status else { return false };
         service.links > 0 || service.trunk.is_some()
     }
 
@@ -207,7 +207,7 @@ fn start_fault(config_file: &Path) -> Option<String> {
 /// Describes another machine that this program would reject after the restart of the machine `name`.
 fn outdated_peer(cluster: &ClusterView, name: &str) -> Option<String> {
     cluster.nodes.iter().filter(|machine| machine.name != name).find_map(|machine| {
-        let version = &machine.says.as_ref().filter(|report| is_outdated(&report.version))?.version;
+        let version = &machine.status.as_ref().filter(|report| is_outdated(&report.version))?.version;
         let own = env!("CARGO_PKG_VERSION");
         Some(format!("{} runs {version}, which is too old for {own}; {OUTDATED_REMEDY}", machine.label()))
     })
@@ -223,14 +223,14 @@ mod tests {
             let mut cluster = ClusterView::default();
             for (id, version) in (1..).zip(versions) {
                 let role = if id == 3 { "witness" } else { "data" }.to_owned();
-                let says = Some(NodeView { version: version.into(), ..NodeView::default() });
+                let message = Some(NodeView { version: version.into(), ..NodeView::default() });
                 cluster.nodes.push(SeenNode {
                     id,
                     name: format!("node{id}"),
                     role,
                     address: String::new(),
                     lag: None,
-                    says,
+                    status: message,
                 });
             }
             outdated_peer(&cluster, "node1")

@@ -36,8 +36,8 @@ pub(super) fn run(call: &Call, as_json: bool, out: &mut impl Write) -> Result<()
         None if as_json => print_json(out, &json!(view)),
         None => {
             writeln!(out, "the failover test has passed; users waited at most {} ms", view.waited_ms)?;
-            for what in &view.untested {
-                writeln!(out, "not tested: {}", printable(what))?;
+            for description in &view.untested {
+                writeln!(out, "not tested: {}", printable(description))?;
             }
             Ok(())
         }

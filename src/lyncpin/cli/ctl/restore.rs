@@ -39,7 +39,7 @@ pub(in crate::cli) fn send(
     } else {
         writeln!(out, "{}", done.done)?;
         for skipped in &skipped {
-            writeln!(out, "  skipped {}", skipped.says)?;
+            writeln!(out, "  skipped {}", skipped.message)?;
         }
         if changes > 0 {
             writeln!(out, "The history has {} again.", counted(changes, "earlier change"))?;

@@ -42,7 +42,7 @@ fn version(node: &NodeView) -> String {
 
 pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterView>) -> io::Result<()> {
     let health = HealthStatus::new(node, cluster);
-    writeln!(out, "{}: {}\n{}\n", health.level.label(), printable(&health.headline), health.says)?;
+    writeln!(out, "{}: {}\n{}\n", health.level.label(), printable(&health.headline), health.message)?;
     let Some(cluster) = cluster else {
         let is = if node.service.as_ref().is_some_and(|service| service.is_starting) { "starts" } else { "is alone" };
         let host = node.host.as_deref().map(|host| format!(" on {}", printable(host))).unwrap_or_default();
@@ -68,11 +68,11 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
     machines(out, &cluster.nodes)?;
     writeln!(out)?;
 
-    let services = cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref());
+    let services = cluster.nodes.iter().filter_map(|node| node.status.as_ref()?.service.as_ref());
     if let Some(last) = services.filter_map(|service| service.last_takeover.as_ref()).max_by_key(|last| last.at_ms) {
         writeln!(out, "{}", takeover(last))?;
     }
-    let answering: Vec<&NodeView> = cluster.nodes.iter().flat_map(|node| &node.says).collect();
+    let answering: Vec<&NodeView> = cluster.nodes.iter().flat_map(|node| &node.status).collect();
     for node in &answering {
         let count = node.service.as_ref().map_or(0, |service| service.refused_phones.unmonitored);
         if count > 0 {
@@ -109,7 +109,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
 
 /// One machine in the first table of the status.
 fn machine_row(cluster: &ClusterView, seen: &SeenNode) -> Vec<String> {
-    let view = seen.says.as_ref();
+    let view = seen.status.as_ref();
     let voter = view.and_then(|view| view.voter.as_ref());
     let service = view.and_then(|view| view.service.as_ref());
     let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
@@ -130,7 +130,7 @@ fn machine_row(cluster: &ClusterView, seen: &SeenNode) -> Vec<String> {
 }
 
 fn state(node: &SeenNode) -> String {
-    let Some(view) = &node.says else { return "no answer".to_owned() };
+    let Some(view) = &node.status else { return "no answer".to_owned() };
     let Some(service) = &view.service else { return "votes".to_owned() };
     match service {
         ServiceView { is_stopping: true, .. } => "stopping".to_owned(),
@@ -148,7 +148,7 @@ fn name(node: &SeenNode) -> String {
 /// Commands name a machine by its id.
 fn machines(out: &mut impl Write, nodes: &[SeenNode]) -> io::Result<()> {
     let row = |node: &SeenNode| {
-        let host = node.says.as_ref().and_then(|says| says.host.as_deref()).unwrap_or("-");
+        let host = node.status.as_ref().and_then(|message| message.host.as_deref()).unwrap_or("-");
         vec![name(node), host.to_owned(), node.address.clone(), node.id.to_string()]
     };
     table(out, &["NODE", "HOST", "ADDRESS", "ID"], &Vec::from_iter(nodes.iter().map(row)))
@@ -206,9 +206,9 @@ fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 
 /// Lists the problems that an administrator must fix, with their remedies.
 fn problems(out: &mut impl Write, site: &str, problems: &[AlertView]) -> io::Result<()> {
-    for AlertView { node, says, remedy, runbook, .. } in problems {
+    for AlertView { node, message, remedy, runbook, .. } in problems {
         let whose = node.as_deref().unwrap_or(site);
-        writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", printable(says), printable(remedy))?;
+        writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", printable(message), printable(remedy))?;
         if let Some(entry) = runbook {
             writeln!(out, "     More steps: {entry}")?;
         }
@@ -229,11 +229,11 @@ fn takeover(last: &TakeoverView) -> String {
     }
 }
 
-fn readiness(out: &mut impl Write, what: &str, readiness: &Readiness) -> io::Result<()> {
+fn readiness(out: &mut impl Write, description: &str, readiness: &Readiness) -> io::Result<()> {
     if readiness.is_so {
-        return writeln!(out, "Ready for {what}.");
+        return writeln!(out, "Ready for {description}.");
     }
-    writeln!(out, "NOT ready for {what}:")?;
+    writeln!(out, "NOT ready for {description}:")?;
     for reason in &readiness.reasons {
         writeln!(out, "  - {reason}")?;
     }
@@ -407,7 +407,7 @@ mod tests {
     #[test]
     fn status_names_the_machine_that_may_be_stopped_and_the_faults() {
         let drained = ServiceView { is_draining: true, ..ServiceView::default() };
-        let alert = |what: &str| Alert::new(what.to_owned(), format!("{what} broken"), "fix it");
+        let alert = |description: &str| Alert::new(description.to_owned(), format!("{description} broken"), "fix it");
         let ended = DrainEndedView { at_ms: 0, why: "node1 does not answer".into() };
         let back = ServiceView { is_ready: true, drain_ended: Some(ended), ..ServiceView::default() };
         let seen = |id: u64, service: ServiceView, alerts: Vec<Alert>| SeenNode {
@@ -416,7 +416,7 @@ mod tests {
             role: "data".into(),
             address: String::new(),
             lag: Some(0),
-            says: Some(NodeView { name: format!("node{id}"), service: Some(service), alerts, ..NodeView::default() }),
+            status: Some(NodeView { name: format!("node{id}"), service: Some(service), alerts, ..NodeView::default() }),
         };
         let cluster = ClusterView {
             nodes: vec![seen(1, drained, vec![alert("users file")]), seen(2, back, Vec::new())],

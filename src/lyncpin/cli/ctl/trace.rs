@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use lyncpin_node::trace::{Capture, Line, Way, What};
+use lyncpin_node::trace::{Capture, Line, Direction, LineKind};
 use lyncpin_proto::config::create_private;
 use lyncpin_proto::text::plural::counted;
 
@@ -78,7 +78,7 @@ impl Trace {
                 self.show(&line, out)?;
             }
             out.flush()?;
-            if matches!(line.what, What::Ended { .. }) {
+            if matches!(line.kind, LineKind::Ended { .. }) {
                 return Ok(());
             }
         }
@@ -86,8 +86,8 @@ impl Trace {
 
     fn show(&self, line: &Line, out: &mut impl Write) -> Result<(), Failed> {
         let at = time(line.at_us);
-        match &line.what {
-            What::Begun { node, users, devices, served_by, shows_numbers, ends_in_s } => {
+        match &line.kind {
+            LineKind::Begun { node, users, devices, served_by, shows_numbers, ends_in_s } => {
                 let list = |items: &[String]| if items.is_empty() { "-".to_owned() } else { items.join(", ") };
                 writeln!(out, "Following {} (phone {}) at {node}", list(users), list(devices))?;
                 writeln!(out, "  served by  {}", list(served_by))?;
@@ -107,16 +107,16 @@ impl Trace {
                 writeln!(out, "{:12}  {:WIDE$}  {:WIDE$}", "UTC", "Lync", "Lyncpin")?;
                 writeln!(out, "{:12}  {:WIDE$}  {:WIDE$}  phone system", "", "|", "|")?;
             }
-            What::Sip { way: direction, peer, summary, text, .. } => {
+            LineKind::Sip { direction, peer, summary, text, .. } => {
                 writeln!(out, "{at}  {}|  {peer}", arrow(*direction, true, summary))?;
                 self.body(text, out)?;
             }
-            What::Cti { way: direction, link, summary, text } => {
+            LineKind::Cti { direction, link, summary, text } => {
                 writeln!(out, "{at}  {:WIDE$}  {}|  {link}", "|", arrow(*direction, false, summary))?;
                 self.body(text, out)?;
             }
-            What::Lost { count } => writeln!(out, "{at}  ... {} lost: they arrived too fast", counted(count, "line"))?,
-            What::Ended { why: reason } => writeln!(out, "{at}  the trace has ended: {reason}")?,
+            LineKind::Lost { count } => writeln!(out, "{at}  ... {} lost: they arrived too fast", counted(count, "line"))?,
+            LineKind::Ended { why: reason } => writeln!(out, "{at}  the trace has ended: {reason}")?,
         }
         Ok(())
     }
@@ -138,8 +138,8 @@ fn stream_ended(error: &std::io::Error) -> Failed {
 
 /// `|-- INFO MakeCall ------------>`, as wide as a column. Towards the phone system, `Out` points right; towards Lync
 /// it points left.
-fn arrow(direction: Way, is_towards_lync: bool, summary: &str) -> String {
-    let is_to_the_right = (direction == Way::In) == is_towards_lync;
+fn arrow(direction: Direction, is_towards_lync: bool, summary: &str) -> String {
+    let is_to_the_right = (direction == Direction::In) == is_towards_lync;
     let room = WIDE - 5;
     let summary = match summary.char_indices().nth(room) {
         None => summary.to_owned(),
@@ -160,11 +160,11 @@ fn time(at_us: u64) -> String {
 mod tests {
     use super::*;
 
-    fn shown(what: What) -> String {
+    fn shown(kind: LineKind) -> String {
         let trace = Trace { who: "alice".into(), show_numbers: false, full: false, length: Duration::ZERO, pcap: None };
         let mut out = Vec::new();
         // 1970-01-02, 10:11:06.123
-        trace.show(&Line { at_us: (86_400 + 36_666) * 1_000_000 + 123_999, what }, &mut out).unwrap();
+        trace.show(&Line { at_us: (86_400 + 36_666) * 1_000_000 + 123_999, kind }, &mut out).unwrap();
         String::from_utf8(out).unwrap()
     }
 
@@ -173,14 +173,14 @@ mod tests {
         let sip = |direction, summary: &str| {
             let peer = "192.0.2.10:49152".parse().unwrap();
             let (summary, text) = (summary.to_owned(), String::new());
-            shown(What::Sip { way: direction, flow: 1, local: None, peer, is_secure: true, summary, text })
+            shown(LineKind::Sip { direction, flow: 1, local: None, peer, is_secure: true, summary, text })
         };
         let cti = |direction| {
-            shown(What::Cti { way: direction, link: "cm1".into(), summary: "MakeCall".into(), text: String::new() })
+            shown(LineKind::Cti { direction, link: "cm1".into(), summary: "MakeCall".into(), text: String::new() })
         };
         let long = "200 OK to INVITE RequestSystemStatusResponse";
-        let towards_lync = [sip(Way::In, "INFO MakeCall"), sip(Way::Out, "200 OK to INFO"), sip(Way::Out, long)];
-        let lines = [towards_lync.concat(), cti(Way::Out), cti(Way::In)].concat();
+        let towards_lync = [sip(Direction::In, "INFO MakeCall"), sip(Direction::Out, "200 OK to INFO"), sip(Direction::Out, long)];
+        let lines = [towards_lync.concat(), cti(Direction::Out), cti(Direction::In)].concat();
         let expected = "\
 10:11:06.123  |-- INFO MakeCall ----------------------->|  192.0.2.10:49152
 10:11:06.123  |<- 200 OK to INFO -----------------------|  192.0.2.10:49152

@@ -37,7 +37,7 @@ pub struct Account {
 pub fn accounts(history: &[Entry]) -> HashMap<String, Account> {
     let mut accounts: HashMap<String, Account> = HashMap::new();
     for entry in history {
-        if let Occurrence::Service { service, did, .. } = &entry.what
+        if let Occurrence::Service { service, did, .. } = &entry.kind
             && let Some(name) = name_of(service)
         {
             let account = accounts.entry(name).or_default();

@@ -152,7 +152,7 @@ async fn calls(site: &Site) -> io::Result<BTreeSet<String>> {
 fn monitors_back_ms(history: &[Entry]) -> Option<u64> {
     let (mut started_at, mut ended, mut seen) = (None, None, BTreeSet::new());
     for entry in history {
-        match &entry.what {
+        match &entry.kind {
             Occurrence::Service { service: Service::MonitorStart { .. }, .. } => {
                 started_at = started_at.or(Some(entry.ms))
             }

@@ -102,7 +102,7 @@ impl Report {
                 },
             ),
         ];
-        found.into_iter().map(|(what, (figure, holds))| (what, figure, holds)).collect()
+        found.into_iter().map(|(description, (figure, holds))| (description, figure, holds)).collect()
     }
 
     pub fn holds(&self) -> bool {
@@ -113,13 +113,13 @@ impl Report {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f)?;
-        for (what, figure, holds) in self.promises() {
-            writeln!(f, "  {:<8}{what:<19}{figure}", if holds { "ok" } else { "BROKEN" })?;
+        for (description, figure, holds) in self.promises() {
+            writeln!(f, "  {:<8}{description:<19}{figure}", if holds { "ok" } else { "BROKEN" })?;
         }
         writeln!(f)?;
-        for (what, pause) in [("longest pause of a user", Some(self.longest_pause)), ("blind time", self.blind_time)] {
+        for (description, pause) in [("longest pause of a user", Some(self.longest_pause)), ("blind time", self.blind_time)] {
             if let Some(Pause { p50_ms, p99_ms, max_ms }) = pause {
-                writeln!(f, "  {what:<27}p50 {p50_ms} ms, p99 {p99_ms} ms, max {max_ms} ms")?;
+                writeln!(f, "  {description:<27}p50 {p50_ms} ms, p99 {p99_ms} ms, max {max_ms} ms")?;
             }
         }
         if let Some(ms) = self.records_moved_ms {
@@ -190,12 +190,12 @@ mod tests {
             ("node back", |report| report.node_back_ms = None),
         ];
         assert_eq!(breaks.len(), report.promises().len());
-        for (what, break_it) in breaks {
+        for (description, break_it) in breaks {
             let mut report = good();
             break_it(&mut report);
             let broken: Vec<&str> =
-                report.promises().into_iter().filter(|(.., holds)| !holds).map(|(what, ..)| what).collect();
-            assert!(!report.holds() && broken == [what], "{report}");
+                report.promises().into_iter().filter(|(.., holds)| !holds).map(|(description, ..)| description).collect();
+            assert!(!report.holds() && broken == [description], "{report}");
         }
     }
 

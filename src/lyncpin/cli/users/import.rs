@@ -195,7 +195,7 @@ fn preview(out: &mut impl Write, noun: &str, view: &ImportView) -> Result<(), Fa
         let place = problem.line.map(|line| format!("line {line}, ")).unwrap_or_default();
         let value = problem.value.as_ref().map(|value| format!(" = {value}")).unwrap_or_default();
         let kind = if problem.is_warning { "warning" } else { "left out" };
-        writeln!(out, "\n{kind}: {place}{}{value}\n  {}\n  -> {}", problem.field, problem.says, problem.remedy)?;
+        writeln!(out, "\n{kind}: {place}{}{value}\n  {}\n  -> {}", problem.field, problem.message, problem.remedy)?;
     }
     Ok(())
 }

@@ -46,7 +46,7 @@ pub(super) fn list(out: &mut impl Write, view: &QuestionsView) -> io::Result<()>
         return Ok(());
     }
     writeln!(out, "\nTo undo one of the latest answers, run: lyncpin users undo ID\n")?;
-    let rows = view.answered.iter().take(ANSWERED_MAX).map(|one| vec![one.id.clone(), one.says.clone()]);
+    let rows = view.answered.iter().take(ANSWERED_MAX).map(|one| vec![one.id.clone(), one.message.clone()]);
     table(out, &["ID", "ANSWER"], &Vec::from_iter(rows))
 }
 

@@ -23,7 +23,7 @@ pub(super) fn undelivered_events(node: &Node) -> Option<Alert> {
 pub(super) fn alerts(node: &Node) -> impl Iterator<Item = Alert> {
     const SEE_REFUSALS: &str = "`lyncpin ctl refusals` lists each reason with its remedy";
     node.refusals.attempts.all_failed(node.clock.now()).into_iter().map(|(kind, AllFailed { people, last_cause })| {
-        let (what, attempts, remedy) = match kind {
+        let (description, attempts, remedy) = match kind {
             Attempt::Call { link } => (
                 AlertKind::CallsFail,
                 format!("calls over {link}"),
@@ -39,6 +39,6 @@ pub(super) fn alerts(node: &Node) -> impl Iterator<Item = Alert> {
         };
         let message = format!("all recent {attempts} have failed, for {people} people; the last reason: {last_cause}");
         let remedy = format!("{remedy}. This ends with the next success, or after 5 minutes without a failure");
-        Alert::new(what, message, remedy)
+        Alert::new(description, message, remedy)
     })
 }

@@ -99,17 +99,17 @@ mod tests {
 
     #[test]
     fn a_certificate_or_an_authority_outside_its_dates_is_named() {
-        let says = |authorities, now_s| -> Vec<String> {
+        let message = |authorities, now_s| -> Vec<String> {
             let dates = Dates { own: Some(60..=600), authorities };
             date_alerts(&dates, now_s).into_iter().map(|alert| alert.message).collect()
         };
-        assert!(says(vec![0..=60, 60..=600], 100).is_empty());
+        assert!(message(vec![0..=60, 60..=600], 100).is_empty());
         assert_eq!(
-            says(vec![0..=60, 0..=70], 100),
+            message(vec![0..=60, 0..=70], 100),
             ["the authority of [cluster] has expired at 1970-01-01 00:01:00 UTC"]
         );
         let early = ["certificate", "authority"]
-            .map(|what| format!("the {what} of [cluster] is not valid before 1970-01-01 00:01:00 UTC"));
-        assert_eq!(says(vec![60..=600, 70..=600], 0), early);
+            .map(|description| format!("the {description} of [cluster] is not valid before 1970-01-01 00:01:00 UTC"));
+        assert_eq!(message(vec![60..=600, 70..=600], 0), early);
     }
 }

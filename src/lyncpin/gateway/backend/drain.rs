@@ -114,7 +114,7 @@ impl NodeBackend {
         let Some(pair) = &self.node.pair else { return false };
         let cluster = cluster_view(pair, self.node()).await;
         let others = cluster.nodes.iter().filter(|node| node.name != self.name);
-        let mut services = others.filter_map(|node| node.says.as_ref()?.service.as_ref());
+        let mut services = others.filter_map(|node| node.status.as_ref()?.service.as_ref());
         services.any(|service| service.is_draining && !service.is_stopping)
     }
 
@@ -400,9 +400,9 @@ fn no_other_node_serves(
 ) -> Option<(String, Duration)> {
     let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != local_name);
     let mut found = Vec::new();
-    for SeenNode { name, says, .. } in others {
-        let service = says.as_ref().and_then(|says| says.service.as_ref());
-        let may_act = says.as_ref().and_then(|says| says.voter.as_ref()).is_none_or(|voter| voter.may_act);
+    for SeenNode { name, status: message, .. } in others {
+        let service = message.as_ref().and_then(|message| message.service.as_ref());
+        let may_act = message.as_ref().and_then(|message| message.voter.as_ref()).is_none_or(|voter| voter.may_act);
         found.push(match service {
             None if is_member(name) => (format!("{name} does not answer"), SILENT_MAX),
             None => (format!("{name} does not answer"), Duration::ZERO),
@@ -432,7 +432,7 @@ mod tests {
             role: role.to_owned(),
             address: String::new(),
             lag: Some(0),
-            says: (role == "witness" || service.is_some()).then(|| NodeView {
+            status: (role == "witness" || service.is_some()).then(|| NodeView {
                 name: format!("node{id}"),
                 service,
                 ..NodeView::default()

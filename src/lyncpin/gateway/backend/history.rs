@@ -23,10 +23,10 @@ use crate::gateway::routes::history_view::{
 const DUPLICATE_WINDOW_MS: u64 = 30_000;
 
 pub(super) fn alert(node: &Node) -> Option<Alert> {
-    node.history.failure().map(|says| {
+    node.history.failure().map(|message| {
         let remedy =
             "make room on the disk of [node] data_dir, or let the service write there; the node retries automatically";
-        Alert::new(AlertKind::History, says, remedy)
+        Alert::new(AlertKind::History, message, remedy)
     })
 }
 
@@ -100,16 +100,16 @@ fn remove_duplicates(entries: &mut Vec<HistoryEntryView>) {
             return true;
         }
         let is_known = seen.iter().rev().take(8).any(|(at_ms, node, message)| {
-            *message == entry.says && *node != entry.node && at_ms.abs_diff(entry.at_ms) < DUPLICATE_WINDOW_MS
+            *message == entry.message && *node != entry.node && at_ms.abs_diff(entry.at_ms) < DUPLICATE_WINDOW_MS
         });
-        seen.push((entry.at_ms, entry.node.clone(), entry.says.clone()));
+        seen.push((entry.at_ms, entry.node.clone(), entry.message.clone()));
         !is_known
     });
 }
 
 fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
     let Entry {
-        at_ms, kind, is_problem, user, present_user, user_name, by, device, number, name, says, reason, ..
+        at_ms, kind, is_problem, user, present_user, user_name, by, device, number, name, message, reason, ..
     } = entry;
     let remedy = if kind == Kind::Refusal { hint_of(&reason).to_owned() } else { String::new() };
     HistoryEntryView {
@@ -124,7 +124,7 @@ fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
         device,
         number,
         name,
-        says,
+        message,
         reason,
         remedy,
     }

@@ -86,11 +86,11 @@ impl NodeBackend {
         through: &str,
     ) -> Result<Done, NotDone> {
         let Author { name: operator, proof } = author;
-        let what = command.name();
-        info!(target: AUDIT, operator, proof, through, what, "audit: an operator begins to change something");
+        let description = command.name();
+        info!(target: AUDIT, operator, proof, through, what = description, "audit: an operator begins to change something");
         let done = self.execute(command).await;
         let is_done = done.is_ok();
-        info!(target: AUDIT, operator, proof, through, what, is_done, "audit: an operator changed something");
+        info!(target: AUDIT, operator, proof, through, what = description, is_done, "audit: an operator changed something");
         if is_done {
             let message = match command {
                 NodeCommand::Drain => "drained the node",

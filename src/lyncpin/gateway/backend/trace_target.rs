@@ -5,7 +5,7 @@ use std::time::Duration;
 use lyncpin_admin::{Backend, NotDone, Refusal};
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
-use lyncpin_node::trace::{Filter, Tracing, What};
+use lyncpin_node::trace::{Filter, Tracing, LineKind};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::directory::{Directory, address_of_record};
 
@@ -33,7 +33,7 @@ pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result
     }
     served_by.sort();
     served_by.dedup();
-    let begun = What::Begun {
+    let begun = LineKind::Begun {
         node: name.to_owned(),
         users: whom.users.clone(),
         devices: whom.devices.clone(),

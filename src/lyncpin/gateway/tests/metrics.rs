@@ -70,7 +70,7 @@ fn each_metric_has_one_head_before_its_samples() {
 
 #[test]
 fn a_broken_file_is_a_figure_of_its_own_and_so_are_lists_that_differ() {
-    let alert = |what: &str| Alert::new(what.to_owned(), "", "");
+    let alert = |description: &str| Alert::new(description.to_owned(), "", "");
     let mut scrape = alone(serving());
     scrape.cluster = Some(ClusterView::default());
     let text = scrape.text(API.metrics());

@@ -54,11 +54,11 @@ impl LinkActor {
         }
         // By then the monitor has been requested again.
         let until = self.clock.now().after_ms(REFUSED_MS + RETENTION_MS + self.config.request_timeout_ms);
-        let what = match result {
+        let description = match result {
             Ok(Outcome::Failed(failure)) => format!("refused a standby monitor ({failure})"),
             _ => "not answered the request for a standby monitor".to_owned(),
         };
-        let text = format!("the phone system has {what}, so some calls would be shown late after a failover");
+        let text = format!("the phone system has {description}, so some calls would be shown late after a failover");
         self.report_fault(Alert::new(AlertKind::StandbyMonitors, text, STANDBY_REMEDY), until);
     }
 

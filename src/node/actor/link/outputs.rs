@@ -76,8 +76,8 @@ impl LinkActor {
         match output {
             Output::Received(received) => {
                 match &received {
-                    Received::Unreadable { what, ticket } => {
-                        self.not_understood(&what.why);
+                    Received::Unreadable { error, ticket } => {
+                        self.not_understood(&error.why);
                         if ticket.is_none() {
                             self.phones.miss_message();
                         }
@@ -102,13 +102,13 @@ impl LinkActor {
                 self.advice = Some(advice);
             }
             Output::Centre(news) => (self.on_centre)(news),
-            Output::EventUnreadable { xref, what } => {
-                self.not_understood(&what.why);
+            Output::EventUnreadable { xref, error } => {
+                self.not_understood(&error.why);
                 match xref {
                     Some(xref) => self.phones.miss_event(&xref),
                     None => self.phones.miss_message(),
                 }
-                return Some(Input::Received { generation, received: Received::Unreadable { ticket: None, what } });
+                return Some(Input::Received { generation, received: Received::Unreadable { ticket: None, error } });
             }
         }
         None

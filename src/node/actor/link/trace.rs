@@ -7,7 +7,7 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::link::LinkState;
 
 use super::LinkActor;
-use crate::trace::{Tap, Way};
+use crate::trace::{Tap, Direction};
 
 /// The Cisco connector reports its library's events for two minutes after each request.
 const LIBRARY_EVERY_MS: u64 = 30_000;
@@ -24,19 +24,19 @@ impl LinkActor {
 }
 
 pub(super) fn sent(tap: &Tap, link: &str, session: &SessionId, service: Service) {
-    tap.cti(Way::Out, link, session, || written(Payload::Service(service)));
+    tap.cti(Direction::Out, link, session, || written(Payload::Service(service)));
 }
 
 /// The PBX's answer, or the reason why there is none.
 pub(super) fn received(tap: &Tap, link: &str, session: &SessionId, result: &Result<Outcome, LinkFailed>) {
-    tap.cti(Way::In, link, session, || match result {
+    tap.cti(Direction::In, link, session, || match result {
         Ok(outcome) => written(Payload::Outcome(outcome.clone())),
         Err(error) => (format!("no answer: {error}"), Vec::new()),
     });
 }
 
 pub(super) fn reported(tap: &Tap, link: &str, session: &SessionId, event: &Event) {
-    tap.cti(Way::In, link, session, || written(Payload::Event(event.clone())));
+    tap.cti(Direction::In, link, session, || written(Payload::Event(event.clone())));
 }
 
 /// Encoded as in the standard. On the wire the dialect adds its own framing.

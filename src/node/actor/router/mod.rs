@@ -226,11 +226,11 @@ fn refuse_call(node: &Node, flow: FlowId, message: Box<Message>, reason: NotRout
 fn report(
     node: &Arc<Node>,
     session: SessionId,
-    what: &'static str,
+    name: &'static str,
     task: impl Future<Output = Input> + Send + 'static,
 ) {
     let node = node.clone();
-    tasks::spawn(what, async move {
+    tasks::spawn(name, async move {
         let input = task.await;
         step(&node, &session, input);
     });

@@ -108,8 +108,8 @@ impl SessionActor {
                 let agent = self.session.dialog.user_agent.as_str();
                 info!(session = %self.session.id, agent, "no answer to events; from now on each is sent at once");
             }
-            Note::Settled { service, verdict } => {
-                info!(session = %self.session.id, service, verdict, "a command whose answer was lost is answered");
+            Note::Settled { service, resolution } => {
+                info!(session = %self.session.id, service, verdict = resolution, "a command whose answer was lost is answered");
             }
             _ => debug!(session = %self.session.id, reason = name),
         }

@@ -2,7 +2,7 @@ use lyncpin_proto::csta::{ConnectionId, Document, Failure, Outcome, Payload, Ser
 use lyncpin_proto::sip::Message;
 
 use super::*;
-use crate::client::{OperationResult, What};
+use crate::client::{OperationResult, EntryKind};
 
 fn last_service(rig: &Rig) -> Service {
     let (_, message) = rig.gateway.received().pop().expect("a request");
@@ -86,7 +86,7 @@ async fn a_refusal_by_the_switch_is_an_answer_and_definite() {
     let reply = rig.user.answer("4799").await.expect("answered");
     assert!(matches!(reply.refusal(), Some(Failure::StateIncompatibility(_))), "{reply:?}");
     let entries = rig.history.entries();
-    let Some(What::Operation(op)) = entries.last().map(|e| &e.what) else { panic!("no operation") };
+    let Some(EntryKind::Operation(op)) = entries.last().map(|e| &e.kind) else { panic!("no operation") };
     assert_eq!((op.op, op.target.as_deref()), ("AnswerCall", Some("4799")));
     assert!(matches!(op.result, OperationResult::Failed(_)));
 }
@@ -98,15 +98,15 @@ async fn the_history_names_each_call_by_its_number_and_id() {
     let entries = rig.history.entries();
     let mut ops: Vec<&str> = entries
         .iter()
-        .filter_map(|e| match &e.what {
-            What::Operation(op) => Some(op.op),
+        .filter_map(|e| match &e.kind {
+            EntryKind::Operation(op) => Some(op.op),
             _ => None,
         })
         .collect();
     // The two in the middle are open at the same time.
     ops[1..3].sort_unstable();
     assert_eq!(ops, ["RequestSystemStatus", "GetCSTAFeatures", "MonitorStart", "MakeCall"]);
-    let Some(What::Operation(op)) = entries.last().map(|e| &e.what) else { panic!("no operation") };
+    let Some(EntryKind::Operation(op)) = entries.last().map(|e| &e.kind) else { panic!("no operation") };
     assert_eq!((op.target.as_deref(), op.call.as_deref()), (Some("tel:+14255550202"), Some("4720")));
     assert_eq!((op.cseq, &op.result), (4, &OperationResult::Ok));
     assert!(op.start_us <= op.end_us);
@@ -121,7 +121,7 @@ async fn a_service_without_an_answer_is_unknown_after_32_seconds() {
     assert_eq!((reason.clone(), reason.is_definite()), (crate::client::Unanswered::TimedOut, false));
     assert_eq!(started.elapsed().as_secs(), 32);
     let entries = rig.history.entries();
-    let Some(What::Operation(op)) = entries.last().map(|e| &e.what) else { panic!("no operation") };
+    let Some(EntryKind::Operation(op)) = entries.last().map(|e| &e.kind) else { panic!("no operation") };
     assert!(matches!(op.result, OperationResult::Unknown(_)));
 }
 

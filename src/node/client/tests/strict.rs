@@ -5,7 +5,7 @@ use lyncpin_proto::sip::Message;
 
 use super::*;
 use crate::client::fake::{sample, sample_event};
-use crate::client::{EventAnswer, Phase, Surprise, Unanswered, Violation, What};
+use crate::client::{EventAnswer, Phase, Surprise, Unanswered, Violation, EntryKind};
 
 async fn with_fault(fault: impl FnMut(&mut Message) + Send + 'static, samples: &[&str]) -> Rig {
     let rig = Rig::signed_in().await;
@@ -25,7 +25,7 @@ async fn events_in_order_are_answered_200_without_a_body_and_break_nothing() {
     assert!(rig.user.violations().is_empty(), "{:?}", rig.user.violations());
     let (_, answer) = rig.gateway.received().pop().expect("answers");
     assert_eq!((answer.status(), answer.body.len()), (Some(200), 0));
-    let noted = rig.history.entries().into_iter().filter(|e| matches!(e.what, What::Event { .. })).count();
+    let noted = rig.history.entries().into_iter().filter(|e| matches!(e.kind, EntryKind::Event { .. })).count();
     assert_eq!((rig.user.events(), noted), (4, 4));
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use lyncpin_cluster::standings::Fate;
+use lyncpin_cluster::standings::ExclusionReason;
 pub use lyncpin_cluster::standings::PeerProblem;
 
 use super::ClusterNode;
@@ -10,7 +10,7 @@ use super::ClusterNode;
 impl ClusterNode {
     /// Whether the pair has replaced or removed this machine. It must serve no user then.
     pub fn is_replaced(&self) -> bool {
-        self.0.node.replica().fate() == Some(Fate::Replaced)
+        self.0.node.replica().exclusion_reason() == Some(ExclusionReason::Replaced)
     }
 
     pub fn peer_problems(&self) -> Vec<PeerProblem> {

@@ -52,8 +52,8 @@ impl Handler<Order> for Child {
 impl Handler<Do> for Child {
     type Result = ();
 
-    fn handle(&mut self, what: Do, ctx: &mut Self::Context) {
-        match what {
+    fn handle(&mut self, description: Do, ctx: &mut Self::Context) {
+        match description {
             Do::Panic => panic!("planted"),
             Do::Stop => ctx.stop(),
             Do::Hang => ctx.wait(actix::fut::wrap_future(std::future::pending())),
@@ -83,8 +83,8 @@ impl Fixture {
         std::mem::take(&mut *self.events.lock())
     }
 
-    fn send(&self, id: &'static str, what: Do) {
-        self.addrs.borrow()[id].do_send(what);
+    fn send(&self, id: &'static str, description: Do) {
+        self.addrs.borrow()[id].do_send(description);
     }
 
     fn child(&self, id: &'static str) -> ChildSpec {

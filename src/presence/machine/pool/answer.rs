@@ -5,7 +5,7 @@ use lyncpin_proto::sip::{Message, NameAddr};
 
 /// The consequence of a final answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum Disposition {
     Done,
     /// The versions of a publication are not the present ones.
     Conflict,
@@ -38,7 +38,7 @@ pub(super) enum Verdict {
 /// The longest wait that a server can ask for.
 const RETRY_AFTER_S_MAX: u64 = 900;
 
-impl Verdict {
+impl Disposition {
     /// `pool`: its host name, for the texts.
     pub fn new(answer: &Message, pool: &str) -> Self {
         let status = answer.status().unwrap_or(500);
@@ -85,14 +85,14 @@ fn retry_after_ms(answer: &Message) -> Option<u64> {
     digits.parse().ok().map(|seconds: u64| seconds.min(RETRY_AFTER_S_MAX) * 1_000)
 }
 
-fn moved(answer: &Message, pool: &str) -> Verdict {
+fn moved(answer: &Message, pool: &str) -> Disposition {
     let contact = answer.headers.get("Contact").and_then(|contact| NameAddr::parse(contact).ok());
     match contact.map(|contact| contact.uri.host) {
         Some(host) => {
             let reason = format!("the person is homed in the pool {host}, not in {pool}. Configure that pool, too");
-            Verdict::Elsewhere { host, reason }
+            Disposition::Elsewhere { host, reason }
         }
-        None => Verdict::Refused {
+        None => Disposition::Refused {
             reason: format!("the person is homed in another pool than {pool}. See RegistrarPool in Get-CsUser"),
         },
     }
@@ -114,14 +114,14 @@ mod tests {
 
     #[test]
     fn every_answer_has_its_consequence() {
-        let refused = |reason: &str| Verdict::Refused { reason: reason.to_owned() };
-        let lost = |reason: &str| Verdict::Lost { reason: reason.to_owned() };
-        let later = |reason: &str, after_ms| Verdict::Later { reason: reason.to_owned(), after_ms };
+        let refused = |reason: &str| Disposition::Refused { reason: reason.to_owned() };
+        let lost = |reason: &str| Disposition::Lost { reason: reason.to_owned() };
+        let later = |reason: &str, after_ms| Disposition::Later { reason: reason.to_owned(), after_ms };
         for (status, header, expected) in [
-            (200, None, Verdict::Done),
-            (202, None, Verdict::Done),
-            (409, None, Verdict::Conflict),
-            (420, None, Verdict::Simpler),
+            (200, None, Disposition::Done),
+            (202, None, Disposition::Done),
+            (409, None, Disposition::Conflict),
+            (420, None, Disposition::Simpler),
             (403, None, refused("the pool answers 403 Forbidden")),
             (488, Some(("ms-diagnostics", "1;reason=\"policy\";source=\"a\"")), lost("the pool answers 488: policy")),
             (480, None, lost("the pool answers 480 Temporarily Unavailable")),
@@ -136,7 +136,7 @@ mod tests {
             (503, Some(("Retry-After", "99999")), later("the pool answers 503 Service Unavailable", Some(900_000))),
             (503, Some(("Retry-After", "soon")), later("the pool answers 503 Service Unavailable", None)),
         ] {
-            assert_eq!(Verdict::new(&answer(status, header), "pool01"), expected, "{status} {header:?}");
+            assert_eq!(Disposition::new(&answer(status, header), "pool01"), expected, "{status} {header:?}");
         }
     }
 
@@ -153,8 +153,8 @@ mod tests {
             ),
             (302, None, "RegistrarPool"),
         ] {
-            let text = match Verdict::new(&answer(status, header), "pool01") {
-                Verdict::NotTrusted { reason } | Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
+            let text = match Disposition::new(&answer(status, header), "pool01") {
+                Disposition::NotTrusted { reason } | Disposition::Refused { reason } | Disposition::Elsewhere { reason, .. } => {
                     reason
                 }
                 other => panic!("{status}: {other:?}"),

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::sip::{Message, Uri};
 
-use super::answer::Verdict;
+use super::answer::Disposition;
 use super::io::{Effect, Input, PoolEvent, PoolRequest, Settings};
 use super::{Pool, key_of};
 
@@ -211,8 +211,8 @@ impl FrontEnds {
             let person = pool.people.get_mut(key)?;
             match destination {
                 Ok((to, server)) => person.may_follow_redirect(&server.to_string(), &mut pool.connection).then_some(to),
-                Err(verdict) => {
-                    person.on_failure(verdict, &mut pool.connection);
+                Err(disposition) => {
+                    person.on_failure(disposition, &mut pool.connection);
                     None
                 }
             }
@@ -223,12 +223,12 @@ impl FrontEnds {
     }
 
     /// `Err`: the redirect is not followed.
-    fn destination(&self, key: &str, answer: &Message) -> Result<(FrontEnd, Server), Verdict> {
+    fn destination(&self, key: &str, answer: &Message) -> Result<(FrontEnd, Server), Disposition> {
         let Topology { address, other_pools, is_trusted } = &self.topology;
-        let unfollowed = || Verdict::new(answer, &self.settings.host);
+        let unfollowed = || Disposition::new(answer, &self.settings.host);
         let contact = answer.headers.contact().ok().flatten().ok_or_else(unfollowed)?;
         let server = server_of(&contact.uri, self.settings.is_secure);
-        let refused = |reason: &str| Verdict::Refused { reason: format!("the pool redirects to {server}, {reason}") };
+        let refused = |reason: &str| Disposition::Refused { reason: format!("the pool redirects to {server}, {reason}") };
         let is_same_host = address.as_ref().is_some_and(|address| address.host == server.host);
         // Each pool has a watcher of its own, wherever that one is at home.
         let is_watcher = self.settings.watcher.as_deref().is_some_and(|watcher| watcher.eq_ignore_ascii_case(key));
@@ -244,7 +244,7 @@ impl FrontEnds {
         let to = if address.as_ref() == Some(&server) { FrontEnd::First } else { FrontEnd::Home(server.clone()) };
         if !self.connections.contains_key(&to) && self.connections.len() >= FRONT_ENDS_MAX {
             let cause = format!("the pool redirects to more than {FRONT_ENDS_MAX} front ends");
-            return Err(Verdict::Later { reason: cause, after_ms: None });
+            return Err(Disposition::Later { reason: cause, after_ms: None });
         }
         Ok((to, server))
     }

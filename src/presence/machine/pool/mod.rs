@@ -29,7 +29,7 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::sip::{Message, reason_of};
 
-use self::answer::Verdict;
+use self::answer::Disposition;
 use self::connection::{Connection, Owner, RequestKind, Timer};
 pub(crate) use self::front_ends::{Delayed, Effects, FrontEnd, FrontEnds, Server, Topology};
 pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Settings};
@@ -297,11 +297,11 @@ impl Pool {
 
     fn answered(&mut self, owner: &Owner, purpose: RequestKind, answer: &Message) {
         self.silence.answered();
-        let verdict = Verdict::new(answer, &self.connection.settings.host);
-        let is_redirect = purpose == RequestKind::Register && matches!(verdict, Verdict::Elsewhere { .. });
-        match verdict {
-            Verdict::NotTrusted { reason } => return self.leave_server(reason, NOT_TRUSTED),
-            Verdict::Later { reason, .. } | Verdict::Lost { reason } if !self.connection.is_up() => {
+        let disposition = Disposition::new(answer, &self.connection.settings.host);
+        let is_redirect = purpose == RequestKind::Register && matches!(disposition, Disposition::Elsewhere { .. });
+        match disposition {
+            Disposition::NotTrusted { reason } => return self.leave_server(reason, NOT_TRUSTED),
+            Disposition::Later { reason, .. } | Disposition::Lost { reason } if !self.connection.is_up() => {
                 self.unserved += 1;
                 // Others who wait may have more luck.
                 if self.unserved >= UNSERVED_MAX.min(u32::try_from(self.people.len()).unwrap_or(u32::MAX)) {

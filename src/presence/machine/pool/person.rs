@@ -8,7 +8,7 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::sip::{Message, NameAddr};
 
-use super::answer::Verdict;
+use super::answer::Disposition;
 use super::connection::{Connection, Owner, RequestKind, Timer};
 use super::endpoint::Endpoint;
 use super::io::{PoolEvent, PoolMemory};
@@ -280,26 +280,26 @@ impl Person {
     }
 
     pub fn answered(&mut self, purpose: RequestKind, answer: &Message, connection: &mut Connection) {
-        let verdict = match Verdict::new(answer, &connection.settings.host) {
+        let disposition = match Disposition::new(answer, &connection.settings.host) {
             // The answer to a REGISTER shows where the person is at home.
-            Verdict::Elsewhere { reason, .. } if purpose != RequestKind::Register => Verdict::Lost { reason },
-            verdict => verdict,
+            Disposition::Elsewhere { reason, .. } if purpose != RequestKind::Register => Disposition::Lost { reason },
+            disposition => disposition,
         };
-        match (purpose, verdict) {
-            (RequestKind::Register, Verdict::Done) => self.registered(answer, connection),
-            (RequestKind::Subscribe, Verdict::Done) => self.subscribed(answer, connection),
-            (RequestKind::Subscribe, Verdict::Simpler) if !self.is_plain => {
+        match (purpose, disposition) {
+            (RequestKind::Register, Disposition::Done) => self.registered(answer, connection),
+            (RequestKind::Subscribe, Disposition::Done) => self.subscribed(answer, connection),
+            (RequestKind::Subscribe, Disposition::Simpler) if !self.is_plain => {
                 self.is_plain = true;
                 self.read_table(connection);
             }
-            (RequestKind::Subscribe, Verdict::Lost { reason }) if self.is_subscribed => {
+            (RequestKind::Subscribe, Disposition::Lost { reason }) if self.is_subscribed => {
                 self.subscription_lost(reason, answer, connection);
             }
             (RequestKind::Unsubscribe, _) => {}
-            (RequestKind::Publish, verdict) => self.publish_answered(verdict, answer, connection),
+            (RequestKind::Publish, disposition) => self.publish_answered(disposition, answer, connection),
             (RequestKind::Clear, _) => self.register(0, RequestKind::Unregister, connection),
             (RequestKind::Unregister, _) => self.left(connection),
-            (_, verdict) => self.on_failure(verdict, connection),
+            (_, disposition) => self.on_failure(disposition, connection),
         }
         self.set_timer(connection);
     }
@@ -348,7 +348,7 @@ impl Person {
         if state.trim().to_ascii_lowercase().starts_with("terminated") {
             self.drop_subscription(connection);
             if matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
-                self.on_failure(Verdict::Lost { reason: "the pool has ended the subscription".to_owned() }, connection);
+                self.on_failure(Disposition::Lost { reason: "the pool has ended the subscription".to_owned() }, connection);
             }
         } else if !self.is_refreshing && matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
             self.take_table(notification, connection);
@@ -359,7 +359,7 @@ impl Person {
         let Ok(data) = RoamingData::read(&message.body) else {
             // The versions in it are needed. Reading them again also finds out whether that helps.
             let reason = "the pool's list of publications cannot be read".to_owned();
-            return self.on_failure(Verdict::Later { reason, after_ms: None }, connection);
+            return self.on_failure(Disposition::Later { reason, after_ms: None }, connection);
         };
         let is_first = matches!(self.phase, Phase::Reading { .. });
         self.own.notified(&data.categories, is_first);
@@ -420,28 +420,28 @@ impl Person {
         connection.send(request, self.owner.clone(), purpose);
     }
 
-    fn publish_answered(&mut self, verdict: Verdict, answer: &Message, connection: &mut Connection) {
-        match verdict {
-            Verdict::Done => {
+    fn publish_answered(&mut self, disposition: Disposition, answer: &Message, connection: &mut Connection) {
+        match disposition {
+            Disposition::Done => {
                 self.failures.published();
                 let data = RoamingData::read(&answer.body).ok();
                 if let Some(presence) = self.own.published(data.as_ref().map(|data| &data.categories), connection.now) {
                     self.report_published(presence, connection);
                 }
             }
-            Verdict::Conflict if self.back_off_if_contested(connection) => {}
-            Verdict::Conflict => match self.own.conflict(&Fault::read(&answer.body).unwrap_or_default(), &self.sip) {
+            Disposition::Conflict if self.back_off_if_contested(connection) => {}
+            Disposition::Conflict => match self.own.conflict(&Fault::read(&answer.body).unwrap_or_default(), &self.sip) {
                 Repair::Continue(next) => return self.act(next, connection),
                 Repair::ReadTable => return self.read_table(connection),
                 Repair::Refused { reason } => self.report_refused(reason, connection),
             },
-            Verdict::Refused { reason } => {
+            Disposition::Refused { reason } => {
                 self.own.failed(true);
                 self.report_refused(reason, connection);
             }
-            verdict => {
+            disposition => {
                 self.failures.not_published();
-                return self.on_failure(verdict, connection);
+                return self.on_failure(disposition, connection);
             }
         }
         self.proceed(connection);
@@ -471,7 +471,7 @@ impl Person {
             Phase::Reading { until } if until <= now => {
                 let reason = "the pool does not send the list of publications".to_owned();
                 self.end_subscription(connection);
-                return self.on_failure(Verdict::Lost { reason }, connection);
+                return self.on_failure(Disposition::Lost { reason }, connection);
             }
             _ => {}
         }
@@ -496,7 +496,7 @@ impl Person {
     }
 
     /// Signs in again after a while. The subscription is refreshed then, because an endpoint may have only one.
-    pub fn on_failure(&mut self, verdict: Verdict, connection: &mut Connection) {
+    pub fn on_failure(&mut self, disposition: Disposition, connection: &mut Connection) {
         if !self.is_subscribed {
             self.drop_subscription(connection);
         }
@@ -506,20 +506,20 @@ impl Person {
         self.failures.sign_ins = self.failures.sign_ins.saturating_add(1);
         self.failures.redirects = 0;
         let growing_ms = RETRY.delay_ms(self.failures.in_a_row());
-        let (wait_ms, reason) = match verdict {
-            Verdict::Elsewhere { host, reason } if !self.is_watcher => {
+        let (wait_ms, reason) = match disposition {
+            Disposition::Elsewhere { host, reason } if !self.is_watcher => {
                 self.own.memory = PoolMemory::default();
                 connection.report(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why: reason });
                 (REFUSED_MS, None)
             }
-            Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
+            Disposition::Refused { reason } | Disposition::Elsewhere { reason, .. } => {
                 self.end_subscription(connection);
                 self.report_refused(reason, connection);
                 (REFUSED_MS, None)
             }
-            Verdict::Later { reason, after_ms } => (after_ms.unwrap_or(growing_ms).max(RETRY.first_ms), Some(reason)),
-            Verdict::Lost { reason } | Verdict::NotTrusted { reason } => (growing_ms, Some(reason)),
-            Verdict::Done | Verdict::Conflict | Verdict::Simpler => {
+            Disposition::Later { reason, after_ms } => (after_ms.unwrap_or(growing_ms).max(RETRY.first_ms), Some(reason)),
+            Disposition::Lost { reason } | Disposition::NotTrusted { reason } => (growing_ms, Some(reason)),
+            Disposition::Done | Disposition::Conflict | Disposition::Simpler => {
                 (growing_ms, Some("the pool's answer does not fit the request".to_owned()))
             }
         };
@@ -535,12 +535,12 @@ impl Person {
         self.drop_subscription(connection);
         let is_rejected = memchr::memmem::find(&notification.body, b"event=rejected").is_some();
         let reason = "the pool has ended the registration".to_owned();
-        let verdict = if is_rejected {
-            Verdict::Refused { reason: format!("{reason}: the account is disabled for Lync. See Get-CsUser") }
+        let disposition = if is_rejected {
+            Disposition::Refused { reason: format!("{reason}: the account is disabled for Lync. See Get-CsUser") }
         } else {
-            Verdict::Lost { reason }
+            Disposition::Lost { reason }
         };
-        self.on_failure(verdict, connection);
+        self.on_failure(disposition, connection);
     }
 
     /// The refresh of the subscription has failed, because its dialog or its route is gone.
@@ -550,7 +550,7 @@ impl Person {
             return self.read_table(connection);
         }
         self.end_subscription(connection);
-        self.on_failure(Verdict::Lost { reason }, connection);
+        self.on_failure(Disposition::Lost { reason }, connection);
     }
 
     /// Ends a subscription that the pool may still have (RFC 6665 §4.1.2.3).
@@ -590,7 +590,7 @@ impl Person {
         if !may_follow {
             self.failures.sign_ins = self.failures.sign_ins.max(FAILURES_UNREPORTED_MAX);
             self.on_failure(
-                Verdict::Lost { reason: format!("the front ends redirect in a circle, last to {to}") },
+                Disposition::Lost { reason: format!("the front ends redirect in a circle, last to {to}") },
                 connection,
             );
         }

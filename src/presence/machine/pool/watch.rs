@@ -7,7 +7,7 @@ use std::sync::Arc;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::sip::Message;
 
-use super::answer::Verdict;
+use super::answer::Disposition;
 use super::connection::{Connection, Owner, RequestKind, Timer};
 use super::io::PoolEvent;
 use super::person::Person;
@@ -196,8 +196,8 @@ impl Watch {
         let Some(subscription) = self.subscriptions.get_mut(at) else { return };
         subscription.is_open = false;
         let members = self.people.values_mut().filter(|watched| watched.at == *at);
-        let wait_ms = match Verdict::new(answer, &connection.settings.host) {
-            Verdict::Done => {
+        let wait_ms = match Disposition::new(answer, &connection.settings.host) {
+            Disposition::Done => {
                 if let Some(series) = &mut subscription.series {
                     series.established_by(answer);
                 }
@@ -208,11 +208,11 @@ impl Watch {
                 self.set_timer(at, connection);
                 return self.notified(answer, connection);
             }
-            Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
+            Disposition::Refused { reason } | Disposition::Elsewhere { reason, .. } => {
                 connection.report(PoolEvent::Refused { sip: Arc::clone(at), why: reason });
                 REFUSED_MS
             }
-            Verdict::Later { after_ms, .. } => after_ms.unwrap_or(RETRY_MS),
+            Disposition::Later { after_ms, .. } => after_ms.unwrap_or(RETRY_MS),
             _ => RETRY_MS,
         };
         // All are subscribed to again, in a new dialog.

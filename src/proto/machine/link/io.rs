@@ -119,7 +119,7 @@ pub enum Received {
     /// A message that cannot be read. `ticket`: it is the answer to this service.
     Unreadable {
         ticket: Option<Ticket>,
-        what: Unreadable,
+        error: Unreadable,
     },
     Event(Event),
     /// Another message, such as a late answer or an unknown document. It only shows that the PBX is running.

@@ -351,7 +351,7 @@ impl Link {
     }
 
     fn received(&mut self, received: Received, now: Moment, jitter: Jitter) -> Vec<Effect> {
-        let is_malformed = matches!(&received, Received::Unreadable { what, .. } if !what.is_well_formed);
+        let is_malformed = matches!(&received, Received::Unreadable { error, .. } if !error.is_well_formed);
         if !is_malformed && let Some(keep_alive) = self.keep_alive_mut() {
             keep_alive.received(now);
         }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 use super::leg::{Departure, IDS_MAX};
 use super::part::Part;
-use super::{Check, LegReport, MonitoredCall, Verdict};
+use super::{Check, LegReport, MonitoredCall, CallBackDecision};
 use crate::id::Moment;
 use crate::machine::call_journal::{CallEvent, Journal, OpenCall, PhoneCall};
 use crate::machine::device::is_same_number;
@@ -38,7 +38,7 @@ pub struct Draft {
     pub stored: Option<Journal>,
     pub journal: Journal,
     pub events: Vec<CallEvent>,
-    pub verdicts: Vec<Verdict>,
+    pub decisions: Vec<CallBackDecision>,
 }
 
 /// The changes of one commit.
@@ -190,7 +190,7 @@ impl<'a> Ledger<'a> {
 
     /// Decides, and writes the call with its changed entries. `written`: the entries that the journals have.
     fn store(&mut self, mut call: MonitoredCall, written: &[PhoneCall], now: Moment) {
-        let verdict = call.decide(now);
+        let decision = call.decide(now);
 
         for part in &mut call.parts {
             if part.is_continued || !part.entry.is_recorded() || written.contains(&part.entry) {
@@ -210,7 +210,7 @@ impl<'a> Ledger<'a> {
 
         self.index_by_ids(&call);
         let draft = self.draft(journal_of_call(&call.key));
-        draft.verdicts.extend(verdict);
+        draft.decisions.extend(decision);
         draft.journal.monitored = Some(Box::new(call));
     }
 

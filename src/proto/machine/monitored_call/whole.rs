@@ -14,7 +14,7 @@
 //! none. An outside caller who gives up on hold is owed one, too.
 //!
 //! No monitor shows a call between two phones, so its end is only assumed. If it returns later, it keeps its key, and
-//! its [`Verdict`] is revised.
+//! its [`CallBackDecision`] is revised.
 
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +40,7 @@ const PARTS_MAX: usize = 128;
 
 /// What a call means for the call-backs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum CallBackDecision {
     /// The party of `call` has rung the phones of `users` and has reached no person, or has given up on hold there.
     Lost { call: Box<PhoneCall>, users: Vec<String>, system: Option<String>, is_external: bool, is_revised: bool },
     /// The call was taken for lost, but this line has answered it since.
@@ -61,7 +61,7 @@ pub struct MonitoredCall {
     pub(super) closed_at: Option<Moment>,
     /// Its `call.completed` is sent.
     pub(super) is_completed: bool,
-    /// It has had the verdict [`Verdict::Lost`].
+    /// It has had the verdict [`CallBackDecision::Lost`].
     was_lost: bool,
     /// That is its last verdict.
     is_lost: bool,
@@ -248,10 +248,10 @@ impl MonitoredCall {
     }
 
     /// Brings all pending entries up to date, and returns the call's verdict if it has a new one.
-    pub(super) fn decide(&mut self, now: Moment) -> Option<Verdict> {
+    pub(super) fn decide(&mut self, now: Moment) -> Option<CallBackDecision> {
         let is_over = self.over_at().is_some_and(|at| at <= now);
         self.decide_parts(is_over, now);
-        self.next_verdict(is_over, now)
+        self.next_decision(is_over, now)
     }
 
     /// Applies the table at the top of this file to each pending part.
@@ -284,22 +284,22 @@ impl MonitoredCall {
     }
 
     /// Revises a lost call that has been answered since, or closes a call that is over.
-    fn next_verdict(&mut self, is_over: bool, now: Moment) -> Option<Verdict> {
+    fn next_decision(&mut self, is_over: bool, now: Moment) -> Option<CallBackDecision> {
         let is_left = |part: &Part| (self.is_unreached(part) && part.left.is_some()) || self.has_left_on_hold(part);
         if self.is_lost && !self.parts.iter().any(is_left) {
             self.is_lost = false;
             let by = self.parts.iter().find_map(|part| self.answerer(part)).unwrap_or_default().to_owned();
-            return Some(Verdict::Reached { key: self.key.clone(), by });
+            return Some(CallBackDecision::Reached { key: self.key.clone(), by });
         }
 
         if !is_over || self.closed_at.is_some() {
             return None;
         }
         self.closed_at = Some(now);
-        let verdict = self.loss()?;
+        let decision = self.loss()?;
         self.was_lost = true;
         self.is_lost = true;
-        Some(verdict)
+        Some(decision)
     }
 
     /// The result if no monitor has shown an answer. Only the end of the last ringing counts, because some phone systems
@@ -429,18 +429,18 @@ impl MonitoredCall {
         part.is_abandoned_on_hold && is_from_outside && !self.parts.iter().any(has_talked)
     }
 
-    /// The verdict [`Verdict::Lost`], if a caller is owed a call-back.
-    fn loss(&self) -> Option<Verdict> {
+    /// The verdict [`CallBackDecision::Lost`], if a caller is owed a call-back.
+    fn loss(&self) -> Option<CallBackDecision> {
         let Some(held) = self.parts.iter().find(|part| self.has_left_on_hold(part)) else {
             return self.loss_by_ringing();
         };
         let PhoneCall { number, name, users, .. } = held.entry.clone();
         let call = Box::new(PhoneCall { number, name, result: Some(CallResult::Missed), ..self.outline()? });
-        Some(Verdict::Lost { call, users, system: self.system.clone(), is_external: true, is_revised: self.was_lost })
+        Some(CallBackDecision::Lost { call, users, system: self.system.clone(), is_external: true, is_revised: self.was_lost })
     }
 
     /// The verdict for a caller whom no phone has answered. An outside caller ranks before a colleague.
-    fn loss_by_ringing(&self) -> Option<Verdict> {
+    fn loss_by_ringing(&self) -> Option<CallBackDecision> {
         let unreached = Vec::from_iter(self.parts.iter().filter(|part| !part.is_continued && self.is_unreached(part)));
         let last = unreached.iter().max_by_key(|part| (!part.is_party_inside, part.left_at()))?;
 
@@ -468,7 +468,7 @@ impl MonitoredCall {
         let result = Some(self.unreached_result());
         let call = Box::new(PhoneCall { number, name, result, ..self.outline()? });
         let system = self.system.clone();
-        Some(Verdict::Lost { call, users, system, is_external: !last.is_party_inside, is_revised: self.was_lost })
+        Some(CallBackDecision::Lost { call, users, system, is_external: !last.is_party_inside, is_revised: self.was_lost })
     }
 
     /// Whether the party of `rung` was in an answered call until that phone stopped ringing.

@@ -27,14 +27,14 @@ const IN_FLIGHT_MS: u64 = 1_000;
 
 /// The result of a command, as the PBX's state shows it.
 #[derive(Clone, Debug, PartialEq)]
-enum Verdict {
+enum Resolution {
     Done(Outcome),
     NotDone,
     /// The state looks the same either way.
     Undecided,
 }
 
-impl Verdict {
+impl Resolution {
     fn done_if(is_done: bool, outcome: Outcome) -> Self {
         if is_done { Self::Done(outcome) } else { Self::NotDone }
     }
@@ -143,7 +143,7 @@ impl Session {
                 Service::ConsultationCall { .. } => Outcome::ConsultationCall { initiated: begun },
                 _ => Outcome::MakeCall { calling: begun },
             };
-            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: "done" }));
+            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), resolution: "done" }));
             self.answer_pending(cx, &pending, outcome, effects);
         }
     }
@@ -169,25 +169,25 @@ impl Session {
                 self.settle_unverified(cx, pending, snapshot, effects);
                 continue;
             }
-            let mut verdict = self.verdict(&pending, snapshot);
-            if verdict == Verdict::NotDone && self.may_be_in_flight(cx, &mut pending) {
+            let mut resolution = self.resolution_of(&pending, snapshot);
+            if resolution == Resolution::NotDone && self.may_be_in_flight(cx, &mut pending) {
                 self.asked.push(pending);
                 continue;
             }
-            if verdict == Verdict::NotDone && self.pbx.at_former_link.contains(&pending.ask) {
-                verdict = Verdict::Undecided;
+            if resolution == Resolution::NotDone && self.pbx.at_former_link.contains(&pending.ask) {
+                resolution = Resolution::Undecided;
             }
 
-            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: verdict.label() }));
-            match verdict {
-                Verdict::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
-                Verdict::NotDone => {
+            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), resolution: resolution.label() }));
+            match resolution {
+                Resolution::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
+                Resolution::NotDone => {
                     let was_answered = self.pbx.failed_without_reason == Some(pending.ask);
                     let failure = if was_answered { Failure::generic() } else { Failure::resource_out_of_service() };
                     let failure = refusal(&pending.service, failure, effects);
                     self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
                 }
-                Verdict::Undecided => self.answer_504(cx, &pending, effects),
+                Resolution::Undecided => self.answer_504(cx, &pending, effects),
             }
         }
     }
@@ -246,7 +246,7 @@ impl Session {
             Service::ClearCall { .. } => Outcome::ClearCall,
             _ => Outcome::ClearConnection,
         };
-        effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: "done" }));
+        effects.push(Effect::Note(Note::Settled { service: pending.service.name(), resolution: "done" }));
         self.answer_service(cx, &pending.open, &pending.namespace, outcome, effects);
         self.pbx.on_call_end(call);
         let event = cleared(call, &self.line, &self.line, LocalState::Null);
@@ -352,51 +352,51 @@ impl Session {
     }
 
     /// Compares the snapshot with the state that the command would have left.
-    fn verdict(&self, pending: &Asked, snapshot: &Snapshot) -> Verdict {
+    fn resolution_of(&self, pending: &Asked, snapshot: &Snapshot) -> Resolution {
         use LocalState::{Connected, Hold};
 
         // `None`: the phone no longer has the call.
         let state = |connection: &ConnectionId| Some(snapshot.calls.0.get(&self.name_of(&connection.call))?.local);
         match &pending.service {
             Service::MakeCall { .. } => match &pending.found {
-                Some(calling) => Verdict::Done(Outcome::MakeCall { calling: calling.clone() }),
-                None if snapshot.has_strangers => Verdict::Undecided,
-                None => Verdict::NotDone,
+                Some(calling) => Resolution::Done(Outcome::MakeCall { calling: calling.clone() }),
+                None if snapshot.has_strangers => Resolution::Undecided,
+                None => Resolution::NotDone,
             },
             Service::ConsultationCall { .. } => match &pending.found {
-                Some(initiated) => Verdict::Done(Outcome::ConsultationCall { initiated: initiated.clone() }),
-                None if snapshot.has_strangers => Verdict::Undecided,
-                None => Verdict::NotDone,
+                Some(initiated) => Resolution::Done(Outcome::ConsultationCall { initiated: initiated.clone() }),
+                None if snapshot.has_strangers => Resolution::Undecided,
+                None => Resolution::NotDone,
             },
-            Service::AnswerCall { call } => Verdict::done_if(state(call) == Some(Connected), Outcome::AnswerCall),
+            Service::AnswerCall { call } => Resolution::done_if(state(call) == Some(Connected), Outcome::AnswerCall),
             Service::ClearConnection { connection, .. } => {
-                Verdict::done_if(state(connection).is_none(), Outcome::ClearConnection)
+                Resolution::done_if(state(connection).is_none(), Outcome::ClearConnection)
             }
-            Service::ClearCall { call } => Verdict::done_if(state(call).is_none(), Outcome::ClearCall),
-            Service::HoldCall { call } => Verdict::done_if(state(call) == Some(Hold), Outcome::HoldCall),
-            Service::RetrieveCall { call } => Verdict::done_if(state(call) == Some(Connected), Outcome::RetrieveCall),
+            Service::ClearCall { call } => Resolution::done_if(state(call).is_none(), Outcome::ClearCall),
+            Service::HoldCall { call } => Resolution::done_if(state(call) == Some(Hold), Outcome::HoldCall),
+            Service::RetrieveCall { call } => Resolution::done_if(state(call) == Some(Connected), Outcome::RetrieveCall),
             Service::AlternateCall { held, .. } => {
-                Verdict::done_if(state(held) == Some(Connected), Outcome::AlternateCall)
+                Resolution::done_if(state(held) == Some(Connected), Outcome::AlternateCall)
             }
             Service::ReconnectCall { active, held } => {
-                Verdict::done_if(state(active).is_none() && state(held) == Some(Connected), Outcome::ReconnectCall)
+                Resolution::done_if(state(active).is_none() && state(held) == Some(Connected), Outcome::ReconnectCall)
             }
-            Service::DeflectCall { call, .. } => Verdict::done_if(state(call).is_none(), Outcome::DeflectCall),
+            Service::DeflectCall { call, .. } => Resolution::done_if(state(call).is_none(), Outcome::DeflectCall),
             Service::TransferCall { held, active } => {
                 let outcome = Outcome::TransferCall { transferred: active.clone(), connections: Vec::new() };
-                Verdict::done_if(state(held).is_none() && state(active).is_none(), outcome)
+                Resolution::done_if(state(held).is_none() && state(active).is_none(), outcome)
             }
             Service::SingleStepTransferCall { active, .. } => {
                 let outcome = Outcome::SingleStepTransferCall { transferred: active.clone(), connections: Vec::new() };
-                Verdict::done_if(state(active).is_none(), outcome)
+                Resolution::done_if(state(active).is_none(), outcome)
             }
             Service::ConferenceCall { held, active } => match (state(held), state(active)) {
-                (Some(_), Some(_)) => Verdict::NotDone,
-                _ => Verdict::Undecided,
+                (Some(_), Some(_)) => Resolution::NotDone,
+                _ => Resolution::Undecided,
             },
             // A question changed nothing; the client may ask again.
-            service if !service.changes_world() => Verdict::NotDone,
-            _ => Verdict::Undecided,
+            service if !service.changes_world() => Resolution::NotDone,
+            _ => Resolution::Undecided,
         }
     }
 }

@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::ErrorResponse;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::{Identity, Proof};
-use lyncpin_admin::auth::password::Verdict;
+use lyncpin_admin::auth::password::PasswordCheck;
 use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
@@ -57,8 +57,8 @@ impl OwnPassword {
         let account = book.account(name);
         let hash = account.map(|account| account.password.clone());
         match (slot.guesses.check_local(by, name, hash, self.old).await, account) {
-            (Verdict::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await?)),
-            (Verdict::LockedOut, _) => Err(locked_out().into()),
+            (PasswordCheck::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await?)),
+            (PasswordCheck::LockedOut, _) => Err(locked_out().into()),
             _ => Err(PhoneProblem::WrongOldPassword.refused().into()),
         }
     }

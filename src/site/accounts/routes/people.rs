@@ -146,7 +146,7 @@ impl IntoResponse for NotAdded {
 }
 
 fn field_problem(field: &str, message: impl Into<String>, hint: &str) -> FieldProblemView {
-    FieldProblemView { field: field.to_owned(), says: message.into(), remedy: hint.to_owned() }
+    FieldProblemView { field: field.to_owned(), message: message.into(), remedy: hint.to_owned() }
 }
 
 /// Turns a refusal into a fault of this field.

@@ -11,7 +11,7 @@ use axum::{Extension, Json};
 use lyncpin_admin::Failure;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::{Identity, new_token, unauthorized};
-use lyncpin_admin::auth::password::Verdict;
+use lyncpin_admin::auth::password::PasswordCheck;
 use lyncpin_admin::backend::{Backend, NotDone};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
@@ -110,12 +110,12 @@ async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: St
     let refused = |reason: String| Checked::Refused { reason, is_down: false };
     let checked = match (local, &domain) {
         (None, Some(domain)) => check_domain(&state, domain, by, &typed, Secret::new(password)).await,
-        (Some((Verdict::Granted, Some(account))), _) => match admit(&*node, &account).await? {
+        (Some((PasswordCheck::Granted, Some(account))), _) => match admit(&*node, &account).await? {
             Ok(()) => Checked::Account(account),
             Err(Denial::NotPermitted) => refused(format!("{} may only use the phone page", account.name)),
             Err(_) => refused(format!("the person of {} has left the user list, or may not sign in", account.name)),
         },
-        (Some((Verdict::LockedOut, _)), _) => Checked::LockedOut,
+        (Some((PasswordCheck::LockedOut, _)), _) => Checked::LockedOut,
         // Unknown names are not logged: people type their password there by mistake.
         (Some((_, Some(account))), _) => refused(format!("{}: the password is wrong", account.name)),
         _ => refused("there is no such account".to_owned()),

@@ -113,8 +113,8 @@ enum MoveFailure {
     #[error("it did not accept {}", counted(*.count, "session"))]
     SessionsStayed { count: usize },
     /// A test of the way in, or the verdict, has found this problem.
-    #[error("{says}")]
-    Problem { says: String },
+    #[error("{message}")]
+    Problem { message: String },
 }
 
 /// The names of the two nodes, by their role before the test.
@@ -365,7 +365,7 @@ impl Rehearsal {
             sleep(SETTLE_TIME).await;
             let now = self.cluster().await;
             if refused_phones(&now) > refused_phones(&before) {
-                return Err(NotDone::failed(MoveFailure::Problem { says: new_problem(&before, &now) }));
+                return Err(NotDone::failed(MoveFailure::Problem { message: new_problem(&before, &now) }));
             }
             let test_all = || async {
                 let (name, ports, now) = tokio::join!(test_name(), way_in.closed_port(), self.cluster());
@@ -384,7 +384,7 @@ impl Rehearsal {
     async fn cluster(&self) -> ClusterView {
         let Some(backend) = self.way_in.backend.upgrade() else { return ClusterView::default() };
         let mut cluster = backend.cluster().await.unwrap_or_default();
-        for node in cluster.nodes.iter_mut().flat_map(|node| &mut node.says) {
+        for node in cluster.nodes.iter_mut().flat_map(|node| &mut node.status) {
             node.alerts.retain(|alert| !alert.is(AlertKind::Rehearsal));
         }
         cluster
@@ -417,9 +417,9 @@ impl Failure {
 /// Repeats a test, which returns its failure.
 async fn until_passed<F: Future<Output = Option<String>>>(test: impl Fn() -> F) -> Result<(), MoveFailure> {
     let started_at = Instant::now();
-    while let Some(says) = test().await {
+    while let Some(message) = test().await {
         if started_at.elapsed() > TEST_TIMEOUT {
-            return Err(MoveFailure::Problem { says });
+            return Err(MoveFailure::Problem { message });
         }
         sleep(RETRY_DELAY).await;
     }
@@ -428,8 +428,8 @@ async fn until_passed<F: Future<Output = Option<String>>>(test: impl Fn() -> F) 
 
 fn services(cluster: &ClusterView) -> impl Iterator<Item = (&String, &String, &ServiceView)> {
     cluster.nodes.iter().filter_map(|node| {
-        let says = node.says.as_ref()?;
-        Some((&node.name, &says.version, says.service.as_ref()?))
+        let message = node.status.as_ref()?;
+        Some((&node.name, &message.version, message.service.as_ref()?))
     })
 }
 
@@ -452,8 +452,8 @@ fn roles(cluster: &ClusterView) -> Result<Roles, RehearsalRefusal> {
             };
         }
     }
-    let HealthStatus { problems, says, .. } = health(cluster);
-    Err(RehearsalRefusal::NoPromise { reason: problems.first().map_or(says, ToString::to_string) })
+    let HealthStatus { problems, message, .. } = health(cluster);
+    Err(RehearsalRefusal::NoPromise { reason: problems.first().map_or(message, ToString::to_string) })
 }
 
 fn refused_phones(cluster: &ClusterView) -> usize {
@@ -462,8 +462,8 @@ fn refused_phones(cluster: &ClusterView) -> usize {
 
 fn new_problem(before: &ClusterView, now: &ClusterView) -> String {
     let known = health(before).problems;
-    let HealthStatus { problems, says, .. } = health(now);
-    problems.iter().find(|problem| !known.contains(problem)).map_or(says, ToString::to_string)
+    let HealthStatus { problems, message, .. } = health(now);
+    problems.iter().find(|problem| !known.contains(problem)).map_or(message, ToString::to_string)
 }
 
 /// The start of the present hour, if it is this hour of the week.
@@ -503,8 +503,8 @@ mod tests {
     fn nodes_of_two_versions_do_not_rehearse() {
         let node = |(id, version): (u64, &str)| {
             let service = Some(ServiceView { is_ready: true, ..ServiceView::default() });
-            let says = Some(NodeView { version: version.to_owned(), service, ..NodeView::default() });
-            SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: Some(0), says }
+            let message = Some(NodeView { version: version.to_owned(), service, ..NodeView::default() });
+            SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: Some(0), status: message }
         };
         let nodes = (1..).zip(["0.10.0", "0.9.0"]).map(node).collect();
         let cluster = ClusterView { nodes, spare_failures: 1, ..ClusterView::default() };

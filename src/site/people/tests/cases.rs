@@ -234,7 +234,7 @@ async fn a_partial_import_warns_if_only_the_name_moves_a_person() {
         [("Müller,5102", false, true), ("Müller,5102", true, false), ("Müller,5101\nMüller,5102", false, false)]
     {
         let plan = people.preview(&format!("Name,Extension\n{rows}\n"), replace, &Answers::default());
-        assert_eq!(plan.view.problems.iter().any(|one| one.says.contains("moves to this phone")), warns, "{rows}");
+        assert_eq!(plan.view.problems.iter().any(|one| one.message.contains("moves to this phone")), warns, "{rows}");
     }
 }
 
@@ -317,7 +317,7 @@ async fn ids_that_slip_into_other_rows_give_no_account_another_phone() {
             }
             if source == Source::Entered {
                 let problems = people.preview(&table(ids), true, &Answers::default()).view.problems;
-                assert!(problems.iter().any(|one| one.says.contains("id is ignored")), "{ids:?} {problems:?}");
+                assert!(problems.iter().any(|one| one.message.contains("id is ignored")), "{ids:?} {problems:?}");
             }
             for round in 0..3 {
                 people.publish(source, &table(ids)).await;

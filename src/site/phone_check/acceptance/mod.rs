@@ -86,12 +86,12 @@ impl Acceptance {
     pub(super) fn begin(self: Arc<Self>, request: &AcceptanceRequest) -> Result<AcceptanceView, NotDone> {
         let entries = self.entries_of(&request.phones).map_err(NotDone::refused)?;
         let [first, second, third] = entries.each_ref().map(|entry| self.phone_words(entry));
-        let says = format!(
+        let message = format!(
             "the phones {first}, {second} and {third} will ring and answer for some minutes. For a moment, the first one \
              forwards its calls to the second, and is not to be disturbed. Recent calls and a CRM get the test's calls. \
              If one of these phones has Follow Me or a twinned mobile, that rings too"
         );
-        let plan = AcceptanceView { is_running: !request.dry_run, says, ..AcceptanceView::default() };
+        let plan = AcceptanceView { is_running: !request.dry_run, message, ..AcceptanceView::default() };
         let mut view = self.view.lock();
         if view.is_running {
             return Err(NotDone::refused(Unfit::Running));
@@ -167,7 +167,7 @@ impl Acceptance {
         let (failed, untried) = (count(StepResult::Fails), count(StepResult::NotTried));
         view.is_running = false;
         view.has_passed = ended.is_ok() && failed + untried == 0;
-        view.says = match ended {
+        view.message = match ended {
             Err(Trouble { cause, remedy, .. }) => format!("the test has ended early, because {cause}; {remedy}"),
             Ok(()) if view.has_passed => "the test has passed".to_owned(),
             Ok(()) => format!(

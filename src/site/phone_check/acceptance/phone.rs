@@ -77,23 +77,23 @@ impl Phone {
         }
     }
 
-    /// `what` completes "no event shows that 5101 …".
-    pub async fn shows<T>(&self, what: &str, find: impl FnMut(&CallView) -> Option<T>) -> Result<T, Trouble> {
+    /// `description` completes "no event shows that 5101 …".
+    pub async fn shows<T>(&self, description: &str, find: impl FnMut(&CallView) -> Option<T>) -> Result<T, Trouble> {
         self.client.until(EVENT_TIMEOUT, find).await.ok_or_else(|| {
             Trouble::new(
-                format!("the command was accepted, but no event shows that {} {what}", self.name()),
+                format!("the command was accepted, but no event shows that {} {description}", self.name()),
                 "check that the phone allows remote control. If it has obeyed, record the link and report this",
             )
         })
     }
 
     /// Waits for exactly these calls, and returns their ids in the same order.
-    pub async fn has<const N: usize>(&self, what: &str, phases: [Phase; N]) -> Result<[String; N], Trouble> {
+    pub async fn has<const N: usize>(&self, description: &str, phases: [Phase; N]) -> Result<[String; N], Trouble> {
         let find = |view: &CallView| {
             let ids = Vec::from_iter(phases.iter().filter_map(|phase| view.in_phase(*phase)));
             ids.try_into().ok().filter(|_| view.calls().len() == N)
         };
-        self.shows(what, find).await
+        self.shows(description, find).await
     }
 
     pub fn calls(&self) -> Vec<Call> {

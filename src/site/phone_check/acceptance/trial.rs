@@ -118,8 +118,8 @@ impl<'a> Trial<'a> {
         self.test.view.lock().steps.iter().any(|step| step.name == name && step.result == StepResult::Fails)
     }
 
-    pub fn say(&self, says: String) {
-        self.test.view.lock().says = says;
+    pub fn say(&self, message: String) {
+        self.test.view.lock().message = message;
     }
 
     /// A call belongs to the test if one of its commands has begun it, or if it is only with the test's other phones.

@@ -22,7 +22,8 @@ pub struct AcceptanceView {
     /// Each service that is offered was tried, and none has failed.
     pub has_passed: bool,
     /// The plan, the present step, or the conclusion. Empty: this node has run no test.
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
     pub steps: Vec<StepView>,
     /// The numbers that users would see.
     pub numbers: Vec<String>,

@@ -12,7 +12,7 @@ use axum::{Extension, Json};
 use lyncpin_admin::Failure;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::Proof;
-use lyncpin_admin::auth::password::Verdict;
+use lyncpin_admin::auth::password::PasswordCheck;
 use lyncpin_admin::backend::NotDone;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::JsonBody;
@@ -78,13 +78,13 @@ enum Checked {
 }
 
 impl Checked {
-    fn of_local(page: &PhonePage, verdict: Verdict, account: Option<Account>) -> Self {
+    fn of_local(page: &PhonePage, check: PasswordCheck, account: Option<Account>) -> Self {
         let with_user = account.and_then(|account| Some((account.user.clone()?, local_account(&account))));
-        match (verdict, with_user) {
-            (Verdict::Granted, Some((user, account))) => {
+        match (check, with_user) {
+            (PasswordCheck::Granted, Some((user, account))) => {
                 Self::Right(Verified { user, account, password_set_ms: None, provided: None })
             }
-            (Verdict::LockedOut, _) => Self::LockedOut,
+            (PasswordCheck::LockedOut, _) => Self::LockedOut,
             (_, account) => {
                 match account {
                     Some((user, _)) => page.note_refusal(&user, PageRefusal::WrongPassword),
@@ -164,7 +164,7 @@ impl PhoneState {
         let page = self.page()?;
         page.people.catch_up().await?;
         let checked = match check_local(&self.slot, by, (&typed, &password), page.domain.is_some()).await? {
-            Some((verdict, account)) => Checked::of_local(&page, verdict, account),
+            Some((check, account)) => Checked::of_local(&page, check, account),
             None => self.check_domain(&page, by, &typed, password).await,
         };
         // While the domain is down, every failure gets the same answer. Any other would show that the name is a local one.

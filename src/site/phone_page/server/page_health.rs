@@ -67,11 +67,11 @@ mod tests {
 
     #[test]
     fn a_page_fails_only_after_some_time_without_a_success() {
-        let says = |ago: Duration, fault| {
+        let message = |ago: Duration, fault| {
             let health = PageHealth { result: Mutex::new((Instant::now() - ago, fault)) };
             health.alert().map(|alert| alert.message)
         };
-        assert_eq!(says(Duration::ZERO, Some(PageFault::NoCommands)), None);
-        assert_eq!(says(FAILS_AFTER * 2, None).unwrap(), "the phone page does not answer: its thread does not run");
+        assert_eq!(message(Duration::ZERO, Some(PageFault::NoCommands)), None);
+        assert_eq!(message(FAILS_AFTER * 2, None).unwrap(), "the phone page does not answer: its thread does not run");
     }
 }

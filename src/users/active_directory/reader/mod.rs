@@ -588,13 +588,13 @@ mod tests {
             let wants_controlled = filter.contains(CONTROLLED);
             let names_some = filter.contains("(objectGUID=");
             if wants_controlled {
-                let what = match (since, has_ids_only) {
+                let description = match (since, has_ids_only) {
                     (Some(_), _) => "changed",
                     (None, true) => "ids",
                     (None, false) if names_some => "some",
                     (None, false) => "all",
                 };
-                domain.log.push(what.to_owned());
+                domain.log.push(description.to_owned());
             }
             let is_named = |person: &Person| person.entry.guid().is_some_and(|guid| filter.contains(&guid.condition()));
             let is_asked = |person: &&Person| {

@@ -18,7 +18,7 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use tokio::sync::Mutex;
 
 use self::name::TypedName;
-pub use self::person::{Person, Standing};
+pub use self::person::{Person, DomainAccountStatus};
 pub use self::provided::NameKind;
 pub(crate) use self::server::Answer;
 use self::server::{LAST_RESPONSE_TIMEOUT, Servers, guarded};
@@ -79,7 +79,7 @@ impl From<NotRead> for Refusal {
 }
 
 fn is_closed(person: &Person) -> bool {
-    matches!(person.standing, Standing::Disabled | Standing::Expired)
+    matches!(person.status, DomainAccountStatus::Disabled | DomainAccountStatus::Expired)
 }
 
 /// Answers questions about accounts over one connection, as the account in `[active_directory] user`.
@@ -142,11 +142,11 @@ impl DomainAccounts {
             return Err(Refusal::OwnAccount { account });
         }
         let refused = |reason| Err(NotSignedIn::LogOn { account: account.clone(), why: reason }.into());
-        match person.standing {
-            Standing::Enabled | Standing::PartlyKnown => {}
-            Standing::Disabled => return refused(LogOn::Disabled),
-            Standing::Expired => return refused(LogOn::Expired),
-            Standing::Hidden(attribute) => return Err(Refusal::Hidden { id: person.account.id, account, attribute }),
+        match person.status {
+            DomainAccountStatus::Enabled | DomainAccountStatus::PartlyKnown => {}
+            DomainAccountStatus::Disabled => return refused(LogOn::Disabled),
+            DomainAccountStatus::Expired => return refused(LogOn::Expired),
+            DomainAccountStatus::Hidden(attribute) => return Err(Refusal::Hidden { id: person.account.id, account, attribute }),
         }
         if !groups.is_empty() && person.account.groups.is_empty() {
             return Err(NotSignedIn::NoGroup { account }.into());
@@ -188,7 +188,7 @@ impl DomainAccounts {
     /// Returns the accounts with these ids that may still be used, with their present groups.
     pub async fn usable(&self, ids: &[String], groups: &[String]) -> Result<Vec<DomainAccount>, NotRead> {
         let people = self.look_up(ids, groups).await?.people.into_iter();
-        Ok(people.filter(|person| person.standing.is_usable()).map(|person| person.account).collect())
+        Ok(people.filter(|person| person.status.is_usable()).map(|person| person.account).collect())
     }
 
     /// The accounts with these ids that exist. Without ids, it still looks for the groups.

@@ -24,7 +24,7 @@ pub(super) fn ticks_of(since_1970: Duration) -> u64 {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Person {
     pub account: DomainAccount,
-    pub standing: Standing,
+    pub status: DomainAccountStatus,
     /// `pwdLastSet`, in milliseconds since 1970. 0: it must be changed at the next log-on.
     pub password_set_ms: Option<u64>,
     /// In lower case.
@@ -48,7 +48,7 @@ pub struct Person {
 
 /// Whether an account may be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum DomainAccountStatus {
     Enabled,
     /// Enabled, but a global catalogue has neither its expiry nor the time of its password. Only a log-on checks them.
     PartlyKnown,
@@ -58,7 +58,7 @@ pub enum Standing {
     Hidden(&'static str),
 }
 
-impl Standing {
+impl DomainAccountStatus {
     fn from_entry(entry: &Entry, is_global_catalog: bool, now: u64) -> Self {
         let Some(control) = entry.number(CONTROL) else { return Self::Hidden(CONTROL) };
         if control & ACCOUNT_DISABLED != 0 {
@@ -108,10 +108,10 @@ impl Person {
         let name = principal_name.clone().unwrap_or_else(|| format!("{short_name}@{domain}"));
         let sip = entry.text(SIP).map(str::to_owned);
         let in_ms = |ticks: i64| (ticks.unsigned_abs() / TICKS_PER_MS).saturating_sub(MS_TO_1970);
-        let standing = Standing::from_entry(entry, is_global_catalog, now);
+        let status = DomainAccountStatus::from_entry(entry, is_global_catalog, now);
         Some(Self {
             account: DomainAccount { id: guid.to_string(), name, sip, groups: BTreeSet::new() },
-            standing,
+            status,
             password_set_ms: entry.number(PASSWORD_SET).map(in_ms),
             mail: lower("mail"),
             guid,
@@ -122,7 +122,7 @@ impl Person {
             display_name: lower("displayName"),
             is_name_shared: false,
             is_near_lock_out: policy.is_near(entry, now),
-            is_placeholder: standing == Standing::Disabled && entry.bytes(ORIGINATOR).is_some(),
+            is_placeholder: status == DomainAccountStatus::Disabled && entry.bytes(ORIGINATOR).is_some(),
         })
     }
 
@@ -146,21 +146,21 @@ mod tests {
 
     #[test]
     fn an_attribute_that_is_not_read_never_means_enabled() {
-        let standing = |changed: &str, value: &str, is_global_catalog| {
+        let status = |changed: &str, value: &str, is_global_catalog| {
             let usual = [(CONTROL, "512"), (EXPIRES, "0"), (PASSWORD_SET, "1")];
             let texts = usual.map(|(name, usual)| (name, if name == changed { value } else { usual }));
-            Standing::from_entry(&Entry::from_texts(1, &texts), is_global_catalog, NOW)
+            DomainAccountStatus::from_entry(&Entry::from_texts(1, &texts), is_global_catalog, NOW)
         };
         for (changed, value, at_domain_controller, in_global_catalog) in [
-            (EXPIRES, "9223372036854775807", Standing::Enabled, Standing::Enabled),
-            (EXPIRES, "130000000000000000", Standing::Expired, Standing::Expired),
-            (CONTROL, "514", Standing::Disabled, Standing::Disabled),
-            (CONTROL, "", Standing::Hidden(CONTROL), Standing::Hidden(CONTROL)),
-            (EXPIRES, "", Standing::Hidden(EXPIRES), Standing::PartlyKnown),
-            (PASSWORD_SET, "", Standing::Hidden(PASSWORD_SET), Standing::PartlyKnown),
+            (EXPIRES, "9223372036854775807", DomainAccountStatus::Enabled, DomainAccountStatus::Enabled),
+            (EXPIRES, "130000000000000000", DomainAccountStatus::Expired, DomainAccountStatus::Expired),
+            (CONTROL, "514", DomainAccountStatus::Disabled, DomainAccountStatus::Disabled),
+            (CONTROL, "", DomainAccountStatus::Hidden(CONTROL), DomainAccountStatus::Hidden(CONTROL)),
+            (EXPIRES, "", DomainAccountStatus::Hidden(EXPIRES), DomainAccountStatus::PartlyKnown),
+            (PASSWORD_SET, "", DomainAccountStatus::Hidden(PASSWORD_SET), DomainAccountStatus::PartlyKnown),
         ] {
-            let standings = [false, true].map(|is_global_catalog| standing(changed, value, is_global_catalog));
-            assert_eq!(standings, [at_domain_controller, in_global_catalog], "{changed} = {value:?}");
+            let statuses = [false, true].map(|is_global_catalog| status(changed, value, is_global_catalog));
+            assert_eq!(statuses, [at_domain_controller, in_global_catalog], "{changed} = {value:?}");
         }
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::super::cause::{Cause, NotRead};
 use super::super::connection::check_reachable;
 use super::server::guarded;
-use super::{DomainAccounts, Standing};
+use super::{DomainAccounts, DomainAccountStatus};
 
 /// For each domain controller.
 const REACH_TIMEOUT: Duration = Duration::from_secs(10);
@@ -27,8 +27,8 @@ impl DomainAccounts {
     /// An attribute that every sign-in needs, and that none of these accounts shows.
     pub async fn hidden_attribute(&self, ids: &[String]) -> Result<Option<&'static str>, NotRead> {
         let people = self.look_up(ids, &[]).await?.people;
-        let hidden = people.iter().map(|person| match person.standing {
-            Standing::Hidden(attribute) => Some(attribute),
+        let hidden = people.iter().map(|person| match person.status {
+            DomainAccountStatus::Hidden(attribute) => Some(attribute),
             _ => None,
         });
         Ok(hidden.collect::<Option<Vec<_>>>().and_then(|mut attributes| attributes.pop()))

@@ -209,7 +209,7 @@ fn list_version(users: &Users) -> String {
 fn objection(Plan { view, obstacle, .. }: &Plan, replace: bool) -> Option<String> {
     // A file may have only disabled people.
     if view.users == 0 && (replace || view.removed == 0) {
-        let first = view.problems.first().map(|first| format!(": {}; {}", first.says, first.remedy));
+        let first = view.problems.first().map(|first| format!(": {}; {}", first.message, first.remedy));
         return Some(format!("the file has no valid user{}", first.unwrap_or_default()));
     }
     obstacle.as_ref().map(|obstacle| format!("{}; {}", obstacle.allowed, obstacle.remedy))

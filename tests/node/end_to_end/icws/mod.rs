@@ -86,12 +86,12 @@ impl Site {
     }
 
     async fn count(&self, is_it: impl Fn(&Occurrence) -> bool) -> usize {
-        pbx::history(&self.pbx).await.iter().filter(|entry| is_it(&entry.what)).count()
+        pbx::history(&self.pbx).await.iter().filter(|entry| is_it(&entry.kind)).count()
     }
 
     /// How often the contact centre has dialled this number.
     async fn dialled(&self, number: &str) -> usize {
-        let is_it = |what: &Occurrence| match what {
+        let is_it = |description: &Occurrence| match description {
             Occurrence::Service {
                 service: Service::MakeCall { called, .. } | Service::ConsultationCall { consulted: called, .. },
                 did: Did::Ok | Did::Call(_),

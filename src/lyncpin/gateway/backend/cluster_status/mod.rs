@@ -77,22 +77,22 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
     let newest = statuses.values().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
     let mut nodes: Vec<SeenNode> = Vec::new();
     for (id, voter) in &status.voters {
-        let says = statuses.remove(id);
-        let applied = says.as_ref().and_then(|node| node.voter.as_ref()).and_then(|voter| voter.applied);
+        let message = statuses.remove(id);
+        let applied = message.as_ref().and_then(|node| node.voter.as_ref()).and_then(|voter| voter.applied);
         nodes.push(SeenNode {
             id: *id,
             name: voter.name.clone(),
             role: voter.role.to_string(),
             address: voter.address.clone(),
-            lag: says.is_some().then(|| newest.saturating_sub(applied.unwrap_or_default())),
-            says,
+            lag: message.is_some().then(|| newest.saturating_sub(applied.unwrap_or_default())),
+            status: message,
         });
     }
     // A voter that has lost its disk gets a new id. Sorted by name, it keeps its place.
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
 
     let witness = nodes.iter().find(|node| node.role != "data").map(|node| node.name.as_str());
-    let mut voters = nodes.iter().filter_map(|node| node.says.as_ref()?.voter.as_ref());
+    let mut voters = nodes.iter().filter_map(|node| node.status.as_ref()?.voter.as_ref());
     let is_one_behind = voters.any(|other| pair.is_far_behind(other, &status));
     let mut problems = pair.store_problems();
     // A machine that catches up fills its line, which then seems longer.
@@ -133,7 +133,7 @@ pub(super) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals:
 
 /// How many voters may fail before the majority is lost. A voter that is being added does not count yet.
 fn spare_failures(nodes: &[SeenNode], voting: &BTreeSet<u64>) -> usize {
-    let alerts = nodes.iter().filter_map(|node| node.says.as_ref()).flat_map(|report| &report.alerts);
+    let alerts = nodes.iter().filter_map(|node| node.status.as_ref()).flat_map(|report| &report.alerts);
     let kept_out: BTreeSet<&str> =
         alerts.filter(|alert| alert.has(Tag::KeepsOut)).filter_map(|alert| alert.id.subject.as_deref()).collect();
     let mut healthy: usize = 0;
@@ -155,7 +155,7 @@ fn is_other_data_node(node: &SeenNode, local_name: &str) -> bool {
 }
 
 fn service(node: &SeenNode) -> Option<&ServiceView> {
-    node.says.as_ref()?.service.as_ref()
+    node.status.as_ref()?.service.as_ref()
 }
 
 fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
@@ -194,7 +194,7 @@ fn links_suffice(cluster: &ClusterView, local: &str, successor: &ServiceView) ->
 /// The node that can take this one's trunk calls. It may be unable to take users.
 pub(super) fn successor_for_calls(cluster: &ClusterView, local_name: &str) -> Option<String> {
     for node in &cluster.nodes {
-        let Some(NodeView { voter: Some(voter), service: Some(service), .. }) = &node.says else { continue };
+        let Some(NodeView { voter: Some(voter), service: Some(service), .. }) = &node.status else { continue };
         let is_leaving = service.is_draining || service.is_stopping;
         if node.name != local_name && voter.may_act && service.trunk.is_some() && !is_leaving {
             return Some(node.name.clone());
@@ -267,7 +267,7 @@ pub(super) async fn raise_feature_level(backend: &dyn Backend) -> Result<Done, N
     let mut silent = Vec::new();
     let mut supported = Vec::new();
     for node in &cluster.nodes {
-        match &node.says {
+        match &node.status {
             Some(report) => supported.push(report.feature_level_max),
             None => silent.push(node.name.clone()),
         }

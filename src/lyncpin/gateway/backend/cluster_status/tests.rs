@@ -10,8 +10,8 @@ fn node(id: u64, role: &str, lag: Option<u64>, not_ready: &[&str]) -> SeenNode {
         links: 1,
         ..ServiceView::default()
     });
-    let says = lag.map(|_| NodeView { name: format!("node{id}"), service, ..NodeView::default() });
-    SeenNode { id, name: format!("node{id}"), role: role.into(), address: String::new(), lag, says }
+    let message = lag.map(|_| NodeView { name: format!("node{id}"), service, ..NodeView::default() });
+    SeenNode { id, name: format!("node{id}"), role: role.into(), address: String::new(), lag, status: message }
 }
 
 #[test]
@@ -27,7 +27,7 @@ fn a_healthy_cluster_is_redundant_and_ready_for_a_switchover() {
 fn a_machine_with_older_data_is_no_spare_although_it_answers() {
     let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[]), node(3, "witness", Some(9), &[])];
     for (revert, spare) in [(AlertKind::OlderData, 0), (AlertKind::OtherData, 0), (AlertKind::ReplacedIsRunning, 1)] {
-        nodes[0].says.as_mut().unwrap().alerts = vec![Alert::new(revert.of("node3"), "", "")];
+        nodes[0].status.as_mut().unwrap().alerts = vec![Alert::new(revert.of("node3"), "", "")];
         assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), spare, "{revert:?}");
     }
 }
@@ -43,7 +43,7 @@ fn a_successor_without_a_quorum_for_a_moment_is_waited_for() {
     assert!(may_have_successor_soon(&without_quorum, "node1", false));
     assert!(!may_have_successor_soon(&seen(node(2, "data", None, &[])), "node1", false), "it is gone");
     let mut starting = seen(node(2, "data", Some(0), &["starting"]));
-    let service = starting.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
+    let service = starting.nodes[1].status.as_mut().and_then(|status| status.service.as_mut()).unwrap();
     service.is_starting = true;
     service.links_up = 0;
     assert!(may_have_successor_soon(&starting, "node1", false));
@@ -52,12 +52,12 @@ fn a_successor_without_a_quorum_for_a_moment_is_waited_for() {
         "no other node can take the users: node2 is not ready: starting"
     );
     let mut draining = seen(node(2, "data", Some(0), &["it is draining"]));
-    let service = draining.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
+    let service = draining.nodes[1].status.as_mut().and_then(|status| status.service.as_mut()).unwrap();
     service.is_draining = true;
     assert!(!may_have_successor_soon(&draining, "node1", false), "an operator has drained it");
     assert!(may_have_successor_soon(&draining, "node1", true), "it takes users again when this one is stopped");
     assert!(successor(&draining, "node1").unwrap_err().to_string().contains("`lyncpin ctl undrain` at node2"));
-    let service = draining.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
+    let service = draining.nodes[1].status.as_mut().and_then(|status| status.service.as_mut()).unwrap();
     service.is_stopping = true;
     assert!(!may_have_successor_soon(&draining, "node1", true), "both are being stopped");
 }

@@ -167,10 +167,10 @@ fn csv_of(history: &HistoryView) -> String {
     let mut table =
         "\u{feff}time (UTC),node,kind,user,administrator,phone,number,name,what,reason,remedy,user name\r\n".to_owned();
     for entry in &history.entries {
-        let HistoryEntryView { at_ms, node, kind, user, by, device, number, name, says, reason, remedy, .. } = entry;
+        let HistoryEntryView { at_ms, node, kind, user, by, device, number, name, message, reason, remedy, .. } = entry;
         let time = utc(*at_ms);
         let cells: [&str; 12] =
-            [&time, node, kind.name(), user, by, device, number, name, says, reason, remedy, &entry.user_name];
+            [&time, node, kind.name(), user, by, device, number, name, message, reason, remedy, &entry.user_name];
         table += &cells.map(csv_cell).join(",");
         table += "\r\n";
     }
@@ -223,7 +223,7 @@ mod tests {
             by: "+1".into(),
             number: "@SUM(1)".into(),
             name: "-Bob".into(),
-            says: "-1;=2 \"x\"\r\n".into(),
+            message: "-1;=2 \"x\"\r\n".into(),
             ..HistoryEntryView::default()
         };
         let missing = vec![MissingNodeView { node: "node2".into(), why: "it does not answer".into() }];

@@ -44,7 +44,8 @@ pub struct HistoryEntryView {
     #[schema(required)]
     pub name: String,
     /// The event, in plain words.
-    pub says: String,
+    #[serde(rename = "says")]
+    pub message: String,
     /// A stable name: `line_unknown`, `signed_out`. For a call: its `failure` or else its `result`, as in webhooks. For a
     /// failed command: the code that the client got.
     pub reason: String,

@@ -4,8 +4,8 @@ use super::*;
 use crate::csta::Failure;
 
 fn unreadable(ticket: Option<u64>, is_well_formed: bool) -> Received {
-    let what = Unreadable { why: "it lacks an element".into(), is_well_formed };
-    Received::Unreadable { ticket: ticket.map(Ticket), what }
+    let error = Unreadable { why: "it lacks an element".into(), is_well_formed };
+    Received::Unreadable { ticket: ticket.map(Ticket), error }
 }
 
 fn granted(duration_ms: u64) -> Received {

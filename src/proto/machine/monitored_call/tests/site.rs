@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::super::{Check, Ledger, LegReport, Observer, PhoneTracker, Verdict};
+use super::super::{Check, Ledger, LegReport, Observer, PhoneTracker, CallBackDecision};
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
 use crate::id::Moment;
 use crate::machine::call_journal::{CallEvent, Journal, PhoneCall, Stage};
@@ -122,10 +122,10 @@ impl Site {
         for (hash, draft) in drafts {
             self.journals.insert(hash, draft.journal);
             self.events.extend(draft.events);
-            for verdict in draft.verdicts {
-                match verdict {
-                    Verdict::Lost { call, users, .. } => self.call_backs.insert(call.key, (call.number, users)),
-                    Verdict::Reached { key, .. } => self.call_backs.remove(&key),
+            for decision in draft.decisions {
+                match decision {
+                    CallBackDecision::Lost { call, users, .. } => self.call_backs.insert(call.key, (call.number, users)),
+                    CallBackDecision::Reached { key, .. } => self.call_backs.remove(&key),
                 };
             }
         }
