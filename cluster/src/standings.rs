@@ -62,7 +62,7 @@ pub struct Exclusion {
 
 /// A problem of another machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum PeerProblem {
+pub enum PeerFault {
     Older(Voter),
     /// Its committed history contradicts this voter's.
     Rival(Voter),

@@ -7,7 +7,7 @@
 use std::fs;
 use std::path::Path;
 
-use lyncpin_proto::config::{Config, Problem};
+use lyncpin_proto::config::{Config, Diagnostic};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::phone_book::Contact;
 use lyncpin_proto::machine::user_list::Person;
@@ -86,7 +86,7 @@ impl ListSize {
 
     /// The warning for an import that leaves these entered users, if a voter would exceed its limit. `others`: the known
     /// limits of the other voters; `None` at a single node.
-    pub fn too_large(self, new: usize, changed: usize, others: Option<&[MemoryLimit]>) -> Option<Problem> {
+    pub fn too_large(self, new: usize, changed: usize, others: Option<&[MemoryLimit]>) -> Option<Diagnostic> {
         if new + changed < WRITTEN_MIN {
             return None;
         }
@@ -106,7 +106,7 @@ impl ListSize {
         let allowed =
             MemoryLimit::own("this node", false).iter().chain(others.unwrap_or_default()).find_map(exceeded)?;
         let hint = "raise the memory limit of each node and of the witness, or import fewer users";
-        Some(Problem::warning("memory", "memory").allowed(allowed).remedy(hint))
+        Some(Diagnostic::warning("memory", "memory").allowed(allowed).remedy(hint))
     }
 }
 

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::config::{PresencePool, Problem};
+use lyncpin_proto::config::{PresencePool, Diagnostic};
 use lyncpin_proto::machine::directory::{Directory, address_of_record};
 
 /// More domains are counted, but not named.
 const NAMED_MAX: usize = 5;
 
 /// `None`: all users have a pool, or presence is not used.
-pub fn domains_without_pool(user_list: &Directory, pools: &[PresencePool]) -> Option<Problem> {
+pub fn domains_without_pool(user_list: &Directory, pools: &[PresencePool]) -> Option<Diagnostic> {
     pools.first()?;
     let mut examples: BTreeMap<String, &str> = BTreeMap::new();
     for entry in user_list.iter() {
@@ -25,7 +25,7 @@ pub fn domains_without_pool(user_list: &Directory, pools: &[PresencePool]) -> Op
     if examples.len() > NAMED_MAX {
         named.push(format!("and {} more", examples.len() - NAMED_MAX));
     }
-    let problem = Problem::warning("domain_without_pool", "presence.pools")
+    let diagnostic = Diagnostic::warning("domain_without_pool", "presence.pools")
         .allowed(format!("users get no presence, because no pool has their SIP domain: {}", named.join(", ")));
-    Some(problem.remedy("add a [[presence.pools]] table for each domain; the address can be the same"))
+    Some(diagnostic.remedy("add a [[presence.pools]] table for each domain; the address can be the same"))
 }

@@ -56,7 +56,7 @@ impl Feature for Presence {
 
     fn alerts(&self) -> Vec<Alert> {
         let mut alerts = Vec::new();
-        if let Some(first) = self.rules.problems().first() {
+        if let Some(first) = self.rules.diagnostics().first() {
             let place = [first.file.clone(), first.line.map(|line| format!("line {line}"))];
             let place: Vec<String> = place.into_iter().flatten().collect();
             let message = format!(

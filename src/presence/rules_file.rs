@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use lyncpin_proto::config::{
-    Encoding, LastGood, NotText, Presence, Problem, SAVE_AS_UTF8, UNREADABLE, decode, decode_with_remarks, files,
+    Encoding, LastGood, NotText, Presence, Diagnostic, SAVE_AS_UTF8, UNREADABLE, decode, decode_with_remarks, files,
 };
 use parking_lot::Mutex;
 
@@ -23,7 +23,7 @@ type Stamp = Option<files::Stamp>;
 struct Good {
     rules: Rules,
     text: String,
-    warnings: Vec<Problem>,
+    warnings: Vec<Diagnostic>,
 }
 
 /// The presence rules that are in force, and the file from which they are reloaded.
@@ -32,7 +32,7 @@ pub struct RulesFile {
     copies: Option<LastGood>,
     rules: ArcSwap<Rules>,
     /// Faults of the present file. Empty: its rules are in force.
-    problems: ArcSwap<Vec<Problem>>,
+    diagnostics: ArcSwap<Vec<Diagnostic>>,
     seen: Mutex<Seen>,
 }
 
@@ -44,19 +44,19 @@ struct Seen {
 }
 
 /// The faults and warnings of the configured file, for `check-config`.
-pub fn check(config: &Presence) -> Vec<Problem> {
+pub fn check(config: &Presence) -> Vec<Diagnostic> {
     match config.rules.as_deref().map(load) {
         Some(Ok(good)) => good.warnings,
-        Some(Err(problems)) => problems,
+        Some(Err(diagnostics)) => diagnostics,
         None => Vec::new(),
     }
 }
 
-fn load(path: &Path) -> Result<Good, Vec<Problem>> {
-    let of_file = |problem: Problem| Problem { file: Some(path.display().to_string()), ..problem };
+fn load(path: &Path) -> Result<Good, Vec<Diagnostic>> {
+    let of_file = |diagnostic: Diagnostic| Diagnostic { file: Some(path.display().to_string()), ..diagnostic };
     let whole = |rule, reason: String, hint: &str| {
-        let problem = Problem::fault(rule, KEY).value(format!("{:?}", path.display().to_string()));
-        vec![problem.allowed(reason).remedy(hint)]
+        let diagnostic = Diagnostic::fault(rule, KEY).value(format!("{:?}", path.display().to_string()));
+        vec![diagnostic.allowed(reason).remedy(hint)]
     };
     let bytes = files::read_at_most(path, RULES_BYTES_MAX as u64 + 1).map_err(|reason| {
         whole("unreadable", format!("the file cannot be read: {reason}"), "check the path and its permissions")
@@ -69,12 +69,12 @@ fn load(path: &Path) -> Result<Good, Vec<Problem>> {
     if let Some(line) = unreadable_line(&text) {
         let remedy =
             format!(r#"{SAVE_AS_UTF8}, or state its encoding in line 1: <?xml version="1.0" encoding="NAME"?>"#);
-        let problems = whole("encoding", "this line is not valid UTF-8".to_owned(), &remedy).into_iter();
-        return Err(problems.map(|problem| of_file(problem.at(Some(line)))).collect());
+        let diagnostics = whole("encoding", "this line is not valid UTF-8".to_owned(), &remedy).into_iter();
+        return Err(diagnostics.map(|diagnostic| of_file(diagnostic.at(Some(line)))).collect());
     }
     match read(&text) {
         Ok((rules, warnings)) => Ok(Good { rules, text, warnings: warnings.into_iter().map(of_file).collect() }),
-        Err(problems) => Err(problems.into_iter().map(of_file).collect()),
+        Err(diagnostics) => Err(diagnostics.into_iter().map(of_file).collect()),
     }
 }
 
@@ -114,7 +114,7 @@ impl RulesFile {
         let path = config.rules.clone();
         let file = Self {
             rules: ArcSwap::from_pointee(if path.is_none() { Rules::built_in() } else { Rules::default() }),
-            problems: ArcSwap::from_pointee(Vec::new()),
+            diagnostics: ArcSwap::from_pointee(Vec::new()),
             seen: Mutex::default(),
             path,
             copies,
@@ -142,8 +142,8 @@ impl RulesFile {
         self.rules.load_full()
     }
 
-    pub(crate) fn problems(&self) -> Arc<Vec<Problem>> {
-        self.problems.load_full()
+    pub(crate) fn diagnostics(&self) -> Arc<Vec<Diagnostic>> {
+        self.diagnostics.load_full()
     }
 
     pub(crate) fn path(&self) -> Option<&Path> {
@@ -170,18 +170,18 @@ impl RulesFile {
                 }
                 tracing::info!(file = %path.display(), "the rules of presence are in force");
                 self.rules.store(Arc::new(rules));
-                self.problems.store(Arc::default());
+                self.diagnostics.store(Arc::default());
                 if let Some(copies) = &self.copies
                     && let Err(error) = copies.keep(COPY, text.as_bytes())
                 {
                     tracing::warn!(reason = %error, "no copy of the presence rules can be kept for a start with a faulty file");
                 }
             }
-            Err(problems) => {
-                for problem in &problems {
-                    tracing::error!("the rules of presence stay as they were until the file is corrected: {problem}");
+            Err(diagnostics) => {
+                for diagnostic in &diagnostics {
+                    tracing::error!("the rules of presence stay as they were until the file is corrected: {diagnostic}");
                 }
-                self.problems.store(Arc::new(problems));
+                self.diagnostics.store(Arc::new(diagnostics));
             }
         }
     }
@@ -225,23 +225,23 @@ mod tests {
         let open = || RulesFile::open(&config.presence, Some(LastGood::of(&config)));
         fs::write(&path, "<profiles>").unwrap();
         let first = open();
-        assert_eq!((shown(&first), first.problems().len()), (None, 1), "no invented rules");
+        assert_eq!((shown(&first), first.diagnostics().len()), (None, 1), "no invented rules");
         fs::write(&path, rules(6_500)).unwrap();
         first.look();
         assert_eq!(shown(&first), None, "it may still be written");
         first.look();
-        assert_eq!((shown(&first), first.problems().len()), (Some(6_500), 0));
+        assert_eq!((shown(&first), first.diagnostics().len()), (Some(6_500), 0));
         fs::write(&path, rules(6_900).replace("TwoWay", "Both")).unwrap();
         first.look();
         first.look();
-        let problem = first.problems()[0].to_string();
-        assert!(problem.contains("rules.xml: line 1: presenceMapping.direction = \"Both\""), "{problem}");
+        let diagnostic = first.diagnostics()[0].to_string();
+        assert!(diagnostic.contains("rules.xml: line 1: presenceMapping.direction = \"Both\""), "{diagnostic}");
         let second = open();
         assert_eq!([shown(&first), shown(&second)], [Some(6_500); 2]);
         fs::remove_file(&path).unwrap();
         second.look();
         second.look();
-        assert_eq!((shown(&second), second.problems()[0].rule), (Some(6_500), "unreadable"));
+        assert_eq!((shown(&second), second.diagnostics()[0].rule), (Some(6_500), "unreadable"));
     }
 
     /// A status that is misread matches none of the contact centre's, and its people's presence would not change.
@@ -256,7 +256,7 @@ mod tests {
         assert!(load(&path).is_ok());
         fs::write(&path, latin(&[head, &status].concat())).unwrap();
         let reported: Vec<_> =
-            load(&path).err().unwrap().into_iter().map(|problem| (problem.rule, problem.line)).collect();
+            load(&path).err().unwrap().into_iter().map(|diagnostic| (diagnostic.rule, diagnostic.line)).collect();
         assert_eq!(reported, [("encoding", Some(3))]);
         for label in ["utf-8", "utf-16", "latin"] {
             fs::write(&path, latin(&(head.replace("?>", &format!(" encoding=\"{label}\"?>")) + &status))).unwrap();
@@ -265,7 +265,7 @@ mod tests {
         let named = head.replace("?>", " encoding=\"iso-8859-1\"?>");
         for bytes in [latin(&(named.clone() + &status)), [head, &status].concat().into_bytes()] {
             fs::write(&path, bytes).unwrap();
-            let good = load(&path).unwrap_or_else(|problems| panic!("{problems:?}"));
+            let good = load(&path).unwrap_or_else(|diagnostics| panic!("{diagnostics:?}"));
             let status = CentreStatus { id: "Gesch\u{e4}ft".into(), ..CentreStatus::default() };
             assert_eq!(good.rules.to_lync(&Person::default(), &status).map(|shown| shown.availability), Some(6_500));
         }

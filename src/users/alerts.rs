@@ -12,7 +12,7 @@ use crate::UserList;
 pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<Alert> {
     let count = users_file.list().count;
     let message = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
-    file_alert(AlertKind::UsersFile, &message, &users_file.problems())
+    file_alert(AlertKind::UsersFile, &message, &users_file.diagnostics())
         .or_else(|| file_alert(AlertKind::UsersFile, "the users file applies in part", users_file.skipped().as_slice()))
 }
 

@@ -7,7 +7,7 @@ use lyncpin_admin::feature::Alerts;
 use lyncpin_admin::feature::alerts::file_alert;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::alert::AlertKind;
-use lyncpin_proto::config::{Config, Problem};
+use lyncpin_proto::config::{Config, Diagnostic};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use tokio::sync::Mutex;
 use tracing::{error, info, warn};
@@ -49,7 +49,7 @@ impl Contacts {
 
     /// Reads the file if it has changed; `is_ordered`: in any case. Returns the number of people in it, or the faults
     /// of a new file.
-    pub async fn poll(&self, is_ordered: bool) -> Result<usize, Vec<Problem>> {
+    pub async fn poll(&self, is_ordered: bool) -> Result<usize, Vec<Diagnostic>> {
         let file = self.file.clone();
         let in_use = self.list.people_of_contacts_file();
         let reading = spawn_blocking(move || {
@@ -72,7 +72,7 @@ impl Contacts {
                 let read = OwnContacts::new(loaded.people, modified_ms, local_file.used.as_ref());
                 Some(read.of_text(text_digest, self.list.config.users.contacts_encoding))
             }
-            (Some(Err(problems)), _) => return Err(self.reject(problems)),
+            (Some(Err(diagnostics)), _) => return Err(self.reject(diagnostics)),
         };
         if let Some(next) = next {
             if let Some(loss) = self.list.loss_of_contacts(&next)
@@ -91,11 +91,11 @@ impl Contacts {
         Ok(self.send().await)
     }
 
-    fn reject(&self, problems: Vec<Problem>) -> Vec<Problem> {
+    fn reject(&self, diagnostics: Vec<Diagnostic>) -> Vec<Diagnostic> {
         let message = "the contacts file is rejected, the last good one stays in use";
-        self.alerts.set(AlertKind::ContactsFile, file_alert(AlertKind::ContactsFile, message, &problems));
-        error!(faults = problems.len(), "{message}: `lyncpin ctl status` names the fault");
-        problems
+        self.alerts.set(AlertKind::ContactsFile, file_alert(AlertKind::ContactsFile, message, &diagnostics));
+        error!(faults = diagnostics.len(), "{message}: `lyncpin ctl status` names the fault");
+        diagnostics
     }
 
     /// Sends the people to the other nodes, if that is still to do. Returns their number.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{CommitError, CommitRefused, Loaded, Records};
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::directory::{Appearance, FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
@@ -276,7 +276,7 @@ impl UserList {
     }
 
     /// A warning if no link leads to this phone system.
-    pub fn unlinked_system(&self, system: &str) -> Option<Problem> {
+    pub fn unlinked_system(&self, system: &str) -> Option<Diagnostic> {
         unlinked_system(&self.config, Some(system))
     }
 

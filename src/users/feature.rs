@@ -6,13 +6,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
-use lyncpin_admin::{Figures, NotDone, ServiceView};
+use lyncpin_admin::{Figures, ApiError, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_node::store::Records;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert::Alert;
-use lyncpin_proto::config::{Config, Problem};
+use lyncpin_proto::config::{Config, Diagnostic};
 use lyncpin_proto::lync_presence::LyncPresence;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::rules::Rules;
@@ -120,19 +120,19 @@ impl Users {
     }
 
     /// The next reload accepts files that lose most of their people.
-    pub async fn accept_loss(&self) -> Result<(), NotDone> {
+    pub async fn accept_loss(&self) -> Result<(), ApiError> {
         let file = self.file.clone();
         // It waits for a read in progress.
-        spawn_blocking(move || file.accept_loss()).await.map_err(NotDone::failed)?;
+        spawn_blocking(move || file.accept_loss()).await.map_err(ApiError::failed)?;
         self.contacts.accept_loss().await;
         Ok(())
     }
 
     /// Reads the users file and the contacts file now. Returns what they contain, such as `41 users`.
-    pub async fn reload(&self) -> Result<Vec<String>, NotDone> {
+    pub async fn reload(&self) -> Result<Vec<String>, ApiError> {
         let outcome = self.read_file(DirectoryWatch::reload).await?;
         let users = match &outcome {
-            Reload::Kept { problems } => Err(ReloadError::rejected("users", problems)),
+            Reload::Kept { diagnostics } => Err(ReloadError::rejected("users", diagnostics)),
             Reload::Settling => Err(ReloadError::BeingWritten),
             Reload::Loaded { .. } | Reload::Unchanged => Ok(self.file.current().len()),
         };
@@ -140,8 +140,8 @@ impl Users {
         let contacts = self.contacts.poll(true).await;
 
         // A fault is reported only now, so that one broken file does not keep the other from being read.
-        let users = users.map_err(NotDone::failed)?;
-        let contacts = contacts.map_err(|faults| NotDone::failed(ReloadError::rejected("contacts", &faults)))?;
+        let users = users.map_err(ApiError::failed)?;
+        let contacts = contacts.map_err(|faults| ApiError::failed(ReloadError::rejected("contacts", &faults)))?;
         let mut contents = Vec::new();
         for (count, noun) in [(users, "user"), (contacts, "contact")] {
             if count > 0 {
@@ -178,14 +178,14 @@ impl Users {
         }
     }
 
-    async fn read_file(&self, read: fn(&DirectoryWatch) -> Reload) -> Result<Reload, NotDone> {
+    async fn read_file(&self, read: fn(&DirectoryWatch) -> Reload) -> Result<Reload, ApiError> {
         let file = self.file.clone();
         let shared = self.list.users_of_newer_file();
         let reading = spawn_blocking(move || {
             file.expect(shared);
             read(&file)
         });
-        reading.await.map_err(NotDone::failed)
+        reading.await.map_err(ApiError::failed)
     }
 
     async fn apply(&self, outcome: Reload) {
@@ -207,9 +207,9 @@ impl Users {
                 self.use_list();
                 info!(users, "users reloaded");
             }
-            Reload::Kept { problems } => {
-                for problem in problems {
-                    error!("the users file is rejected, the previous users stay in use until it is fixed: {problem}");
+            Reload::Kept { diagnostics } => {
+                for diagnostic in diagnostics {
+                    error!("the users file is rejected, the previous users stay in use until it is fixed: {diagnostic}");
                 }
             }
         }
@@ -226,7 +226,7 @@ enum ReloadError {
 }
 
 impl ReloadError {
-    fn rejected(file: &'static str, faults: &[Problem]) -> Self {
+    fn rejected(file: &'static str, faults: &[Diagnostic]) -> Self {
         Self::Rejected { file, faults: Vec::from_iter(faults.iter().map(ToString::to_string)).join("\n") }
     }
 }

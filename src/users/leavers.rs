@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::text::plural::counted;
 use serde::{Deserialize, Serialize};
@@ -96,8 +96,8 @@ impl Leavers {
 }
 
 /// Warns of rows that are treated as disabled, because they state no status. `first`: the person of the first one.
-pub(crate) fn still_out(rows: usize, first: &Description) -> Problem {
-    Problem::warning("status_missing", "status")
+pub(crate) fn still_out(rows: usize, first: &Description) -> Diagnostic {
+    Diagnostic::warning("status_missing", "status")
         .value(counted(rows, "row"))
         .allowed(format!("people who were marked as having left stay without access; the first one is {first}"))
         .remedy("if they have returned, write `Active` in a column `Status`, or add them under Users")

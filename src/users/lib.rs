@@ -69,4 +69,4 @@ pub use list::{InUse, UserList, write_records};
 pub use phone_book_view::entry_view;
 pub use records::{Head, SourceTrouble};
 pub use refused::{Difference, FaultyUser, UserRefused};
-pub use requests::{not_done, shared_phone};
+pub use requests::{api_error, shared_phone};

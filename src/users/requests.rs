@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::{Backend, Done, NotDone, Refusal, is_masked_id};
+use lyncpin_admin::{Backend, Done, ApiError, Refusal, is_masked_id};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
@@ -127,7 +127,7 @@ fn source_view(
 
 impl Users {
     /// The running feature, for a request that changes the list.
-    pub fn for_change(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+    pub fn for_change(backend: &dyn Backend) -> Result<Arc<Self>, ApiError> {
         backend.feature_or(Refusal::WitnessHasNoUserList)
     }
 
@@ -197,16 +197,16 @@ impl Users {
             .to_vec()
     }
 
-    pub async fn save_user(&self, user: ListedUser, expected: u64) -> Result<Done, NotDone> {
+    pub async fn save_user(&self, user: ListedUser, expected: u64) -> Result<Done, ApiError> {
         let (list, entry) = (self.list.clone(), user.appearance.clone());
         let mut parts = vec![format!("{} is in the list", entry.sip)];
         parts.extend(run_blocking(move || shared_phone(&list, entry)).await);
-        self.list.save(user, expected).await.map_err(not_done)?;
+        self.list.save(user, expected).await.map_err(api_error)?;
         Ok(self.changed(parts.join("; ")).await)
     }
 
-    pub async fn remove_user(&self, id: String, expected: u64) -> Result<Done, NotDone> {
-        self.list.remove(&id, expected).await.map_err(not_done)?;
+    pub async fn remove_user(&self, id: String, expected: u64) -> Result<Done, ApiError> {
+        self.list.remove(&id, expected).await.map_err(api_error)?;
         Ok(self.changed(format!("{id} is removed from the entered users")).await)
     }
 
@@ -219,10 +219,10 @@ impl Users {
 }
 
 /// Tells a failure of the store from a refusal.
-pub fn not_done(error: UserRefused) -> NotDone {
+pub fn api_error(error: UserRefused) -> ApiError {
     match error {
-        UserRefused::Store(_) | UserRefused::Unreadable(_) => NotDone::failed(error),
-        _ => NotDone::refused(error),
+        UserRefused::Store(_) | UserRefused::Unreadable(_) => ApiError::failed(error),
+        _ => ApiError::refused(error),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use lyncpin_admin::view::schema::one_of;
-use lyncpin_proto::config::{Encoding, Problem};
+use lyncpin_proto::config::{Encoding, Diagnostic};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 use serde::{Deserialize, Serialize};
@@ -152,14 +152,14 @@ pub struct RowProblemView {
 }
 
 impl RowProblemView {
-    pub(crate) fn from_problem(problem: &Problem) -> Self {
+    pub(crate) fn from_diagnostic(diagnostic: &Diagnostic) -> Self {
         Self {
-            is_warning: !problem.is_fault(),
-            line: problem.line,
-            field: problem.key.clone(),
-            value: problem.value.clone(),
-            message: problem.allowed.clone(),
-            remedy: problem.remedy.clone(),
+            is_warning: !diagnostic.is_fault(),
+            line: diagnostic.line,
+            field: diagnostic.key.clone(),
+            value: diagnostic.value.clone(),
+            message: diagnostic.allowed.clone(),
+            remedy: diagnostic.remedy.clone(),
         }
     }
 }

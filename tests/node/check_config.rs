@@ -59,10 +59,10 @@ fn json_has_the_same_findings() {
     let output = check_config(&["many-faults.toml", "--json"]);
     assert_eq!((output.status.code(), text(&output.stderr).as_str()), (Some(1), ""));
     let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
-    let problems = report["problems"].as_array().expect("a list");
-    let faults = problems.iter().filter(|problem| problem["severity"] == "fault").count();
+    let diagnostics = report["problems"].as_array().expect("a list");
+    let faults = diagnostics.iter().filter(|diagnostic| diagnostic["severity"] == "fault").count();
     assert_eq!(report["faults"], faults);
-    let ninth = problems.iter().find(|problem| problem["rule"] == "too_many_links").expect("the ninth link");
+    let ninth = diagnostics.iter().find(|diagnostic| diagnostic["rule"] == "too_many_links").expect("the ninth link");
     assert_eq!((ninth["key"].as_str(), ninth["value"].as_str()), (Some("cti[8].name"), Some("\"cm9\"")));
     assert!(!text(&output.stdout).contains("hunter2"));
     let good = check_config(&["good.toml", "--json"]);
@@ -115,11 +115,11 @@ fn pair() -> tempfile::TempDir {
 }
 
 /// `key rule` of each problem, and the whole report.
-fn problems_of(folder: &Path) -> (Vec<String>, String) {
+fn diagnostics_of(folder: &Path) -> (Vec<String>, String) {
     let output = check_config(&[folder.join("lyncpin.toml").to_str().expect("a plain path"), "--json"]);
     let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
-    let problems = report["problems"].as_array().expect("a list").iter();
-    let reported = problems.map(|one| format!("{} {}", one["key"].as_str().unwrap(), one["rule"].as_str().unwrap()));
+    let diagnostics = report["problems"].as_array().expect("a list").iter();
+    let reported = diagnostics.map(|one| format!("{} {}", one["key"].as_str().unwrap(), one["rule"].as_str().unwrap()));
     (reported.collect(), report.to_string())
 }
 
@@ -127,7 +127,7 @@ fn problems_of(folder: &Path) -> (Vec<String>, String) {
 fn files_that_cannot_be_loaded_are_reported_with_a_remedy() {
     let folder = pair();
     let at = |name: &str| folder.path().join(name);
-    assert_eq!(problems_of(folder.path()).0, [""; 0]);
+    assert_eq!(diagnostics_of(folder.path()).0, [""; 0]);
     let pem = std::fs::read(at("sip.pem")).expect("read");
     let base64: String = text(&pem).lines().filter(|line| !line.starts_with('-')).collect();
     let der = base64::Engine::decode(&base64::engine::general_purpose::STANDARD, base64).expect("base64");
@@ -146,18 +146,18 @@ fn files_that_cannot_be_loaded_are_reported_with_a_remedy() {
         ("token", b"$argon2id$nonsense\n", "admin.secret_file secret_unfit", "lyncpin ctl hash"),
         ("token", b"t \r\n", "admin.secret_file secret_blank", "echo secret > file"),
     ];
-    for (file, bytes, problem, remedy) in cases {
+    for (file, bytes, diagnostic, remedy) in cases {
         let good = std::fs::read(at(file)).expect("read");
         std::fs::write(at(file), bytes).expect("written");
-        let (problems, report) = problems_of(folder.path());
-        assert_eq!(problems, [problem], "{report}");
+        let (diagnostics, report) = diagnostics_of(folder.path());
+        assert_eq!(diagnostics, [diagnostic], "{report}");
         assert!(report.contains(remedy), "{report}");
         std::fs::write(at(file), good).expect("written");
     }
     std::fs::write(at("sip.pem"), utf16).expect("written");
     let authority = std::fs::read(at("voters-ca.pem")).expect("read");
     std::fs::write(at("voters-ca.pem"), [b"\xef\xbb\xbf", authority.as_slice()].concat()).expect("written");
-    assert_eq!(problems_of(folder.path()).0, [""; 0], "PowerShell's `>` writes UTF-16, Notepad a byte-order mark");
+    assert_eq!(diagnostics_of(folder.path()).0, [""; 0], "PowerShell's `>` writes UTF-16, Notepad a byte-order mark");
 }
 
 #[test]
@@ -179,11 +179,11 @@ fn the_files_of_single_sign_on_and_of_a_webhook_are_read() {
         ("sign_on.authorities", "provider.pem", authority.as_str()),
         ("webhooks.receivers[0].authorization_password_file", "bearer", "Bearer hunter4"),
     ] {
-        let (problems, report) = problems_of(folder.path());
-        assert!(problems.contains(&format!("{key} unreadable")), "{key}: {report}");
+        let (diagnostics, report) = diagnostics_of(folder.path());
+        assert!(diagnostics.contains(&format!("{key} unreadable")), "{key}: {report}");
         std::fs::write(at(file), content).expect("written");
     }
-    assert_eq!(problems_of(folder.path()).0, [""; 0]);
+    assert_eq!(diagnostics_of(folder.path()).0, [""; 0]);
 }
 
 /// Two statuses wait for "Away", and one of them publishes what stands for another status.
@@ -209,13 +209,13 @@ fn rules_of_presence_that_contradict_each_other_are_reported_with_their_lines() 
                          [[presence.pools]]\nname = \"pool01\"\naddress = \"tcp://127.0.0.1:5090\"\ndomain = \"contoso.com\"\n";
     std::fs::write(at("lyncpin.toml"), configuration).expect("written");
     std::fs::write(at("rules.xml"), &rules).expect("written");
-    let (problems, report) = problems_of(folder.path());
+    let (diagnostics, report) = diagnostics_of(folder.path());
     let doubts = ["presenceMapping overlap", "lyncPresenceFromIc ping_pong"];
-    assert!(doubts.iter().all(|doubt| problems.iter().any(|problem| problem == doubt)), "{report}");
+    assert!(doubts.iter().all(|doubt| diagnostics.iter().any(|diagnostic| diagnostic == doubt)), "{report}");
     assert!(report.contains("\"line\":5") && report.contains("rules.xml"), "{report}");
     std::fs::write(at("rules.xml"), rules.replacen("TwoWay", "Both", 1)).expect("written");
-    let (problems, report) = problems_of(folder.path());
-    assert!(problems.iter().any(|problem| problem == "presenceMapping.direction form"), "{report}");
+    let (diagnostics, report) = diagnostics_of(folder.path());
+    assert!(diagnostics.iter().any(|diagnostic| diagnostic == "presenceMapping.direction form"), "{report}");
 }
 
 #[test]
@@ -224,11 +224,11 @@ fn a_certificate_for_another_name_and_an_invalid_folder_are_reported() {
     let at = |name: &str| folder.path().join(name);
     let good = std::fs::read_to_string(at("lyncpin.toml")).expect("read");
     std::fs::write(at("lyncpin.toml"), good.replace("node-1", "node-2")).expect("written");
-    assert_eq!(problems_of(folder.path()).0, ["cluster.tls.cert certificate_name"]);
+    assert_eq!(diagnostics_of(folder.path()).0, ["cluster.tls.cert certificate_name"]);
     std::fs::write(at("lyncpin.toml"), format!("{good}[node]\ndata_dir = \"token\"\n")).expect("written");
-    assert_eq!(problems_of(folder.path()).0, ["node.data_dir data_dir"]);
+    assert_eq!(diagnostics_of(folder.path()).0, ["node.data_dir data_dir"]);
     // 192.0.2.0/24 is for documentation (RFC 5737): no machine has an address in it.
     let elsewhere = good.replace("mtls://127.0.0.1", "mtls://192.0.2.1");
     std::fs::write(at("lyncpin.toml"), elsewhere).expect("written");
-    assert_eq!(problems_of(folder.path()).0, ["sip.listen[0] not_this_machine"]);
+    assert_eq!(diagnostics_of(folder.path()).0, ["sip.listen[0] not_this_machine"]);
 }

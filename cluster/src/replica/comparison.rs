@@ -20,7 +20,7 @@ use crate::mutant::{Mutant, mutant};
 use crate::raft::{Types, Vote};
 use crate::runtime::polls;
 use crate::snapshot_transfer::SnapshotTransfer;
-use crate::standings::{Exclusion, ExclusionReason, PeerProblem, VoterState};
+use crate::standings::{Exclusion, ExclusionReason, PeerFault, VoterState};
 
 const COMPARE_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -40,14 +40,14 @@ impl Replica {
         self.0.voter_states.exclude(exclusion);
     }
 
-    pub fn peer_problems(&self) -> Vec<PeerProblem> {
+    pub fn peer_faults(&self) -> Vec<PeerFault> {
         let (members, lineage) = (membership::nodes_of(self), self.0.lineage.lock().clone());
         let state = self.0.voter_states.lock();
-        let older = state.older.keys().filter_map(|id| members.get(id).cloned().map(PeerProblem::Older));
+        let older = state.older.keys().filter_map(|id| members.get(id).cloned().map(PeerFault::Older));
         let refused = state.refused().filter_map(|id| match lineage.former(id).cloned() {
-            Some(former) if lineage.has_left(id) => Some(PeerProblem::Returned(former)),
-            Some(former) => Some(PeerProblem::Older(former)),
-            None => members.get(&id).cloned().map(PeerProblem::Rival),
+            Some(former) if lineage.has_left(id) => Some(PeerFault::Returned(former)),
+            Some(former) => Some(PeerFault::Older(former)),
+            None => members.get(&id).cloned().map(PeerFault::Rival),
         });
         older.chain(refused).collect()
     }

@@ -7,7 +7,7 @@ use std::path::Path;
 use lyncpin_cluster::membership::node_number;
 use lyncpin_cluster::raft::Voter;
 use lyncpin_cluster::replica::{Peers, Proposed};
-use lyncpin_cluster::standings::{ExclusionReason, PeerProblem};
+use lyncpin_cluster::standings::{ExclusionReason, PeerFault};
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{Command, FencedStore, SITE, backup};
 use openraft::async_runtime::WatchReceiver;
@@ -85,7 +85,7 @@ impl Lab {
                 let ids: BTreeSet<u64> = self.nodes.values().map(|node| node.id()).collect();
                 let is_whole = self.nodes.iter().all(|(number, node)| {
                     let is_listed = node.status().voting == ids && node.voters().len() == ids.len();
-                    let has_problem = !node.replica().peer_problems().is_empty();
+                    let has_problem = !node.replica().peer_faults().is_empty();
                     is_listed && node.replica().may_act() && self.users(*number, group) == count && !has_problem
                 });
                 let exited = self.nodes.iter().find(|(_, node)| node.failed().borrow().is_some());
@@ -98,8 +98,8 @@ impl Lab {
         }
     }
 
-    fn problems(&self, number: u64) -> Vec<PeerProblem> {
-        self.node(number).replica().peer_problems()
+    fn problems(&self, number: u64) -> Vec<PeerFault> {
+        self.node(number).replica().peer_faults()
     }
 }
 
@@ -117,7 +117,7 @@ async fn a_reverted_voter_joins_again_under_a_new_id_each_time() {
             lab.revert(number, &snapshot).await;
             lab.restart(number).await;
             assert_eq!(lab.until_exit(number).await, Some(ExclusionReason::Older));
-            let older = [PeerProblem::Older(lab.voters[&number].clone())];
+            let older = [PeerFault::Older(lab.voters[&number].clone())];
             lab.until("another voter reports it", || {
                 [1, other].iter().any(|at| lab.problems(*at) == older).then_some(())
             })
@@ -308,7 +308,7 @@ async fn a_replaced_node_stays_out_even_with_a_reverted_witness() {
 
     old.restart(1).await;
     assert_eq!(old.node(1).replica().exclusion_reason(), Some(ExclusionReason::Replaced), "from its start");
-    let returned = [PeerProblem::Returned(old.voters[&1].clone())];
+    let returned = [PeerFault::Returned(old.voters[&1].clone())];
     lab.until("the pair reports it", || (lab.problems(2) == returned).then_some(())).await;
     lab.lead(2).await;
     let members = lab.node(2).replica().members();

@@ -17,9 +17,9 @@ use tracing::info;
 use super::password::PasswordCheck;
 use super::read_tokens::{READ_PREFIX, ReadTokens};
 use super::token::{Authenticator, token_of};
-use crate::backend::{Backend, NotDone};
+use crate::backend::{Backend, ApiError};
 use crate::http::OPERATOR_HEADER;
-use crate::http::response::problem;
+use crate::http::response::error_response;
 use crate::view::role::Role;
 
 /// Begins every token of a sign-in, so that an expired one is not counted as a guess of the configured token.
@@ -112,7 +112,7 @@ pub(crate) fn operator_of(headers: &HeaderMap) -> String {
 }
 
 /// Finds a sign-in by its id. `None`: it has ended, or never existed. Err: this node cannot read the sign-ins yet.
-pub type FindSignIn = fn(&dyn Backend, &str) -> Result<Option<Identity>, NotDone>;
+pub type FindSignIn = fn(&dyn Backend, &str) -> Result<Option<Identity>, ApiError>;
 
 /// The status of the person whom the local account with this name names. `None`: it depends on no person.
 pub type FindPerson = for<'a> fn(&'a dyn Backend, &'a str) -> BoxFuture<'a, Option<PersonStatus>>;
@@ -140,21 +140,21 @@ pub(crate) async fn identify(
         PasswordCheck::Denied => Err(unauthorized("the token is missing or wrong")),
         PasswordCheck::LockedOut => {
             info!(peer = %from, "locked out of the admin API for a minute: too many wrong tokens");
-            Err(problem(StatusCode::TOO_MANY_REQUESTS, "too many wrong tokens; try again in a minute"))
+            Err(error_response(StatusCode::TOO_MANY_REQUESTS, "too many wrong tokens; try again in a minute"))
         }
     }
 }
 
 async fn required(
     backend: &dyn Backend,
-    find: impl Fn() -> Result<Option<Identity>, NotDone>,
+    find: impl Fn() -> Result<Option<Identity>, ApiError>,
     if_missing: &str,
-) -> Result<Identity, NotDone> {
+) -> Result<Identity, ApiError> {
     if let Some(identity) = find()? {
         return Ok(identity);
     }
     catch_up(backend).await;
-    find()?.ok_or_else(|| NotDone::Refused(if_missing.to_owned()))
+    find()?.ok_or_else(|| ApiError::Refused(if_missing.to_owned()))
 }
 
 /// Waits for the accounts, sign-ins and tokens that the other node has just stored. See [`try_catch_up`].
@@ -170,15 +170,15 @@ pub(crate) async fn has_quorum(backend: &dyn Backend) -> bool {
     !backend.node().service.is_some_and(|service| service.serves_alone) && tokens.0.catch_up().await.is_ok()
 }
 
-fn refusal(reason: NotDone) -> Response {
+fn refusal(reason: ApiError) -> Response {
     match reason {
-        NotDone::Refused(reason) => unauthorized(&reason),
+        ApiError::Refused(reason) => unauthorized(&reason),
         // 503: a page that is signed in stays so while the node starts.
-        NotDone::Failed(_) => reason.into_response(),
+        ApiError::Failed(_) => reason.into_response(),
     }
 }
 
-fn reader(backend: &dyn Backend, id: &str) -> Result<Option<Identity>, NotDone> {
+fn reader(backend: &dyn Backend, id: &str) -> Result<Option<Identity>, ApiError> {
     backend.feature::<ReadTokens>()?.identity(id)
 }
 
@@ -193,7 +193,7 @@ pub(crate) fn is_still_valid(backend: &dyn Backend, signed_in: FindSignIn, ident
 }
 
 pub fn unauthorized(reason: &str) -> Response {
-    let mut refused = problem(StatusCode::UNAUTHORIZED, reason);
+    let mut refused = error_response(StatusCode::UNAUTHORIZED, reason);
     let ask = HeaderValue::from_static("Basic realm=\"Lyncpin\", charset=\"UTF-8\"");
     refused.headers_mut().insert(header::WWW_AUTHENTICATE, ask);
     refused

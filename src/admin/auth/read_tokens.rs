@@ -9,7 +9,7 @@ use lyncpin_node::store::{FencedStore, part_of};
 use lyncpin_proto::machine::api_token::Tokens;
 
 use super::identity::{Identity, Proof};
-use crate::backend::NotDone;
+use crate::backend::ApiError;
 use crate::feature::Feature;
 use crate::view::role::Role;
 
@@ -35,9 +35,9 @@ impl ReadTokens {
     }
 
     /// `None`: the token with this hash is revoked, or never existed.
-    pub(crate) fn identity(&self, id: &str) -> Result<Option<Identity>, NotDone> {
+    pub(crate) fn identity(&self, id: &str) -> Result<Option<Identity>, ApiError> {
         let Some(record) = self.0.read(READ_TOKENS_KEY) else { return Ok(None) };
-        let tokens = part_of::<Tokens, Tokens>(&record).map_err(NotDone::failed)?;
+        let tokens = part_of::<Tokens, Tokens>(&record).map_err(ApiError::failed)?;
         let proof = Proof::ReadToken(id.to_owned());
         Ok(tokens.find(id).map(|token| Identity { name: token.name.clone(), role: Role::Viewer, proof }))
     }

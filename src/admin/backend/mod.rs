@@ -53,7 +53,7 @@ pub struct Author {
 
 /// Why a command was not executed, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum NotDone {
+pub enum ApiError {
     /// It does not apply in this state.
     #[error("{0}")]
     Refused(String),
@@ -92,25 +92,25 @@ pub trait Backend: Any + Send + Sync {
     /// One session. `None`: it has ended, or this machine shows no sessions.
     fn session(&self, id: &str) -> Option<SessionView>;
 
-    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>>;
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, ApiError>>;
 
     /// The running feature of this type. Err: this machine serves no users, or not yet.
     ///
     /// The parts of the core are found in the same way: `Node`, its `Records`, and the voter, `ClusterNode`.
-    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone>;
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, ApiError>;
 }
 
 impl dyn Backend {
     /// The running feature, for its routes and metrics.
-    pub fn feature<F: Any + Send + Sync>(&self) -> Result<Arc<F>, NotDone> {
+    pub fn feature<F: Any + Send + Sync>(&self) -> Result<Arc<F>, ApiError> {
         Ok(self.find_feature(TypeId::of::<F>())?.downcast().expect("it was found by this type"))
     }
 
     /// Like [`Self::feature`], with the feature's own reason if this machine does not have it. A starting node still fails.
-    pub fn feature_or<F: Any + Send + Sync>(&self, absent: impl Error) -> Result<Arc<F>, NotDone> {
+    pub fn feature_or<F: Any + Send + Sync>(&self, absent: impl Error) -> Result<Arc<F>, ApiError> {
         self.feature().map_err(|error| match error {
-            NotDone::Refused(_) => NotDone::refused(absent),
-            NotDone::Failed(_) => error,
+            ApiError::Refused(_) => ApiError::refused(absent),
+            ApiError::Failed(_) => error,
         })
     }
 

@@ -5,7 +5,7 @@ use std::io;
 
 use lyncpin_node::transport::TlsError;
 
-use super::NotDone;
+use super::ApiError;
 use super::not_ready::NotReady;
 
 /// The reasons that belong to no feature.
@@ -67,8 +67,8 @@ pub enum Failure {
     VoterCertificates(io::Error),
 }
 
-/// The text of a [`NotDone`] is only shown. It is the form in which a reason reaches a client or another node.
-impl NotDone {
+/// The text of an [`ApiError`] is only shown. It is the form in which a reason reaches a client or another node.
+impl ApiError {
     pub fn refused(reason: impl Error) -> Self {
         Self::Refused(reason.to_string())
     }
@@ -78,13 +78,13 @@ impl NotDone {
     }
 }
 
-impl From<Refusal> for NotDone {
+impl From<Refusal> for ApiError {
     fn from(reason: Refusal) -> Self {
         Self::refused(reason)
     }
 }
 
-impl From<Failure> for NotDone {
+impl From<Failure> for ApiError {
     fn from(failure: Failure) -> Self {
         Self::failed(failure)
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use parking_lot::Mutex;
 
 /// The latest alert of each kind.
@@ -26,9 +26,9 @@ impl Alerts {
 }
 
 /// A file that is not used because of these problems. `message`: what is used instead. `None`: it has no problems.
-pub fn file_alert(kind: AlertKind, message: &str, problems: &[Problem]) -> Option<Alert> {
-    let first = problems.first()?;
-    let more = match problems.len() {
+pub fn file_alert(kind: AlertKind, message: &str, diagnostics: &[Diagnostic]) -> Option<Alert> {
+    let first = diagnostics.first()?;
+    let more = match diagnostics.len() {
         1 => String::new(),
         count => format!(" (and {} more)", count - 1),
     };
@@ -39,13 +39,13 @@ pub fn file_alert(kind: AlertKind, message: &str, problems: &[Problem]) -> Optio
 }
 
 /// Omits the value, which may be a phone number.
-fn place_and_rule(problem: &Problem) -> String {
+fn place_and_rule(diagnostic: &Diagnostic) -> String {
     let place = [
-        problem.file.clone(),
-        problem.line.map(|line| format!("line {line}")),
-        problem.column.map(|column| format!("column {column}")),
-        Some(problem.key.clone()).filter(|key| !key.is_empty()),
+        diagnostic.file.clone(),
+        diagnostic.line.map(|line| format!("line {line}")),
+        diagnostic.column.map(|column| format!("column {column}")),
+        Some(diagnostic.key.clone()).filter(|key| !key.is_empty()),
     ];
     let place: Vec<String> = place.into_iter().flatten().collect();
-    format!("{}: {}", place.join(", "), problem.allowed)
+    format!("{}: {}", place.join(", "), diagnostic.allowed)
 }

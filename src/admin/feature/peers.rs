@@ -30,19 +30,19 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 pub enum AdminRequest {
     /// Answered with a list of [`lyncpin_node::history::Entry`].
     History(Query),
-    /// Renews the sender's certificate. Answered with a `Result` of its PEM text or `NotDone`.
+    /// Renews the sender's certificate. Answered with a `Result` of its PEM text or `ApiError`.
     Certify { public_key: String },
     /// Answered with a list of [`lyncpin_node::history::Point`].
     Points { span: Span, now_ms: u64 },
     /// The sender's keys. Answered with a report on the settings in use.
     Settings { keys: KeyRing },
-    /// Answered with a `Result<Done, NotDone>`.
+    /// Answered with a `Result<Done, ApiError>`.
     Execute { command: NodeCommand, author: Author },
     /// Answered with a `Result`. Only nodes of one version rehearse.
     Rehearsal(RehearsalStep),
     /// Answered with the results of the services at each link.
     Services,
-    /// Answered with a `Result<(), NotDone>`.
+    /// Answered with a `Result<(), ApiError>`.
     Turn(TurnRequest),
     /// Answered with a list of the machines that do not answer the receiver now.
     SilentMachines,

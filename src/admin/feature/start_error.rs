@@ -3,7 +3,7 @@
 use lyncpin_node::store::CommitRefused;
 use lyncpin_node::store::cluster_node::ClusterNodeError;
 use lyncpin_node::transport::TlsError;
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 
 /// Why the gateway did not start. Each text names what to check.
 #[derive(Debug, thiserror::Error)]
@@ -19,7 +19,7 @@ pub enum StartError {
     #[error("this build has no OpenSSL: build with --features legacy-tls, or set [sip.tls] legacy = false")]
     NoLegacyTls,
     #[error("the dial plan cannot be used: {}", first_of(.0))]
-    DialPlan(Vec<Problem>),
+    DialPlan(Vec<Diagnostic>),
     #[error(transparent)]
     ClusterNode(#[from] ClusterNodeError),
     #[error("the record store does not accept this node")]
@@ -32,6 +32,6 @@ pub enum StartError {
     Part(#[from] lyncpin_node::supervision::supervisor::SupervisorNotStarted),
 }
 
-fn first_of(problems: &[Problem]) -> String {
-    problems.first().map(Problem::to_string).unwrap_or_default()
+fn first_of(diagnostics: &[Diagnostic]) -> String {
+    diagnostics.first().map(Diagnostic::to_string).unwrap_or_default()
 }

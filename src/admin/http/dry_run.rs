@@ -4,7 +4,7 @@ use axum::extract::Query;
 use axum::http::{Method, StatusCode, Uri};
 use axum::response::Response;
 
-use super::response::problem;
+use super::response::error_response;
 
 /// The only routes with a preview.
 const WITH_PREVIEW: [&str; 3] = ["/api/v1/users/import", "/api/v1/contacts/import", "/api/v1/restore"];
@@ -28,6 +28,6 @@ pub(crate) fn refusal(method: &Method, uri: &Uri) -> Option<Response> {
     is_refused.then(|| {
         let reason =
             format!("nothing was changed: only POST {} has a preview, with ?dry_run=true", WITH_PREVIEW.join(" or "));
-        problem(StatusCode::BAD_REQUEST, reason)
+        error_response(StatusCode::BAD_REQUEST, reason)
     })
 }

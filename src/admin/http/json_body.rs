@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::de::DeserializeOwned;
 
-use super::response::problem;
+use super::response::error_response;
 
 /// A type that can be a body.
 pub trait RequestBody: DeserializeOwned {
@@ -24,6 +24,6 @@ impl<S: Send + Sync, T: RequestBody> FromRequest<S> for JsonBody<T> {
         let body = Bytes::from_request(request, state).await.map_err(IntoResponse::into_response)?;
         serde_json::from_slice(&body)
             .map(Self)
-            .map_err(|error| problem(StatusCode::BAD_REQUEST, format!("expected {}: {error}", T::EXAMPLE)))
+            .map_err(|error| error_response(StatusCode::BAD_REQUEST, format!("expected {}: {error}", T::EXAMPLE)))
     }
 }

@@ -9,7 +9,7 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use parking_lot::Mutex;
 
-use super::response::problem;
+use super::response::error_response;
 
 /// Requests at once: several pages behind one address, each of which reads everything when it is opened.
 const BURST: u32 = 400;
@@ -57,7 +57,7 @@ impl<K: Copy + Eq + Hash> RateLimit<K> {
 /// The answer to a client that has sent too many requests.
 pub fn too_fast<K: Copy + Eq + Hash>(limit: &RateLimit<K>, from: K) -> Option<Response> {
     let wait = limit.check(from, Instant::now()).err()?;
-    let mut refused = problem(StatusCode::TOO_MANY_REQUESTS, "too many requests at once; ask more slowly");
+    let mut refused = error_response(StatusCode::TOO_MANY_REQUESTS, "too many requests at once; ask more slowly");
     refused.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(wait.as_secs().max(1)));
     Some(refused)
 }

@@ -6,12 +6,13 @@ use axum::{Extension, Json};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::backend::NotDone;
+use crate::backend::ApiError;
 use crate::view::{Done, schema};
 
 /// The JSON body of an error.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct Problem {
+#[schema(as = Problem)]
+pub struct ErrorBody {
     /// The fault and its remedy, as text.
     pub error: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -19,8 +20,8 @@ pub struct Problem {
     pub code: Option<serde_json::Value>,
 }
 
-pub fn problem(status: StatusCode, error: impl Into<String>) -> Response {
-    (status, Json(Problem { error: error.into(), code: None })).into_response()
+pub fn error_response(status: StatusCode, error: impl Into<String>) -> Response {
+    (status, Json(ErrorBody { error: error.into(), code: None })).into_response()
 }
 
 /// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.
@@ -39,7 +40,7 @@ pub struct AuditDetail(pub String);
 #[derive(Clone, Copy, Debug)]
 pub struct Unchanged;
 
-impl NotDone {
+impl ApiError {
     pub fn status(&self) -> StatusCode {
         match self {
             Self::Refused(_) => StatusCode::CONFLICT,
@@ -48,9 +49,9 @@ impl NotDone {
     }
 }
 
-impl IntoResponse for NotDone {
+impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        problem(self.status(), self.to_string())
+        error_response(self.status(), self.to_string())
     }
 }
 

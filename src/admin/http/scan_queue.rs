@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use lyncpin_node::runtime::spawn_blocking;
 use tokio::sync::Semaphore;
 
-use super::response::problem;
+use super::response::error_response;
 use crate::backend::Backend;
 
 /// One permit: the running scan.
@@ -42,6 +42,6 @@ impl ScanQueue {
 
 impl IntoResponse for ScanFailed {
     fn into_response(self) -> Response {
-        problem(StatusCode::INTERNAL_SERVER_ERROR, "the node could not look it up; please report the panic in its log")
+        error_response(StatusCode::INTERNAL_SERVER_ERROR, "the node could not look it up; please report the panic in its log")
     }
 }

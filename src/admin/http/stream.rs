@@ -7,7 +7,7 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
 
-use super::response::problem;
+use super::response::error_response;
 use super::stream_limit::{OpenStream, TooManyStreams};
 
 /// The response that sends these events.
@@ -28,7 +28,7 @@ pub(crate) fn holding(response: Response, held: impl Send + 'static) -> Response
 
 /// Answers 429 with the time after which to try again.
 pub fn too_many(error: &TooManyStreams) -> Response {
-    try_later(StatusCode::TOO_MANY_REQUESTS, problem(StatusCode::TOO_MANY_REQUESTS, error.to_string()))
+    try_later(StatusCode::TOO_MANY_REQUESTS, error_response(StatusCode::TOO_MANY_REQUESTS, error.to_string()))
 }
 
 /// Answers 503 with the time after which to try again.

@@ -18,7 +18,7 @@ use super::table::RouteTable;
 use crate::auth::identity::Identity;
 use crate::events::event::Event;
 use crate::http::Caller;
-use crate::http::response::{Problem, problem};
+use crate::http::response::{ErrorBody, error_response};
 use crate::http::stream::{event_stream, full, too_many};
 use crate::http::stream_limit::{Reader, StreamLimit};
 use crate::view::role::Role;
@@ -50,7 +50,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
         ),
         (
             status = 503,
-            body = Problem,
+            body = ErrorBody,
             headers(("Retry-After" = u32, description = "Seconds.")),
             description = "64 readers follow already, or the node is stopping.",
         ),
@@ -73,7 +73,7 @@ async fn events(
     let node = state.backend().node();
     match state.journal.read(last, &Event::Hello { node: node.name, version: node.version }) {
         Ok(stream) => event_stream(Body::from_stream(stream.map(Ok::<_, !>)), open),
-        Err(error) => full(problem(StatusCode::SERVICE_UNAVAILABLE, error.to_string())),
+        Err(error) => full(error_response(StatusCode::SERVICE_UNAVAILABLE, error.to_string())),
     }
 }
 

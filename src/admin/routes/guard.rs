@@ -19,7 +19,7 @@ use super::table::{Access, Policies, Policy};
 use crate::auth::identity::{Identity, catch_up, hashed_token};
 use crate::http::masking::masked_answer;
 use crate::http::rate_limit::{Sender, too_fast};
-use crate::http::response::problem;
+use crate::http::response::error_response;
 use crate::http::{Caller, OPERATOR_HEADER};
 use crate::view::role::Role;
 
@@ -43,7 +43,7 @@ pub async fn guard(
     let is_changing = !request.method().is_safe();
     let pass = match access {
         Access::Public | Access::SignIn => None,
-        Access::Token(_) => return problem(StatusCode::FORBIDDEN, "tokens for a CRM have no role here"),
+        Access::Token(_) => return error_response(StatusCode::FORBIDDEN, "tokens for a CRM have no role here"),
         Access::Role(_) | Access::Secrets => {
             match Pass::issue(&state, from.ip(), request.headers(), access, is_changing).await {
                 Ok(pass) => Some(pass),
@@ -57,7 +57,7 @@ pub async fn guard(
     if is_changing && !is_signed_in && !headers.contains_key(OPERATOR_HEADER) {
         let reason =
             format!("a request that changes something carries the header {OPERATOR_HEADER} with the operator's name");
-        return problem(StatusCode::FORBIDDEN, reason);
+        return error_response(StatusCode::FORBIDDEN, reason);
     }
     // In advance, because a second check of a password would count as another guess.
     if access == Access::SignIn && is_changing {
@@ -96,7 +96,7 @@ pub async fn guard(
         response
     });
     let answer = change.await.unwrap_or_else(|_| {
-        problem(StatusCode::INTERNAL_SERVER_ERROR, "the request failed; please report the panic in the node's log")
+        error_response(StatusCode::INTERNAL_SERVER_ERROR, "the request failed; please report the panic in the node's log")
     });
     pass.limit_stream(answer)
 }

@@ -15,7 +15,7 @@ use super::table::{Access, RouteTable};
 use crate::NotReady;
 use crate::feature::status::{LOCAL_WAIT, refresh};
 use crate::health_checks;
-use crate::http::response::{Problem, problem};
+use crate::http::response::{ErrorBody, error_response};
 use crate::metrics::Scrape;
 use crate::view::health::HealthStatus;
 use crate::view::role::Role;
@@ -111,7 +111,7 @@ async fn node(State(state): Shared) -> Response {
         (status = 200, body = ClusterView, description = "The status of every voter, and the readiness of the pair."),
         (
             status = 404,
-            body = Problem,
+            body = ErrorBody,
             description = "This node is alone, or starts and has no contact with the others yet.",
         ),
     ),
@@ -120,7 +120,7 @@ async fn cluster(State(state): Shared) -> Response {
     match state.backend().cluster().await {
         Some(cluster) => Json(cluster).into_response(),
         None => {
-            problem(StatusCode::NOT_FOUND, "this node has no peer: it is starting, or [[cluster.voter]] names none")
+            error_response(StatusCode::NOT_FOUND, "this node has no peer: it is starting, or [[cluster.voter]] names none")
         }
     }
 }

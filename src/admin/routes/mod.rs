@@ -31,7 +31,7 @@ use self::state::Shared;
 use self::table::{Access, RouteTable};
 use super::auth::identity::{FindPerson, FindSignIn};
 use super::backend_slot::BackendSlot;
-use super::http::response::problem;
+use super::http::response::error_response;
 use super::metrics::{self, Metric};
 use super::page::{self, PageFiles};
 
@@ -92,7 +92,7 @@ pub(super) fn router(state: Arc<AdminState>) -> Router {
 }
 
 async fn not_found() -> Response {
-    problem(StatusCode::NOT_FOUND, "there is no such address here; the API is under /api/v1")
+    error_response(StatusCode::NOT_FOUND, "there is no such address here; the API is under /api/v1")
 }
 
 /// This document.

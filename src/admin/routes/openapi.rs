@@ -12,7 +12,7 @@ use utoipa::openapi::{Object, OpenApi, Ref, RefOr, Required, Schema, Type};
 use super::responses;
 use crate::events::event::Event;
 use crate::http::OPERATOR_HEADER;
-use crate::http::response::Problem;
+use crate::http::response::ErrorBody;
 use crate::view::Done;
 
 type Schemas = BTreeMap<String, RefOr<Schema>>;
@@ -32,7 +32,7 @@ type Schemas = BTreeMap<String, RefOr<Schema>>;
     servers((url = "/", description = "The node this was read from.")),
     security(("token" = []), ("password" = []), ()),
     tags((name = "Look"), (name = "Act"), (name = "Account"), (name = "Phone"), (name = "Health"), (name = "Page")),
-    components(schemas(Done, Event, Problem))
+    components(schemas(Done, Event, ErrorBody))
 )]
 struct Root;
 

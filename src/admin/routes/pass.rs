@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use super::state::AdminState;
 use super::table::Access;
 use crate::auth::identity::{Identity, Proof, has_quorum, identify, is_still_valid, unauthorized};
-use crate::http::response::problem;
+use crate::http::response::error_response;
 use crate::view::role::Role;
 
 /// A silent stream is checked this often.
@@ -79,19 +79,19 @@ impl Pass {
             (Denial::InDoubt | Denial::Missing | Denial::Blocked, _) => {
                 unauthorized("this account's person has left the user list, or may not sign in")
             }
-            (Denial::NoQuorum, _) => problem(
+            (Denial::NoQuorum, _) => error_response(
                 StatusCode::SERVICE_UNAVAILABLE,
                 "this node has no quorum, so it cannot confirm your account; try again, or use the token of this node",
             ),
             (Denial::NotPermitted, Action::Change(_)) if matches!(proof, Proof::ReadToken(_)) => {
-                problem(StatusCode::FORBIDDEN, "this token may only read")
+                error_response(StatusCode::FORBIDDEN, "this token may only read")
             }
             (Denial::NotPermitted, action) => {
                 let least = match action {
                     Action::Read(least) | Action::Change(least) => least,
                     _ => Role::Administrator,
                 };
-                problem(StatusCode::FORBIDDEN, format!("{name} is {role}; this requires the role {least}"))
+                error_response(StatusCode::FORBIDDEN, format!("{name} is {role}; this requires the role {least}"))
             }
         }
     }

@@ -17,7 +17,7 @@ impl IntoResponses for Executed {
     }
 }
 
-/// 409: the backend has returned `NotDone::Refused`.
+/// 409: the backend has returned `ApiError::Refused`.
 pub struct Refused;
 
 impl IntoResponses for Refused {
@@ -26,7 +26,7 @@ impl IntoResponses for Refused {
     }
 }
 
-/// 503: the backend has returned `NotDone::Failed`.
+/// 503: the backend has returned `ApiError::Failed`.
 pub struct Failed;
 
 impl IntoResponses for Failed {
@@ -41,11 +41,11 @@ pub(super) fn guard_refusals() -> Responses {
 
 pub(super) fn phone_guard_refusals() -> Responses {
     let mut responses = references(&[("409", "Refused"), ("429", "LockedOut"), ("503", "Failed")]);
-    responses.insert("401".into(), problem_response("The token is not valid, or its sign-in has ended.").into());
+    responses.insert("401".into(), documented_error("The token is not valid, or its sign-in has ended.").into());
     responses
 }
 
-/// A query is rejected with plain text. A JSON body, and `dry_run` in a query, are rejected with a `Problem`.
+/// A query is rejected with plain text. A JSON body, and `dry_run` in a query, are rejected with a `Diagnostic`.
 pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses {
     let mut responses = Responses::new();
     let mut invalid = Response::new("The request is invalid; the response names what was expected.");
@@ -56,7 +56,7 @@ pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses
         responses.insert("413".into(), text_response("The body is too long.").into());
     }
     if has_query || has_json {
-        invalid.content.extend(problem_response("").content);
+        invalid.content.extend(documented_error("").content);
         responses.insert("400".into(), invalid.into());
     }
     responses
@@ -64,21 +64,21 @@ pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses
 
 /// The responses that the references of this file point to.
 pub(super) fn components() -> Responses {
-    let mut unknown = problem_response("The token is missing, wrong or expired, or name or password is wrong.");
+    let mut unknown = documented_error("The token is missing, wrong or expired, or name or password is wrong.");
     unknown.headers.insert("WWW-Authenticate".into(), Header::new(Object::with_type(Type::String)).into());
-    let forbidden = problem_response(
+    let forbidden = documented_error(
         "The role does not allow it, the header lyncpin-operator is missing, or the API answers to \
             localhost and addresses only.",
     );
-    let mut locked_out = problem_response(
+    let mut locked_out = documented_error(
         "Too many wrong tokens or passwords: try again in a minute. With Retry-After: too many \
             requests at once.",
     );
     let mut retry_after = Header::new(Object::with_type(Type::Integer));
     retry_after.description = Some("Seconds.".into());
     locked_out.headers.insert("Retry-After".into(), retry_after.into());
-    let refused = problem_response("The request does not apply to this node now; see the reason.");
-    let failed = problem_response("It may work later; the reason names the obstacle.");
+    let refused = documented_error("The request does not apply to this node now; see the reason.");
+    let failed = documented_error("It may work later; the reason names the obstacle.");
     [
         ("Unknown", unknown),
         ("Forbidden", forbidden),
@@ -94,7 +94,7 @@ fn references(names: &[(&str, &str)]) -> Responses {
     names.iter().map(|&(status, name)| (status.to_owned(), RefOr::Ref(Ref::from_response_name(name)))).collect()
 }
 
-pub fn problem_response(description: &str) -> Response {
+pub fn documented_error(description: &str) -> Response {
     json_response(description, "Problem")
 }
 

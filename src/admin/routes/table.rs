@@ -135,13 +135,13 @@ fn document_access(operation: &mut Operation, method: &Method, access: Access) {
 
 fn document_secrets(operation: &mut Operation, method: &Method) {
     document_access(operation, method, Role::Administrator.into());
-    let no_quorum = responses::problem_response("This node has no quorum, and accepts only its own token here.");
+    let no_quorum = responses::documented_error("This node has no quorum, and accepts only its own token here.");
     add_missing(operation, [("503".to_owned(), no_quorum.into())].into());
 }
 
 fn document_token(operation: &mut Operation, method: &Method) {
     document_access(operation, method, Role::User.into());
-    let forbidden = responses::problem_response("The token has another scope, or is another person's.");
+    let forbidden = responses::documented_error("The token has another scope, or is another person's.");
     add_missing(operation, [("403".to_owned(), forbidden.into())].into());
 }
 

@@ -25,7 +25,7 @@ use super::body_timeout::BodyTimeout;
 use super::connections::{Admitted, Connection, Connections, ConnectionState};
 use super::open_pages::{OpenPage, Page};
 use super::write_timeout::WriteTimeout;
-use crate::http::response::problem;
+use crate::http::response::error_response;
 use crate::http::stream::{full, holding};
 use crate::http::stream_limit::StreamLimit;
 use crate::http::{Caller, dry_run};
@@ -139,7 +139,7 @@ impl Client {
         let page = self.local.and_then(|local| Page::asking(&request, self.caller.0.ip(), local));
         let mut response = if is_surplus && !HEALTH_CHECKS.contains(&request.uri().path()) {
             let reason = "this port has reached its connections_max; close unused pages, or try again later";
-            full(problem(StatusCode::SERVICE_UNAVAILABLE, reason))
+            full(error_response(StatusCode::SERVICE_UNAVAILABLE, reason))
         } else if let Some(refused) = dry_run::refusal(request.method(), request.uri()) {
             refused
         } else {
@@ -163,7 +163,7 @@ impl Client {
         request.extensions_mut().insert(self.streams.clone());
         let Ok(response) = self.app.call(request).await;
         if is_late.load(Ordering::Relaxed) {
-            problem(StatusCode::REQUEST_TIMEOUT, "the body of the request arrived too slowly; send it again")
+            error_response(StatusCode::REQUEST_TIMEOUT, "the body of the request arrived too slowly; send it again")
         } else {
             response
         }

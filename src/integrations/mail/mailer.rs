@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::alert::{Alert, AlertKind};
@@ -103,8 +103,8 @@ impl Mailer {
     }
 
     /// Sends a test mail now, also during a back-off. Its failure delays no other mail.
-    pub async fn test(&self) -> Result<Done, NotDone> {
-        let not_sent = |error: MailError| NotDone::failed(TestError::NotSent { description: self.describe(&error) });
+    pub async fn test(&self) -> Result<Done, ApiError> {
+        let not_sent = |error: MailError| ApiError::failed(TestError::NotSent { description: self.describe(&error) });
         let (to, deadline) = (&self.settings().to, Instant::now() + TEST_TIMEOUT);
         let connection = self.open(TEST_TIMEOUT / 2, true).await.map_err(not_sent)?;
         let letter = self.sender.test(now_ms());
@@ -117,7 +117,7 @@ impl Mailer {
         let mut state = self.state.lock();
         state.is_test_unshared |= refused.len() < to.len();
         match self.describe_refusals(&state.refusals) {
-            Some(refusals) => Err(NotDone::failed(TestError::RecipientsRefused { refusals })),
+            Some(refusals) => Err(ApiError::failed(TestError::RecipientsRefused { refusals })),
             None => Ok(Done::new(format!("{} has accepted a test mail to {}", self.name, listed(to)))),
         }
     }

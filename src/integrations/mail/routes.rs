@@ -6,7 +6,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, NotDone, Refusal};
+use lyncpin_admin::{Done, ApiError, Refusal};
 use lyncpin_node::actor::node::Node;
 use utoipa_axum::routes;
 
@@ -24,7 +24,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn test_mail(State(state): Shared) -> Result<Done, NotDone> {
+async fn test_mail(State(state): Shared) -> Result<Done, ApiError> {
     let backend = state.backend();
     backend.feature::<Node>().map_err(|_| Refusal::SendsNoMail)?;
     backend.feature_or::<Mail>(Refusal::MailOff)?.mailer.test().await

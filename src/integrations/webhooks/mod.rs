@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::{now_ms, since_epoch, utc};
 use lyncpin_node::supervision::spec::ChildSpec;
@@ -86,9 +86,9 @@ impl Webhooks {
     }
 
     /// Sends a test event from this node. If the receiver accepts it, its queue is resumed.
-    pub(crate) async fn test(&self, name: String) -> Result<Done, NotDone> {
+    pub(crate) async fn test(&self, name: String) -> Result<Done, ApiError> {
         let found = self.settings.receivers.iter().enumerate().find(|(_, receiver)| receiver.name == name);
-        let (at, receiver) = found.ok_or_else(|| NotDone::refused(TestError::NoSuchReceiver { name: name.clone() }))?;
+        let (at, receiver) = found.ok_or_else(|| ApiError::refused(TestError::NoSuchReceiver { name: name.clone() }))?;
         let timestamp = utc(now_ms()).replace(' ', "T") + "Z";
         let payload = json!({ "type": "webhook.test", "timestamp": timestamp, "data": { "receiver": name } });
         let attempt = self.post(at, format!("test_{:x}", since_epoch().as_nanos()), payload).await;
@@ -96,11 +96,11 @@ impl Webhooks {
             // Err: there is no quorum. The result of the test matters more than the receiver's state.
             let _ =
                 Status::edit(&self.node.records, receiver, &|status| status.unreached_at = status.successes()).await;
-            return Err(NotDone::failed(TestError::NotAccepted { name: name.to_owned(), attempt }));
+            return Err(ApiError::failed(TestError::NotAccepted { name: name.to_owned(), attempt }));
         }
         match Status::edit(&self.node.records, receiver, &|status| status.tests_passed += 1).await {
             Ok(()) => Ok(Done::new(format!("the receiver {name} has accepted a test event"))),
-            Err(error) => Err(NotDone::failed(TestError::NotResumed { name: name.to_owned(), error: error.into() })),
+            Err(error) => Err(ApiError::failed(TestError::NotResumed { name: name.to_owned(), error: error.into() })),
         }
     }
 }

@@ -7,7 +7,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Backend, Done, NotDone};
+use lyncpin_admin::{Backend, Done, ApiError};
 use utoipa_axum::routes;
 
 use super::view::ReceiverView;
@@ -32,8 +32,8 @@ async fn receivers(State(state): Shared) -> Json<Vec<ReceiverView>> {
     post, path = "/api/v1/webhooks/{name}/test", operation_id = "testWebhook", tag = "Act",
     params(("name" = String, Path, description = "The receiver.")), responses(Executed, Refused, Failed),
 )]
-async fn test_receiver(State(state): Shared, Path(name): Path<String>) -> Result<Done, NotDone> {
-    let webhooks = state.backend().feature::<Webhooks>().map_err(|_| NotDone::refused(TestError::NotRunning))?;
+async fn test_receiver(State(state): Shared, Path(name): Path<String>) -> Result<Done, ApiError> {
+    let webhooks = state.backend().feature::<Webhooks>().map_err(|_| ApiError::refused(TestError::NotRunning))?;
     webhooks.test(name).await
 }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use lyncpin_node::client::{Product, UserOptions};
-use lyncpin_proto::config::{NotText, Problem, USUAL_ENCODINGS, decode};
+use lyncpin_proto::config::{NotText, Diagnostic, USUAL_ENCODINGS, decode};
 use lyncpin_users::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
 
 use super::options::{UsersOptions, fill};
@@ -19,7 +19,7 @@ pub enum PopulationError {
     #[error("{}: {why}", file.display())]
     Read { file: PathBuf, why: io::Error },
     #[error("{}: {why}", file.display())]
-    File { file: PathBuf, why: Box<Problem> },
+    File { file: PathBuf, why: Box<Diagnostic> },
     #[error("{}: {why}; save it as \"CSV UTF-8\", or state its --encoding, {USUAL_ENCODINGS}", file.display())]
     Encoding { file: PathBuf, why: NotText },
     #[error("no users")]
@@ -74,8 +74,8 @@ fn from_file(file: &Path, options: &UsersOptions) -> Result<Vec<UserOptions>, Po
         let product = match product {
             "" => None,
             name => Some(Product::from_str(name, true).map_err(|_| {
-                let problem = Problem::fault("product", "product").at(Some(row.line)).value(format!("{name:?}"));
-                failed(problem.allowed("there is no such product").remedy("see `lyncpin lab users --help`"))
+                let diagnostic = Diagnostic::fault("product", "product").at(Some(row.line)).value(format!("{name:?}"));
+                failed(diagnostic.allowed("there is no such product").remedy("see `lyncpin lab users --help`"))
             })?),
         };
         let server = if server.is_empty() { options.server.as_str() } else { server };

@@ -11,7 +11,7 @@ use lyncpin_integrations::teams::graph::{GraphClient, Step};
 use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_node::entra::{EntraError, signing_key};
 use lyncpin_node::transport::TlsError;
-use lyncpin_proto::config::{Config, Problem, Teams, load};
+use lyncpin_proto::config::{Config, Diagnostic, Teams, load};
 
 use super::check_config::named_files::unreadable;
 use super::check_directory::UNREADABLE;
@@ -40,16 +40,16 @@ Exit status: 0 when all works; 1 when something must be fixed.";
 impl CheckTeams {
     pub(super) fn run(&self, out: &mut dyn Write, err: &mut dyn Write) -> io::Result<ExitCode> {
         let checked = load(&self.file);
-        let mut problems = checked.problems;
-        problems.retain(|problem| problem.key.starts_with("teams") || UNREADABLE.contains(&problem.rule));
-        if problems.is_empty() && !checked.config.teams.is_on() {
-            let problem = Problem::fault("no_tenant", "teams.tenant").allowed("no tenant is set");
-            problems.push(problem.remedy("add [teams]: docs/features/teams.md shows it"));
+        let mut diagnostics = checked.diagnostics;
+        diagnostics.retain(|diagnostic| diagnostic.key.starts_with("teams") || UNREADABLE.contains(&diagnostic.rule));
+        if diagnostics.is_empty() && !checked.config.teams.is_on() {
+            let diagnostic = Diagnostic::fault("no_tenant", "teams.tenant").allowed("no tenant is set");
+            diagnostics.push(diagnostic.remedy("add [teams]: docs/features/teams.md shows it"));
         }
-        for problem in &problems {
-            writeln!(err, "{problem}")?;
+        for diagnostic in &diagnostics {
+            writeln!(err, "{diagnostic}")?;
         }
-        if problems.iter().any(Problem::is_fault) {
+        if diagnostics.iter().any(Diagnostic::is_fault) {
             return Ok(ExitCode::FAILURE);
         }
         block_on(self.check(&checked.config.teams, out))
@@ -87,16 +87,16 @@ fn failed(out: &mut dyn Write, description: &str, reason: &dyn Display, remedy: 
     writeln!(out, "FAILED  {description}: {reason}\n        -> {remedy}").map(|()| ExitCode::FAILURE)
 }
 
-/// The problem of the certificate for Teams, if any, for `lyncpin check-config`.
-pub(super) fn certificate_problem(config: &Config) -> Option<Problem> {
+/// The diagnostic of the certificate for Teams, if any, for `lyncpin check-config`.
+pub(super) fn certificate_diagnostic(config: &Config) -> Option<Diagnostic> {
     Some(match signing_key(&config.teams.application()).err()? {
         EntraError::File(TlsError::Read { path, source }) => {
             let key = if config.teams.cert.as_ref() == Some(&path) { "teams.cert" } else { "teams.key" };
             unreadable(key.to_owned(), &path, source.kind())
         }
         error => {
-            let problem = Problem::fault("certificate_unusable", "teams.cert");
-            problem.allowed(error.to_string()).remedy(Step::SignIn.remedy(&error))
+            let diagnostic = Diagnostic::fault("certificate_unusable", "teams.cert");
+            diagnostic.allowed(error.to_string()).remedy(Step::SignIn.remedy(&error))
         }
     })
 }

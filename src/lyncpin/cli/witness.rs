@@ -13,7 +13,7 @@ use tracing::{error, info};
 use super::check_config::Report;
 use super::hanging_files::read_at_start;
 use super::opening::with_admin_api;
-use super::serve::{chain, report_problem};
+use super::serve::{chain, log_diagnostic};
 use super::signals::{self, Request, Signals};
 use super::{end_at_once, notify};
 use crate::gateway::WitnessBackend;
@@ -51,8 +51,8 @@ impl Witness {
         lyncpin_node::logging::start(&config.log);
         lyncpin_node::clock::use_pair_time();
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
-            for problem in &report.problems {
-                report_problem(problem);
+            for diagnostic in &report.problems {
+                log_diagnostic(diagnostic);
             }
             let mut signals = Signals::listen()?;
             let started = tokio::select! {
@@ -61,12 +61,12 @@ impl Witness {
             };
             let (admin, pair) = match started {
                 Ok((admin, Ok(pair))) => (admin, pair),
-                Ok((_, Err(problem))) => {
-                    writeln!(err, "lyncpin: {}", chain(&problem))?;
+                Ok((_, Err(diagnostic))) => {
+                    writeln!(err, "lyncpin: {}", chain(&diagnostic))?;
                     return Ok(ExitCode::FAILURE);
                 }
-                Err(problem) => {
-                    writeln!(err, "lyncpin: {}", chain(&problem))?;
+                Err(diagnostic) => {
+                    writeln!(err, "lyncpin: {}", chain(&diagnostic))?;
                     return Ok(ExitCode::FAILURE);
                 }
             };

@@ -9,7 +9,7 @@ use lyncpin_admin::feature::alerts::file_alert;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{CertificateFacts, ClientPurpose, KeptEngine};
 use lyncpin_proto::alert::{Alert, AlertKind};
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::text::plural::counted;
 use parking_lot::Mutex;
 
@@ -122,10 +122,10 @@ fn name_servers_alert() -> Option<Alert> {
 }
 
 /// Address-book rules that were not used at the start. They are read only then.
-pub(super) fn address_book_alert(problems: &[Problem]) -> Option<Alert> {
+pub(super) fn address_book_alert(diagnostics: &[Diagnostic]) -> Option<Alert> {
     let message = "the address-book rules are rejected, the last good ones stay in use";
-    let remedy = format!("{}; then drain this node and restart it", problems.first()?.remedy);
-    Some(Alert { remedy, ..file_alert(AlertKind::AddressBookRules, message, problems)? })
+    let remedy = format!("{}; then drain this node and restart it", diagnostics.first()?.remedy);
+    Some(Alert { remedy, ..file_alert(AlertKind::AddressBookRules, message, diagnostics)? })
 }
 
 fn voter_certificate_alert(pair: &ClusterNode) -> Option<Alert> {

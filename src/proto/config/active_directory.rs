@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use super::Config;
 use super::address::is_host;
 use super::ldap_address::LdapAddress;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::{Lines, settings};
 use super::secret::SecretSource;
 
@@ -91,13 +91,13 @@ impl ActiveDirectory {
     }
 }
 
-pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Diagnostic>) {
     let settings = &config.active_directory;
     let key = |name: &str| format!("active_directory.{name}");
     if !settings.is_used() {
         if lines.has(&key("user")) && settings.servers.is_none() {
             found.push(
-                Problem::warning("no_domain_controller", key("servers"))
+                Diagnostic::warning("no_domain_controller", key("servers"))
                     .allowed("without a domain controller, Active Directory is not read")
                     .remedy("name one: servers = [\"ldaps://dc1.contoso.com\"]"),
             );
@@ -106,7 +106,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     }
     if settings.servers().len() > SERVERS_MAX {
         found.push(
-            Problem::fault("too_many_domain_controllers", key("servers"))
+            Diagnostic::fault("too_many_domain_controllers", key("servers"))
                 .value(format!("{} servers", settings.servers().len()))
                 .allowed(format!("at most {SERVERS_MAX} are used"))
                 .remedy("keep the nearest ones"),
@@ -116,7 +116,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     let clear = settings.servers().iter().find(|server| !server.secure && !server.is_loopback());
     if let Some(server) = clear.filter(|_| settings.password_without_tls) {
         found.push(
-            Problem::warning("password_in_clear", key("password_without_tls"))
+            Diagnostic::warning("password_in_clear", key("password_without_tls"))
                 .value("true")
                 .allowed(format!("the password crosses the network to {server} unencrypted"))
                 .remedy("remove this line; ldap:// then uses StartTLS"),
@@ -124,7 +124,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     }
     if let Some(base) = settings.base.as_ref().filter(|base| !base.contains('=')) {
         found.push(
-            Problem::fault("form", key("base"))
+            Diagnostic::fault("form", key("base"))
                 .value(format!("{base:?}"))
                 .allowed("allowed is the distinguished name of a container: \"OU=Berlin,DC=contoso,DC=com\"")
                 .remedy("copy distinguishedName from the attribute editor, or leave the key out"),
@@ -132,7 +132,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     }
     if let Some(host) = settings.line_server.as_ref().filter(|host| !is_host(host) || !settings.lync) {
         found.push(
-            Problem::fault("form", key("line_server"))
+            Diagnostic::fault("form", key("line_server"))
                 .value(format!("{host:?}"))
                 .allowed("allowed is the host of a Line Server URI in Lync: \"rccgw2.contoso.com\"")
                 .remedy("write only the part after the @; without Lync, divide the users by base or filter"),
@@ -140,7 +140,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     }
     if !is_attribute(&settings.device) {
         found.push(
-            Problem::fault("form", key("device"))
+            Diagnostic::fault("form", key("device"))
                 .value(format!("{:?}", settings.device))
                 .allowed("allowed is the LDAP name of an attribute: letters, digits and -")
                 .remedy(format!("write e.g. \"ipPhone\", or {EXTENSION:?}")),
@@ -153,7 +153,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     for (setting, name, example) in attributes {
         if let Some(name) = name.as_ref().filter(|name| !is_attribute(name)) {
             found.push(
-                Problem::fault("form", key(setting))
+                Diagnostic::fault("form", key(setting))
                     .value(format!("{name:?}"))
                     .allowed("allowed is the LDAP name of an attribute: letters, digits and -")
                     .remedy(format!("write e.g. {example:?}")),
@@ -162,7 +162,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     }
     if let Some(name) = settings.line.as_ref().filter(|_| settings.lync) {
         found.push(
-            Problem::fault("line_with_lync", key("line"))
+            Diagnostic::fault("line_with_lync", key("line"))
                 .value(format!("{name:?}"))
                 .allowed("with Lync, a user's line is the Line URI")
                 .remedy("add lync = false, or remove this key"),
@@ -174,7 +174,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     };
     if let Some(system) = settings.system.as_ref().filter(|name| !is_linked(name)) {
         found.push(
-            Problem::fault("system_unknown", key("system"))
+            Diagnostic::fault("system_unknown", key("system"))
                 .value(format!("{system:?}"))
                 .allowed("no [[cti]] link leads to this phone system, so these users could not sign in")
                 .remedy("write the `system` of a link, or leave the key out"),
@@ -182,18 +182,18 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     }
 }
 
-fn credentials(config: &Config, found: &mut Vec<Problem>) {
+fn credentials(config: &Config, found: &mut Vec<Diagnostic>) {
     let settings = &config.active_directory;
     let key = |name: &str| format!("active_directory.{name}");
     match &settings.user {
         None => found.push(
-            Problem::fault("no_credentials", key("user"))
+            Diagnostic::fault("no_credentials", key("user"))
                 .allowed("a domain controller shows no users without a log-on")
                 .remedy("name a read-only account: user = \"lyncpin@contoso.com\""),
         ),
         // A domain controller refuses such a name like a wrong password.
         Some(user) if !user.contains(['@', '\\', '=']) => found.push(
-            Problem::fault("form", key("user"))
+            Diagnostic::fault("form", key("user"))
                 .value(format!("{user:?}"))
                 .allowed("the name must contain the domain")
                 .remedy(format!("write \"{user}@contoso.com\" or 'CONTOSO\\{user}', with your domain")),
@@ -202,12 +202,12 @@ fn credentials(config: &Config, found: &mut Vec<Problem>) {
     }
     match (&settings.password_file, &settings.password_env) {
         (None, None) => found.push(
-            Problem::fault("no_credentials", key("password_file"))
+            Diagnostic::fault("no_credentials", key("password_file"))
                 .allowed("a domain controller shows no users without a log-on")
                 .remedy("write the password into a file that only the service can read, and name it"),
         ),
         (Some(_), Some(variable)) => found.push(
-            Problem::fault("two_passwords", key("password_env"))
+            Diagnostic::fault("two_passwords", key("password_env"))
                 .value(format!("{variable:?}"))
                 .allowed("the password is in a file or in the environment, not both")
                 .remedy("remove password_file or password_env"),

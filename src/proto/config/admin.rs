@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::Config;
 use super::address::{ListenAddress, Network, Security};
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::settings;
 use super::secret::SecretSource;
 
@@ -45,12 +45,12 @@ impl Config {
     }
 }
 
-pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
     let admin = &config.admin;
     for (n, address) in admin.listen.iter().enumerate() {
         if address.security == Security::Mtls {
             found.push(
-                Problem::fault("form", format!("admin.listen[{n}]"))
+                Diagnostic::fault("form", format!("admin.listen[{n}]"))
                     .value(format!("{:?}", address.to_string()))
                     .allowed("operators authenticate with a token, not a certificate")
                     .remedy("write tls://"),
@@ -61,7 +61,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     if let Some(address) = secure {
         for (name, _) in [("cert", &admin.cert), ("key", &admin.key)].into_iter().filter(|(_, path)| path.is_none()) {
             found.push(
-                Problem::fault("no_certificate", format!("admin.{name}"))
+                Diagnostic::fault("no_certificate", format!("admin.{name}"))
                     .allowed(format!("{address} needs a certificate and its key"))
                     .remedy(format!("name the PEM file: {name} = \"{name}.pem\"")),
             );
@@ -71,7 +71,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         && !address.security.is_secure()
     {
         found.push(
-            Problem::fault("admin_without_tls", "admin.listen")
+            Diagnostic::fault("admin_without_tls", "admin.listen")
                 .value(format!("{:?}", address.to_string()))
                 .allowed("beyond this machine the admin API requires TLS")
                 .remedy("write tls:// and name cert and key, or listen on 127.0.0.1"),
@@ -79,7 +79,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     }
     if admin.secret_file.is_some() && admin.secret_env.is_some() {
         found.push(
-            Problem::fault("two_secrets", "admin.secret_env")
+            Diagnostic::fault("two_secrets", "admin.secret_env")
                 .value(format!("{:?}", admin.secret_env.as_deref().unwrap_or_default()))
                 .allowed("the token is in a file or in the environment, not both")
                 .remedy("remove secret_file or secret_env"),

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::address::Security;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::profile::PROFILES_MAX;
 use super::reader::Lines;
 use super::sip::TlsVersion;
@@ -13,7 +13,7 @@ use super::{Config, ListenAddress, Network, TrunkPeer};
 const LISTENERS_MAX: usize = 16;
 
 /// Finds values that do not fit together. A key that has a fault already is skipped.
-pub(super) fn check(config: &Config, lines: &Lines, reported: &[Problem]) -> Vec<Problem> {
+pub(super) fn check(config: &Config, lines: &Lines, reported: &[Diagnostic]) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     listeners(config, &mut found);
     peers(config, &mut found);
@@ -36,9 +36,9 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Problem]) -> Vec
     trunk_sides(config, &mut found);
     bounds(config, &mut found);
     profiles(config, &mut found);
-    found.retain(|problem| !reported.iter().any(|other| other.is_fault() && is_within(&other.key, &problem.key)));
-    for problem in &mut found {
-        problem.line = problem.line.or_else(|| lines.of(&problem.key));
+    found.retain(|diagnostic| !reported.iter().any(|other| other.is_fault() && is_within(&other.key, &diagnostic.key)));
+    for diagnostic in &mut found {
+        diagnostic.line = diagnostic.line.or_else(|| lines.of(&diagnostic.key));
     }
     found
 }
@@ -48,16 +48,16 @@ pub fn is_within(reported: &str, key: &str) -> bool {
     reported.strip_prefix(key).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }
 
-fn listeners(config: &Config, found: &mut Vec<Problem>) {
+fn listeners(config: &Config, found: &mut Vec<Diagnostic>) {
     let listen = &config.sip.listen;
     if listen.is_empty() {
-        let problem =
-            Problem::fault("no_listener", "sip.listen").value("[]").allowed("a node needs at least one listener");
-        found.push(problem.remedy("add an address, e.g. \"tcp://127.0.0.1:5060\""));
+        let diagnostic =
+            Diagnostic::fault("no_listener", "sip.listen").value("[]").allowed("a node needs at least one listener");
+        found.push(diagnostic.remedy("add an address, e.g. \"tcp://127.0.0.1:5060\""));
     }
     for (n, address) in listen.iter().enumerate().skip(LISTENERS_MAX) {
         found.push(
-            Problem::fault("too_many_listeners", format!("sip.listen[{n}]"))
+            Diagnostic::fault("too_many_listeners", format!("sip.listen[{n}]"))
                 .value(format!("{:?}", address.to_string()))
                 .allowed(format!("at most {LISTENERS_MAX} addresses are listened on"))
                 .remedy("remove some"),
@@ -66,7 +66,7 @@ fn listeners(config: &Config, found: &mut Vec<Problem>) {
     for (n, address) in listen.iter().enumerate().take(LISTENERS_MAX) {
         if let Some(first) = listen[..n].iter().position(|other| collide(address, other)) {
             found.push(
-                Problem::fault("listener_twice", format!("sip.listen[{n}]"))
+                Diagnostic::fault("listener_twice", format!("sip.listen[{n}]"))
                     .value(format!("{:?}", address.to_string()))
                     .allowed(format!("sip.listen[{first}] listens there already ({})", listen[first]))
                     .remedy("remove one of the two, or give it another port"),
@@ -81,12 +81,12 @@ fn collide(one: &ListenAddress, other: &ListenAddress) -> bool {
     one.port == other.port && one.port != 0 && (one.host == other.host || is_all(&one.host) || is_all(&other.host))
 }
 
-fn peers(config: &Config, found: &mut Vec<Problem>) {
+fn peers(config: &Config, found: &mut Vec<Diagnostic>) {
     let sip = &config.sip;
     let exposed = sip.listen.iter().find(|address| !address.is_loopback());
     for (n, network) in sip.trusted_peers.iter().enumerate().filter(|(_, network)| network.is_everything()) {
         found.push(
-            Problem::warning("everybody_trusted", format!("sip.trusted_peers[{n}]"))
+            Diagnostic::warning("everybody_trusted", format!("sip.trusted_peers[{n}]"))
                 .value(format!("{:?}", network.to_string()))
                 .allowed("this lets any address connect")
                 .remedy("name the front ends' addresses or networks"),
@@ -97,7 +97,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
             && let Some(peer) = sip.trusted_peers.iter().find(|peer| peer.contains(*balancer) && !peer.is_everything())
         {
             found.push(
-                Problem::warning("balancer_is_peer", format!("sip.balancers[{n}]"))
+                Diagnostic::warning("balancer_is_peer", format!("sip.balancers[{n}]"))
                     .value(format!("{:?}", balancer.to_string()))
                     .allowed(format!("sip.trusted_peers holds {peer} too; from a balancer a PROXY header is required"))
                     .remedy("take it out of one of the two, unless the balancer's own health checks need it in both"),
@@ -109,7 +109,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
         && sip.peer_names.is_empty()
     {
         found.push(
-            Problem::fault("no_peer_names", "sip.peer_names")
+            Diagnostic::fault("no_peer_names", "sip.peer_names")
                 .value("[]")
                 .allowed(format!("{address} verifies the names of clients, and none is configured"))
                 .remedy("name the front ends as their certificates do, e.g. peer_names = [\"fe01.contoso.com\"]"),
@@ -117,7 +117,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
     }
     if let Some(n) = sip.peer_names.iter().position(|name| name.matches_any_name()) {
         found.push(
-            Problem::warning("every_certificate", format!("sip.peer_names[{n}]"))
+            Diagnostic::warning("every_certificate", format!("sip.peer_names[{n}]"))
                 .value("\"*\"")
                 .allowed("every certificate the CA vouches for may connect")
                 .remedy("name the front ends as their certificates do"),
@@ -125,7 +125,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
     }
 }
 
-fn tls(config: &Config, found: &mut Vec<Problem>) {
+fn tls(config: &Config, found: &mut Vec<Diagnostic>) {
     let listen = &config.sip.listen;
     let tls = &config.sip.tls;
     if let Some(address) = listen.iter().find(|address| address.security.is_secure()) {
@@ -136,7 +136,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
         ];
         for (name, _, reason) in files.into_iter().filter(|(_, path, _)| path.is_none()) {
             found.push(
-                Problem::fault("no_certificate", format!("sip.tls.{name}"))
+                Diagnostic::fault("no_certificate", format!("sip.tls.{name}"))
                     .allowed(format!("{address} {reason}"))
                     .remedy(format!("name the PEM file: {name} = \"{name}.pem\"")),
             );
@@ -144,7 +144,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
     }
     if tls.min_version < TlsVersion::Tls12 && !tls.legacy {
         found.push(
-            Problem::fault("old_tls", "sip.tls.min_version")
+            Diagnostic::fault("old_tls", "sip.tls.min_version")
                 .value(format!("{:?}", tls.min_version.keyword()))
                 .allowed("versions below \"1.2\" need OpenSSL")
                 .remedy("set legacy = true beside it, or ask for \"1.2\""),
@@ -154,7 +154,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
         && !tls.legacy
     {
         found.push(
-            Problem::fault("ciphers_without_legacy", "sip.tls.legacy_ciphers")
+            Diagnostic::fault("ciphers_without_legacy", "sip.tls.legacy_ciphers")
                 .value(format!("{ciphers:?}"))
                 .allowed("the list is read with legacy = true only")
                 .remedy("set legacy = true beside it, or remove the list"),
@@ -162,7 +162,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
     }
     if tls.weak_certificates && !tls.legacy {
         found.push(
-            Problem::fault("weak_without_legacy", "sip.tls.weak_certificates")
+            Diagnostic::fault("weak_without_legacy", "sip.tls.weak_certificates")
                 .value("true")
                 .allowed("only OpenSSL checks SHA-1 signatures and keys of 1024 bits")
                 .remedy(
@@ -173,7 +173,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
     }
     if tls.legacy && !cfg!(feature = "legacy-tls") {
         found.push(
-            Problem::fault("no_legacy_build", "sip.tls.legacy")
+            Diagnostic::fault("no_legacy_build", "sip.tls.legacy")
                 .value("true")
                 .allowed("this program was built without OpenSSL")
                 .remedy("use a build with the feature legacy-tls, or set legacy = false"),
@@ -183,13 +183,13 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
 
 /// A connection belongs to the peer with the narrowest network that fits. If two sides have the same one, the calls of
 /// one side would come back to it. Peers of one side may share a network, as the servers of a pool do.
-fn trunk_sides(config: &Config, found: &mut Vec<Problem>) {
+fn trunk_sides(config: &Config, found: &mut Vec<Diagnostic>) {
     let peers = if config.trunk.is_on() { config.trunk.peers.as_slice() } else { &[] };
     for (n, peer) in peers.iter().enumerate() {
         let Some((other, network)) = shared_network(peer, &peers[..n]) else { continue };
         let key = if peer.networks.is_empty() { "address" } else { "networks" };
         found.push(
-            Problem::fault("network_of_both_sides", format!("trunk.peers[{n}].{key}"))
+            Diagnostic::fault("network_of_both_sides", format!("trunk.peers[{n}].{key}"))
                 .value(format!("{:?}", network.to_string()))
                 .allowed(format!("{:?} connects from there too, so a call could be from either side", other.name))
                 .remedy("name each peer's own addresses in networks, or use TLS for one of the two"),
@@ -218,11 +218,11 @@ fn differ_by_tls(one: &TrunkPeer, other: &TrunkPeer) -> bool {
     one.secure != other.secure || (one.secure && !one.host.eq_ignore_ascii_case(&other.host))
 }
 
-fn bounds(config: &Config, found: &mut Vec<Problem>) {
+fn bounds(config: &Config, found: &mut Vec<Diagnostic>) {
     let sip = &config.sip;
     if sip.min_se_s > sip.session_expires_s {
         found.push(
-            Problem::fault("session_times", "sip.min_se_s")
+            Diagnostic::fault("session_times", "sip.min_se_s")
                 .value(sip.min_se_s.to_string())
                 .allowed(format!(
                     "the shortest accepted interval cannot exceed session_expires_s = {}",
@@ -233,15 +233,15 @@ fn bounds(config: &Config, found: &mut Vec<Problem>) {
     }
     if sip.limits.flows_per_peer_max > sip.limits.flows_max {
         found.push(
-            Problem::fault("flow_limits", "sip.limits.flows_per_peer_max")
+            Diagnostic::fault("flow_limits", "sip.limits.flows_per_peer_max")
                 .value(sip.limits.flows_per_peer_max.to_string())
                 .allowed(format!("one peer cannot have more flows than all, flows_max = {}", sip.limits.flows_max))
                 .remedy("lower it, or raise flows_max"),
         );
     }
     if sip.contact_port == Some(0) {
-        let problem = Problem::fault("range", "sip.contact_port").value("0");
-        found.push(problem.allowed("allowed is a port from 1 to 65535").remedy("leave the key out, or name the port"));
+        let diagnostic = Diagnostic::fault("range", "sip.contact_port").value("0");
+        found.push(diagnostic.allowed("allowed is a port from 1 to 65535").remedy("leave the key out, or name the port"));
     }
 
     let words =
@@ -251,7 +251,7 @@ fn bounds(config: &Config, found: &mut Vec<Problem>) {
             continue;
         }
         found.push(
-            Problem::fault("form", key)
+            Diagnostic::fault("form", key)
                 .value(format!("{text:?}"))
                 .allowed(format!("it is part of a URI: letters, digits and {more}"))
                 .remedy("leave the other characters out"),
@@ -259,20 +259,20 @@ fn bounds(config: &Config, found: &mut Vec<Problem>) {
     }
 }
 
-fn profiles(config: &Config, found: &mut Vec<Problem>) {
+fn profiles(config: &Config, found: &mut Vec<Diagnostic>) {
     let mut first_at: HashMap<&str, usize> = HashMap::new();
     for (n, profile) in config.profile.iter().enumerate() {
-        let problem =
-            |rule| Problem::fault(rule, format!("profile[{n}].user_agent")).value(format!("{:?}", profile.user_agent));
+        let diagnostic =
+            |rule| Diagnostic::fault(rule, format!("profile[{n}].user_agent")).value(format!("{:?}", profile.user_agent));
         if n == PROFILES_MAX {
-            let problem = problem("too_many_profiles").allowed(format!("at most {PROFILES_MAX} profiles are held"));
-            found.push(problem.remedy("remove some; the longest matching prefix wins"));
+            let diagnostic = diagnostic("too_many_profiles").allowed(format!("at most {PROFILES_MAX} profiles are held"));
+            found.push(diagnostic.remedy("remove some; the longest matching prefix wins"));
         }
         if let Some(grace_s) = profile.refresh_grace_s
             && grace_s > 3600
         {
             found.push(
-                Problem::fault("range", format!("profile[{n}].refresh_grace_s"))
+                Diagnostic::fault("range", format!("profile[{n}].refresh_grace_s"))
                     .value(grace_s.to_string())
                     .allowed("allowed is an integer from 0 to 3600")
                     .remedy("write such a value"),
@@ -280,8 +280,8 @@ fn profiles(config: &Config, found: &mut Vec<Problem>) {
         }
         let first = *first_at.entry(&profile.user_agent).or_insert(n);
         if first < n {
-            let problem = problem("profile_twice").allowed(format!("profile[{first}] has the same prefix"));
-            found.push(problem.remedy("put both into one [[profile]] table"));
+            let diagnostic = diagnostic("profile_twice").allowed(format!("profile[{first}] has the same prefix"));
+            found.push(diagnostic.remedy("put both into one [[profile]] table"));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::settings;
 use super::value::choice;
 use super::{Config, Cti};
@@ -121,11 +121,11 @@ impl Config {
 }
 
 /// Only the outside line 0 makes everyday numbers uncertain, because most countries' prefixes begin with it.
-pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
     let is_unknown = |link| config.called_numbers(link) == Some(CalledNumbers::Unknown);
     if config.dial_plan.outside_line.as_deref() == Some("0") && config.cti.iter().any(is_unknown) {
         found.push(
-            Problem::warning("called_numbers", "dial_plan.called_numbers")
+            Diagnostic::warning("called_numbers", "dial_plan.called_numbers")
                 .allowed(
                     "it is unknown whether called numbers have the outside line, so some recent calls are uncertain",
                 )

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use super::http_url::HttpUrl;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::secret::SecretSource;
 
 #[derive(Clone, Debug)]
@@ -21,9 +21,9 @@ pub(super) fn usual_sign_in_url() -> HttpUrl {
 }
 
 impl EntraApplication {
-    pub(super) fn check(&self, section: &str, found: &mut Vec<Problem>) {
+    pub(super) fn check(&self, section: &str, found: &mut Vec<Diagnostic>) {
         let mut fault = |rule, key: &str, allowed: &str, remedy: &str| {
-            found.push(Problem::fault(rule, format!("{section}.{key}")).allowed(allowed).remedy(remedy));
+            found.push(Diagnostic::fault(rule, format!("{section}.{key}")).allowed(allowed).remedy(remedy));
         };
         let copy = "copy it from the overview of the registration in Entra ID";
         let is_label = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric());
@@ -37,18 +37,18 @@ impl EntraApplication {
             let allowed = "the application needs either a client secret, or a certificate with its key";
             fault("no_credentials", "password_file", allowed, "set password_file, or cert and key");
         }
-        found.extend(service_url_problem(&self.sign_in_url, format!("{section}.sign_in_url")));
+        found.extend(service_url_diagnostic(&self.sign_in_url, format!("{section}.sign_in_url")));
     }
 }
 
 /// The problem, if any, with the address of one of Microsoft's services.
-pub(super) fn service_url_problem(url: &HttpUrl, key: String) -> Option<Problem> {
+pub(super) fn service_url_diagnostic(url: &HttpUrl, key: String) -> Option<Diagnostic> {
     if url.target() != "/" {
-        let problem = Problem::fault("form", key);
-        Some(problem.allowed("this address has no path").remedy("remove everything after the host"))
+        let diagnostic = Diagnostic::fault("form", key);
+        Some(diagnostic.allowed("this address has no path").remedy("remove everything after the host"))
     } else if !url.is_secure() && !url.is_loopback() {
-        let problem = Problem::warning("password_in_clear", key);
-        Some(problem.allowed("credentials cross the network unencrypted").remedy("use https://"))
+        let diagnostic = Diagnostic::warning("password_in_clear", key);
+        Some(diagnostic.allowed("credentials cross the network unencrypted").remedy("use https://"))
     } else {
         None
     }

@@ -4,14 +4,14 @@ use std::collections::HashMap;
 
 use super::cti::LINKS_MAX;
 use super::phone_system::Facts;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::Lines;
 use super::{Config, Cti, CtiAddress};
 
 /// Longest name of a link.
 const NAME_BYTES_MAX: usize = 64;
 
-pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Diagnostic>) {
     if config.cti.is_empty() && !config.lab.embedded_pbx && !config.is_witness() && !config.node.stored_settings {
         found.extend(no_link(config));
     }
@@ -21,7 +21,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
         let key = |name: &str| format!("cti[{n}].{name}");
         if n >= LINKS_MAX {
             found.push(
-                Problem::fault("too_many_links", key("name"))
+                Diagnostic::fault("too_many_links", key("name"))
                     .value(format!("{:?}", link.name))
                     .allowed(format!("at most {LINKS_MAX} CTI links are held, this is number {}", n + 1))
                     .remedy("remove this [[cti]] table or another one"),
@@ -29,7 +29,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
         }
         if link.name.len() > NAME_BYTES_MAX || link.name.chars().any(char::is_control) {
             found.push(
-                Problem::fault("form", key("name"))
+                Diagnostic::fault("form", key("name"))
                     .value(format!("{:?}", link.name))
                     .allowed(format!("a name has at most {NAME_BYTES_MAX} bytes and no control characters"))
                     .remedy("shorten it"),
@@ -38,7 +38,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
         let first = *by_name.entry(link.name.to_lowercase()).or_insert(n);
         if first < n && !link.name.is_empty() {
             found.push(
-                Problem::fault("link_name_twice", key("name"))
+                Diagnostic::fault("link_name_twice", key("name"))
                     .value(format!("{:?}", link.name))
                     .allowed(format!("cti[{first}] has this name already"))
                     .remedy("give each link a name of its own"),
@@ -47,7 +47,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
         let first = *by_address.entry(link.address.to_string()).or_insert(n);
         if first < n && link.address != CtiAddress::default() {
             found.push(
-                Problem::warning("link_address_twice", key("address"))
+                Diagnostic::warning("link_address_twice", key("address"))
                     .value(format!("{:?}", link.address.to_string()))
                     .allowed(format!("cti[{first}] goes there already"))
                     .remedy("a second link to one address adds no redundancy; name another call-manager node"),
@@ -57,7 +57,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
         tls(link, key, lines, found);
         if link.backoff_min_ms > link.backoff_max_ms {
             found.push(
-                Problem::fault("backoff", key("backoff_min_ms"))
+                Diagnostic::fault("backoff", key("backoff_min_ms"))
                     .value(link.backoff_min_ms.to_string())
                     .allowed(format!("the first pause cannot be longer than backoff_max_ms = {}", link.backoff_max_ms))
                     .remedy("lower it, or raise backoff_max_ms"),
@@ -67,24 +67,24 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
 }
 
 /// A site with only a trunk needs no link.
-fn no_link(config: &Config) -> Option<Problem> {
+fn no_link(config: &Config) -> Option<Diagnostic> {
     let has_users = config.users.file.is_some() || !config.user.is_empty() || config.active_directory.is_used();
-    let problem = match (config.trunk.is_on(), has_users) {
-        (false, _) => Problem::fault("no_link", "cti"),
-        (true, true) => Problem::warning("no_link", "cti"),
+    let diagnostic = match (config.trunk.is_on(), has_users) {
+        (false, _) => Diagnostic::fault("no_link", "cti"),
+        (true, true) => Diagnostic::warning("no_link", "cti"),
         (true, false) => return None,
     };
     Some(
-        problem
+        diagnostic
             .allowed("without a CTI link, no user can be served")
             .remedy("add a [[cti]] table with name and address, or set embedded_pbx = true in [lab] to try out"),
     )
 }
 
-fn credentials(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<Problem>) {
+fn credentials(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<Diagnostic>) {
     if link.password_file.is_some() && link.password_env.is_some() {
         found.push(
-            Problem::fault("two_passwords", key("password_env"))
+            Diagnostic::fault("two_passwords", key("password_env"))
                 .value(format!("{:?}", link.password_env.as_deref().unwrap_or_default()))
                 .allowed("the password is in a file or in the environment, not both")
                 .remedy("remove password_file or password_env"),
@@ -98,14 +98,14 @@ fn credentials(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &
     };
     for (name, reason) in facts.needs.iter().filter(|(name, _)| !is_given(name)) {
         found.push(
-            Problem::fault("no_credentials", key(name))
+            Diagnostic::fault("no_credentials", key(name))
                 .allowed(format!("{} {reason}", link.address))
                 .remedy(format!("add a line `{name} = ...`")),
         );
     }
     for name in link.address.system.ignores().iter().filter(|name| lines.has(&key(name))) {
         found.push(
-            Problem::warning("no_effect", key(name))
+            Diagnostic::warning("no_effect", key(name))
                 .allowed(format!("a {}:// link does not use this key", facts.scheme))
                 .remedy("remove it, or check the address"),
         );
@@ -115,14 +115,14 @@ fn credentials(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &
 /// The keys of a link with TLS.
 const TLS_KEYS: [&str; 5] = ["tls_ca", "tls_name", "tls_cert", "tls_key", "tls_legacy"];
 
-fn tls(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<Problem>) {
+fn tls(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<Diagnostic>) {
     let Facts { scheme, tls_port, uses, .. } = link.address.system.facts();
     if !link.address.secure {
         let sends_password = link.password().is_some() && uses.contains(&"password_file");
         if sends_password && !link.address.is_loopback() {
             let address = CtiAddress { secure: true, port: tls_port, ..link.address.clone() };
             found.push(
-                Problem::warning("password_in_clear", key("address"))
+                Diagnostic::warning("password_in_clear", key("address"))
                     .value(format!("{:?}", link.address.to_string()))
                     .allowed("the password crosses the network unencrypted")
                     .remedy(format!("use TLS: address = \"{address}\", and tls_ca with the phone system's authority")),
@@ -130,7 +130,7 @@ fn tls(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<
         }
         for name in TLS_KEYS.iter().filter(|name| lines.has(&key(name))) {
             found.push(
-                Problem::warning("no_effect", key(name))
+                Diagnostic::warning("no_effect", key(name))
                     .allowed(format!("{} is not encrypted, so this key is not used", link.address))
                     .remedy(match link.address.socket {
                         None => format!("write {scheme}s:// in the address, or remove it"),
@@ -142,7 +142,7 @@ fn tls(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<
     }
     if link.tls_ca.is_none() {
         found.push(
-            Problem::fault("no_certificate", key("tls_ca"))
+            Diagnostic::fault("no_certificate", key("tls_ca"))
                 .allowed(format!(
                     "{} uses TLS, so the certificate of the phone system needs an authority",
                     link.address
@@ -156,7 +156,7 @@ fn tls(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<
     ] {
         if is_alone {
             found.push(
-                Problem::fault("no_certificate", key(name))
+                Diagnostic::fault("no_certificate", key(name))
                     .allowed(format!("{other} cannot be used alone"))
                     .remedy(format!("name the PEM file: {name} = \"...\", or remove {other}")),
             );
@@ -164,7 +164,7 @@ fn tls(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<
     }
     if link.tls_legacy && !cfg!(feature = "legacy-tls") {
         found.push(
-            Problem::fault("no_legacy_build", key("tls_legacy"))
+            Diagnostic::fault("no_legacy_build", key("tls_legacy"))
                 .value("true")
                 .allowed("this program was built without OpenSSL")
                 .remedy("use a build with the feature legacy-tls, or set tls_legacy = false"),

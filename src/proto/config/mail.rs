@@ -7,7 +7,7 @@ use lettre::message::Mailbox;
 use super::address::{Host, is_loopback};
 use super::entra::{EntraApplication, usual_sign_in_url};
 use super::http_url::HttpUrl;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::proxy::ProxyKeys;
 use super::reader::settings;
 use super::secret::SecretSource;
@@ -108,17 +108,17 @@ pub fn is_mail_address(text: &str) -> bool {
     text.parse::<Mailbox>().is_ok()
 }
 
-pub(super) fn check(mail: &Mail, found: &mut Vec<Problem>) {
+pub(super) fn check(mail: &Mail, found: &mut Vec<Diagnostic>) {
     let Some(server) = &mail.server else {
         if !mail.to.is_empty() {
-            let problem =
-                Problem::warning("no_mail_server", "mail.server").allowed("without a server, no mail is sent");
-            found.push(problem.remedy("name one, such as \"mail.contoso.com\""));
+            let diagnostic =
+                Diagnostic::warning("no_mail_server", "mail.server").allowed("without a server, no mail is sent");
+            found.push(diagnostic.remedy("name one, such as \"mail.contoso.com\""));
         }
         return;
     };
     let mut fault = |rule, key: &str, allowed: &str, remedy: &str| {
-        found.push(Problem::fault(rule, format!("mail.{key}")).allowed(allowed).remedy(remedy));
+        found.push(Diagnostic::fault(rule, format!("mail.{key}")).allowed(allowed).remedy(remedy));
     };
     let example = "enter an address such as \"telephony@contoso.com\"";
     if mail.from.is_none() {
@@ -167,7 +167,7 @@ mod tests {
     fn faulty_keys(mail: &Mail) -> Vec<String> {
         let mut found = Vec::new();
         check(mail, &mut found);
-        found.into_iter().map(|problem| problem.key).collect()
+        found.into_iter().map(|diagnostic| diagnostic.key).collect()
     }
 
     #[test]

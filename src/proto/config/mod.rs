@@ -71,7 +71,7 @@ pub use phone_page::PhonePage;
 pub use phone_system::{Facts, PhoneSystem};
 pub use pool_address::PoolAddress;
 pub use presence::{Presence, PresencePool};
-pub use problem::{Problem, Severity, sort};
+pub use problem::{Diagnostic, Severity, sort};
 pub use profile::{PROFILES_MAX, Profile};
 pub use proxy::Proxy;
 pub use reader::{Key, Lines};

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use super::Config;
 use super::address::ListenAddress;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::settings;
 use super::value::choice;
 
@@ -60,16 +60,16 @@ fn answers_at(listener: &ListenAddress, ip: IpAddr) -> bool {
     host.is_unspecified() && (host.is_ipv6() || ip.is_ipv4())
 }
 
-pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
     let Some(ip) = config.pair_address.ip else { return };
-    let fault = |rule| Problem::fault(rule, "pair_address.ip").value(format!("\"{ip}\""));
+    let fault = |rule| Diagnostic::fault(rule, "pair_address.ip").value(format!("\"{ip}\""));
     if !is_shareable(ip) {
-        let problem = fault("form").allowed("other machines cannot reach a node at such an address");
-        found.push(problem.remedy("enter a free address in the network of the nodes"));
+        let diagnostic = fault("form").allowed("other machines cannot reach a node at such an address");
+        found.push(diagnostic.remedy("enter a free address in the network of the nodes"));
     } else if config.cluster.voter.is_empty() {
-        let problem =
+        let diagnostic =
             fault("no_pair").allowed("a single node without [[cluster.voter]] has no second one to share it with");
-        found.push(problem.remedy("leave it out, and use the node's own address"));
+        found.push(diagnostic.remedy("leave it out, and use the node's own address"));
     }
     for (section, listeners) in
         [("sip", &config.sip.listen), ("phone_page", &config.phone_page.listen), ("trunk", &config.trunk.listen)]
@@ -77,9 +77,9 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         let is_local_only = listeners.iter().all(ListenAddress::is_loopback);
         if !is_local_only && !listeners.iter().any(|listener| answers_at(listener, ip)) {
             let any = if ip.is_ipv4() { "0.0.0.0" } else { "[::]" };
-            let problem = Problem::warning("not_at_pair_address", format!("{section}.listen"));
-            let problem = problem.allowed(format!("it does not answer at the virtual IP {ip}"));
-            found.push(problem.remedy(format!("listen on {any}")));
+            let diagnostic = Diagnostic::warning("not_at_pair_address", format!("{section}.listen"));
+            let diagnostic = diagnostic.allowed(format!("it does not answer at the virtual IP {ip}"));
+            found.push(diagnostic.remedy(format!("listen on {any}")));
         }
     }
 }
@@ -91,7 +91,7 @@ mod tests {
         let rules = |text: &str| -> Vec<String> {
             let mut found = Vec::new();
             super::check(&crate::config::examine(text).config, &mut found);
-            found.iter().map(|problem| format!("{} {}", problem.rule, problem.key)).collect()
+            found.iter().map(|diagnostic| format!("{} {}", diagnostic.rule, diagnostic.key)).collect()
         };
         assert_eq!(rules("[pair_address]\nip = '224.0.0.18'"), ["form pair_address.ip"]);
         let text = "[pair_address]\nip = 'fd00::20'\n[sip]\nlisten = ['tcp://0.0.0.0:5065']";

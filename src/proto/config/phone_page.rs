@@ -7,7 +7,7 @@ use super::Config;
 use super::address::{ListenAddress, Network, Security, is_loopback};
 use super::admin::Admin;
 use super::crm_url::CrmUrl;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::settings;
 
 /// Private networks (RFC 1918, RFC 4193) and this machine.
@@ -82,20 +82,20 @@ fn is_origin(text: &str) -> bool {
     is_host && is_port && (scheme == "https" || (scheme == "http" && is_loopback(host)))
 }
 
-pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
     let page = &config.phone_page;
     for (n, address) in page.listen.iter().enumerate() {
         let key = format!("phone_page.listen[{n}]");
         if address.security == Security::Mtls {
             found.push(
-                Problem::fault("form", key)
+                Diagnostic::fault("form", key)
                     .value(format!("{:?}", address.to_string()))
                     .allowed("people sign in with a password, not with a certificate")
                     .remedy("write tls://"),
             );
         } else if !address.security.is_secure() && !address.is_loopback() {
             found.push(
-                Problem::fault("phone_page_without_tls", key)
+                Diagnostic::fault("phone_page_without_tls", key)
                     .value(format!("{:?}", address.to_string()))
                     .allowed("people send their password to it, so it needs TLS")
                     .remedy("write tls:// and name cert and key"),
@@ -104,7 +104,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     }
     for (n, node) in page.nodes.iter().enumerate().filter(|(_, node)| !is_origin(node)) {
         found.push(
-            Problem::fault("form", format!("phone_page.nodes[{n}]"))
+            Diagnostic::fault("form", format!("phone_page.nodes[{n}]"))
                 .value(format!("{node:?}"))
                 .allowed("https://, a host name or IPv4 address, and a port; no path")
                 .remedy("write it as \"https://phone1.contoso.com:8443\""),
@@ -112,7 +112,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     }
     if let Some(Err(error)) = page.crm_url.as_deref().map(CrmUrl::parse) {
         found.push(
-            Problem::fault("form", "phone_page.crm_url")
+            Diagnostic::fault("form", "phone_page.crm_url")
                 .allowed(error.to_string())
                 .remedy("write it as \"https://crm.contoso.com/find?phone={number}\""),
         );
@@ -121,7 +121,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         && (port == 0 || page.listen.iter().any(|address| address.port == port))
     {
         found.push(
-            Problem::fault("range", "phone_page.redirect_port")
+            Diagnostic::fault("range", "phone_page.redirect_port")
                 .allowed("a port from 1 to 65535 on which the page itself does not listen")
                 .remedy("write 80, or leave it out"),
         );
@@ -129,7 +129,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     if let Some(address) = page.secure_listener() {
         for (name, _) in [("cert", &page.cert), ("key", &page.key)].into_iter().filter(|(_, path)| path.is_none()) {
             found.push(
-                Problem::fault("no_certificate", format!("phone_page.{name}"))
+                Diagnostic::fault("no_certificate", format!("phone_page.{name}"))
                     .allowed(format!("{address} needs a certificate and its key"))
                     .remedy(format!("name the PEM file: {name} = \"{name}.pem\"")),
             );

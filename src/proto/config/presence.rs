@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use super::Config;
 use super::address::{Host, PeerName};
 use super::pool_address::PoolAddress;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::settings;
 
 /// Most Lync pools.
@@ -87,11 +87,11 @@ impl Presence {
     }
 }
 
-pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
     let presence = &config.presence;
     if let Some(rules) = presence.rules.as_ref().filter(|_| !presence.is_used()) {
         found.push(
-            Problem::warning("no_pool", "presence.rules")
+            Diagnostic::warning("no_pool", "presence.rules")
                 .value(format!("{:?}", rules.display().to_string()))
                 .allowed("without a Lync pool, no presence is synchronised")
                 .remedy("add a [[presence.pools]] table"),
@@ -101,13 +101,13 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     for (n, pool) in presence.pools.iter().enumerate() {
         let key = |name: &str| format!("presence.pools[{n}].{name}");
         if n == POOLS_MAX {
-            let problem = Problem::fault("too_many_pools", key("name")).value(format!("{:?}", pool.name));
-            found.push(problem.allowed(format!("at most {POOLS_MAX} pools are used")).remedy("remove some"));
+            let diagnostic = Diagnostic::fault("too_many_pools", key("name")).value(format!("{:?}", pool.name));
+            found.push(diagnostic.allowed(format!("at most {POOLS_MAX} pools are used")).remedy("remove some"));
         }
         let first = *first_at.entry(&pool.name).or_insert(n);
         if first < n && !pool.name.is_empty() {
             found.push(
-                Problem::fault("pool_twice", key("name"))
+                Diagnostic::fault("pool_twice", key("name"))
                     .value(format!("{:?}", pool.name))
                     .allowed(format!("presence.pools[{first}] has this name already"))
                     .remedy("give each pool a name of its own"),
@@ -115,7 +115,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         }
         if let Some(watcher) = pool.watcher.as_ref().filter(|watcher| !is_sip_address(watcher)) {
             found.push(
-                Problem::fault("form", key("watcher"))
+                Diagnostic::fault("form", key("watcher"))
                     .value(format!("{watcher:?}"))
                     .allowed("allowed is a SIP address")
                     .remedy("write it as in the topology: \"sip:lyncpin@contoso.com\""),
@@ -130,13 +130,13 @@ fn is_sip_address(text: &str) -> bool {
     parts.is_some_and(|(user, host)| !user.is_empty() && host.parse::<Host>().is_ok())
 }
 
-fn certificates(config: &Config, n: usize, found: &mut Vec<Problem>) {
+fn certificates(config: &Config, n: usize, found: &mut Vec<Diagnostic>) {
     let (pool, tls) = (&config.presence.pools[n], &config.sip.tls);
     let key = |name: &str| format!("presence.pools[{n}].{name}");
     if !pool.is_secure() {
         if !pool.address.is_loopback() {
             found.push(
-                Problem::warning("pool_without_tls", key("address"))
+                Diagnostic::warning("pool_without_tls", key("address"))
                     .value(format!("{:?}", pool.address.to_string()))
                     .allowed("a Lync pool trusts an application by its certificate, so it refuses this connection")
                     .remedy("use TLS: address = \"tls://pool01.contoso.com:5061\""),
@@ -150,7 +150,7 @@ fn certificates(config: &Config, n: usize, found: &mut Vec<Problem>) {
         let is_half = name != "ca" && pool.cert.is_some() != pool.key.is_some();
         if specific.is_none() && (general.is_none() || is_half) {
             found.push(
-                Problem::fault("no_certificate", key(name))
+                Diagnostic::fault("no_certificate", key(name))
                     .allowed(format!("{} needs certificates of both sides", pool.subject()))
                     .remedy(format!("name the PEM file: {name} = \"{name}.pem\"")),
             );

@@ -1,10 +1,10 @@
-//! Problems in a configuration. They are reported all at once, each with its place.
+//! Diagnostics in a configuration. They are reported all at once, each with its place.
 
 use std::fmt;
 
 use serde::Serialize;
 
-/// Whether the gateway can start with this problem.
+/// Whether the gateway can start with this diagnostic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
@@ -14,9 +14,9 @@ pub enum Severity {
     Warning,
 }
 
-/// One problem. Its texts are for the administrator; `rule` is for programs and never changes.
+/// One diagnostic. Its texts are for the administrator; `rule` is for programs and never changes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Problem {
+pub struct Diagnostic {
     pub severity: Severity,
     /// `None`: the configuration file itself.
     pub file: Option<String>,
@@ -35,7 +35,7 @@ pub struct Problem {
     pub remedy: String,
 }
 
-impl Problem {
+impl Diagnostic {
     pub fn fault(rule: &'static str, key: impl Into<String>) -> Self {
         Self {
             severity: Severity::Fault,
@@ -89,7 +89,7 @@ fn escaped(c: char) -> impl Iterator<Item = char> {
 }
 
 /// `fault: lyncpin.toml: line 31: cti[8].name = "cm9"`, followed by the allowed values and the remedy.
-impl fmt::Display for Problem {
+impl fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.severity {
             Severity::Fault => "fault: ",
@@ -113,9 +113,9 @@ impl fmt::Display for Problem {
 }
 
 /// Sorts by file, line, column, severity and key.
-pub fn sort(problems: &mut [Problem]) {
-    problems.sort_by(|a, b| {
-        let place = |p: &Problem| (p.file.clone(), p.line, p.column);
+pub fn sort(diagnostics: &mut [Diagnostic]) {
+    diagnostics.sort_by(|a, b| {
+        let place = |p: &Diagnostic| (p.file.clone(), p.line, p.column);
         place(a).cmp(&place(b)).then_with(|| a.severity.cmp(&b.severity)).then_with(|| a.key.cmp(&b.key))
     });
 }
@@ -126,8 +126,8 @@ mod tests {
 
     #[test]
     fn values_are_shortened_and_cannot_move_the_cursor() {
-        let problem = Problem::fault("form", "a").value(format!("\u{1b}[2J{}", "é".repeat(100)));
-        let value = problem.value.expect("set");
+        let diagnostic = Diagnostic::fault("form", "a").value(format!("\u{1b}[2J{}", "é".repeat(100)));
+        let value = diagnostic.value.expect("set");
         assert!(value.starts_with("\\u{1b}[2Jéé"), "{value}");
         assert_eq!(value.chars().count(), 83);
     }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use super::Config;
 use super::address::Host;
 use super::http_url::HttpUrl;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::settings;
 use super::secret::SecretSource;
 
@@ -79,9 +79,9 @@ impl ProxyKeys<'_> {
         self.password_file.clone().map(SecretSource::File)
     }
 
-    pub(super) fn check(&self, section: &str, found: &mut Vec<Problem>) {
+    pub(super) fn check(&self, section: &str, found: &mut Vec<Diagnostic>) {
         let mut fault = |rule, key: &str, allowed: &str, remedy: &str| {
-            found.push(Problem::fault(rule, format!("{section}.{key}")).allowed(allowed).remedy(remedy));
+            found.push(Diagnostic::fault(rule, format!("{section}.{key}")).allowed(allowed).remedy(remedy));
         };
         if self.url.as_ref().is_some_and(|url| url.is_secure() || url.target() != "/") {
             let allowed = "a proxy's address begins with http:// and has no path";

@@ -10,15 +10,15 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::field::Field;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 
 type Value<'t> = Spanned<DeValue<'t>>;
 
 /// Most keys and tables of a file together. The rest is not read.
 const KEYS_MAX: usize = 2_000_000;
 
-/// Most problems of a file. A list may have a wrong element in every second byte.
-pub(super) const PROBLEMS_MAX: usize = 1_000;
+/// Most diagnostics of a file. A list may have a wrong element in every second byte.
+pub(super) const DIAGNOSTICS_MAX: usize = 1_000;
 
 /// Longest unknown key in a message.
 const KEY_CHARS_MAX: usize = 200;
@@ -42,7 +42,7 @@ pub(super) trait Setting: Sized {
     /// The allowed values: `an integer`.
     fn allowed() -> String;
 
-    /// `None`: the problem has been reported already.
+    /// `None`: the diagnostic has been reported already.
     fn read(input: &Input<'_>, value: &Value<'_>, key: &str, allowed: &str) -> Option<Self>;
 
     /// The value as TOML; `None` when unset.
@@ -92,11 +92,11 @@ impl fmt::Debug for Lines {
     }
 }
 
-/// The text that is being read, and the problems found so far.
+/// The text that is being read, and the diagnostics found so far.
 pub(super) struct Input<'i> {
     text: &'i str,
     line_starts: Vec<usize>,
-    problems: RefCell<Vec<Problem>>,
+    diagnostics: RefCell<Vec<Diagnostic>>,
     lines: RefCell<Lines>,
     /// All existing keys, for "did you mean".
     key_paths: Vec<String>,
@@ -106,17 +106,17 @@ impl<'i> Input<'i> {
     pub fn new(text: &'i str, key_paths: Vec<String>) -> Self {
         let starts = text.match_indices('\n').map(|(at, _)| at + 1);
         let line_starts = std::iter::once(0).chain(starts).collect();
-        Self { text, line_starts, problems: RefCell::default(), lines: RefCell::default(), key_paths }
+        Self { text, line_starts, diagnostics: RefCell::default(), lines: RefCell::default(), key_paths }
     }
 
-    pub fn finish(self) -> (Vec<Problem>, Lines) {
-        (self.problems.into_inner(), self.lines.into_inner())
+    pub fn finish(self) -> (Vec<Diagnostic>, Lines) {
+        (self.diagnostics.into_inner(), self.lines.into_inner())
     }
 
-    pub fn report(&self, problem: Problem) {
-        let mut problems = self.problems.borrow_mut();
-        if problems.len() < PROBLEMS_MAX {
-            problems.push(problem);
+    pub fn report(&self, diagnostic: Diagnostic) {
+        let mut diagnostics = self.diagnostics.borrow_mut();
+        if diagnostics.len() < DIAGNOSTICS_MAX {
+            diagnostics.push(diagnostic);
         }
     }
 
@@ -132,19 +132,19 @@ impl<'i> Input<'i> {
 
     /// Reports a value that its key does not allow.
     pub fn wrong(&self, rule: &'static str, value: &Value<'_>, key: &str, allowed: &str) {
-        let problem = Problem::fault(rule, key)
+        let diagnostic = Diagnostic::fault(rule, key)
             .at(Some(self.line(&value.span())))
             .value(without_password(self.text.get(value.span()).unwrap_or_default().lines().next().unwrap_or_default()))
             .allowed(format!("allowed is {allowed}"));
-        self.report(problem.remedy("write such a value"));
+        self.report(diagnostic.remedy("write such a value"));
     }
 
     /// Whether a text can be used; if not, this is reported. Comments in the file may have any encoding.
     pub fn is_readable(&self, text: &str, value: &Value<'_>, key: &str) -> bool {
         let is_readable = !text.contains(super::UNREADABLE);
         if !is_readable {
-            let problem = Problem::fault("encoding", key).at(Some(self.line(&value.span())));
-            self.report(problem.allowed("this value is not valid UTF-8").remedy(super::SAVE_AS_UTF8));
+            let diagnostic = Diagnostic::fault("encoding", key).at(Some(self.line(&value.span())));
+            self.report(diagnostic.allowed("this value is not valid UTF-8").remedy(super::SAVE_AS_UTF8));
         }
         is_readable
     }
@@ -166,16 +166,16 @@ impl<'i> Input<'i> {
         let key = key.char_indices().nth(KEY_CHARS_MAX).map_or(key, |(end, _)| &key[..end]);
         let name = key.rsplit('.').next().unwrap_or(key);
         let is_secret = names_secret(name);
-        let problem = Problem::fault("unknown_key", key).at(Some(self.line(span)));
+        let diagnostic = Diagnostic::fault("unknown_key", key).at(Some(self.line(span)));
         let written = self.text.get(value.span()).unwrap_or_default();
-        let problem = match value.get_ref() {
-            DeValue::Table(_) => problem,
-            _ if is_secret => problem.value("***"),
-            _ => problem.value(without_password(written.lines().next().unwrap_or_default())),
+        let diagnostic = match value.get_ref() {
+            DeValue::Table(_) => diagnostic,
+            _ if is_secret => diagnostic.value("***"),
+            _ => diagnostic.value(without_password(written.lines().next().unwrap_or_default())),
         };
         if is_secret && siblings.contains(&"password_file") {
             self.report(
-                Problem { rule: "secret_in_file", ..problem }.allowed("secrets are not allowed in this file").remedy(
+                Diagnostic { rule: "secret_in_file", ..diagnostic }.allowed("secrets are not allowed in this file").remedy(
                     "write it to a file only the gateway reads and name that in password_file, or use password_env",
                 ),
             );
@@ -184,11 +184,11 @@ impl<'i> Input<'i> {
 
         let near = similar_key(name, siblings);
         let elsewhere = self.key_paths.iter().find(|path| path.rsplit('.').next() == Some(name));
-        let problem = problem.allowed("there is no such key");
+        let diagnostic = diagnostic.allowed("there is no such key");
         self.report(match (near, elsewhere) {
-            (Some(near), _) => problem.remedy(format!("did you mean `{near}`?")),
-            (None, Some(path)) => problem.remedy(format!("did you mean `{path}`?")),
-            (None, None) => problem.remedy(format!("remove it; the keys here are {}", siblings.join(", "))),
+            (Some(near), _) => diagnostic.remedy(format!("did you mean `{near}`?")),
+            (None, Some(path)) => diagnostic.remedy(format!("did you mean `{path}`?")),
+            (None, None) => diagnostic.remedy(format!("remove it; the keys here are {}", siblings.join(", "))),
         });
     }
 }
@@ -252,12 +252,12 @@ impl<'r, 'i, 't> Reader<'r, 'i, 't> {
     }
 
     pub fn required<T: Setting>(&mut self, name: &'static str, allowed: &str) -> Option<T> {
-        let before = self.input.problems.borrow().len();
+        let before = self.input.diagnostics.borrow().len();
         let found = self.optional(name, allowed);
-        if found.is_none() && self.input.problems.borrow().len() == before {
+        if found.is_none() && self.input.diagnostics.borrow().len() == before {
             let line = self.input.lines.borrow().of(&self.path);
             self.input.report(
-                Problem::fault("missing", self.key(name))
+                Diagnostic::fault("missing", self.key(name))
                     .at(line)
                     .allowed(format!("the key must be given: {allowed}"))
                     .remedy(format!("add a line `{name} = ...`")),

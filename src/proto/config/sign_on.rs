@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::Config;
 use super::http_url::HttpUrl;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::proxy::ProxyKeys;
 use super::reader::settings;
 use super::secret::SecretSource;
@@ -102,10 +102,10 @@ impl SignOn {
     }
 }
 
-pub(super) fn check(Config { sign_on, .. }: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(Config { sign_on, .. }: &Config, found: &mut Vec<Diagnostic>) {
     let Some(issuer) = &sign_on.issuer else { return };
     let mut fault = |rule, key: &str, allowed: &str, remedy: &str| {
-        found.push(Problem::fault(rule, format!("sign_on.{key}")).allowed(allowed).remedy(remedy));
+        found.push(Diagnostic::fault(rule, format!("sign_on.{key}")).allowed(allowed).remedy(remedy));
     };
     if !issuer.is_secure() && !issuer.is_loopback() {
         fault("form", "issuer", "the provider's keys must be read with TLS", "use https://");

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use super::address::{Host, ListenAddress, Network, PeerName, is_loopback};
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::settings;
 use super::value::choice;
 
@@ -140,14 +140,14 @@ impl Sip {
 
     /// Warns if other machines connect, and our Contact names no address of ours. Front ends send the later requests of
     /// a dialog there.
-    pub fn unreachable_name(&self) -> Option<Problem> {
+    pub fn unreachable_name(&self) -> Option<Diagnostic> {
         let name = self.fqdn.as_str();
         let is_no_name = is_loopback(name) || name.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified());
         let exposed = self.listen.iter().find(|address| is_no_name && !address.is_loopback())?;
-        let problem = Problem::warning(NO_NAME, "sip.fqdn").value(format!("{name:?}"));
-        let problem =
-            problem.allowed(format!("front ends connect to {exposed}, and would then look for the gateway at {name}"));
-        Some(problem.remedy("write the name by which they reach it: fqdn = \"rccgw.contoso.com\""))
+        let diagnostic = Diagnostic::warning(NO_NAME, "sip.fqdn").value(format!("{name:?}"));
+        let diagnostic =
+            diagnostic.allowed(format!("front ends connect to {exposed}, and would then look for the gateway at {name}"));
+        Some(diagnostic.remedy("write the name by which they reach it: fqdn = \"rccgw.contoso.com\""))
     }
 
     /// Host and port of our Via and Contact. `bound_port` is the first listener's, which the file may leave open (0).

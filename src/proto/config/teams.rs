@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use super::Config;
-use super::entra::{EntraApplication, service_url_problem, usual_sign_in_url};
+use super::entra::{EntraApplication, service_url_diagnostic, usual_sign_in_url};
 use super::http_url::HttpUrl;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::proxy::ProxyKeys;
 use super::reader::settings;
 use super::secret::SecretSource;
@@ -70,16 +70,16 @@ impl Teams {
     }
 }
 
-pub(super) fn check(Config { teams, calls, .. }: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(Config { teams, calls, .. }: &Config, found: &mut Vec<Diagnostic>) {
     if !teams.is_on() {
         return;
     }
     teams.application().check("teams", found);
     if calls.watch == Some(false) {
-        let problem = Problem::fault("phones_not_watched", "teams.tenant")
+        let diagnostic = Diagnostic::fault("phones_not_watched", "teams.tenant")
             .allowed("Teams shows calls only if all phones are watched");
-        found.push(problem.remedy("remove watch = false from [calls]"));
+        found.push(diagnostic.remedy("remove watch = false from [calls]"));
     }
-    found.extend(service_url_problem(&teams.graph_url, "teams.graph_url".to_owned()));
+    found.extend(service_url_diagnostic(&teams.graph_url, "teams.graph_url".to_owned()));
     teams.proxy_keys().check("teams", found);
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::address::{Host, ListenAddress, Network, Security, is_loopback};
 use super::pool_address::PoolAddress;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::reader::settings;
 use super::secret::SecretSource;
 use super::value::choice;
@@ -153,12 +153,12 @@ impl TrunkPeer {
     }
 }
 
-pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
     let trunk = &config.trunk;
     if !trunk.is_on() {
         if !trunk.peers.is_empty() {
             found.push(
-                Problem::warning("no_trunk_listener", "trunk.listen")
+                Diagnostic::warning("no_trunk_listener", "trunk.listen")
                     .value("[]")
                     .allowed("without a listener, the trunk is off and its peers are not used")
                     .remedy("name an address: listen = [\"tcp://0.0.0.0:5066\"]"),
@@ -171,7 +171,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     for (side, description) in [(TrunkSide::Lync, "Mediation Server"), (TrunkSide::Phones, "phone system")] {
         if trunk.peers.iter().all(|peer| peer.side != side) {
             found.push(
-                Problem::fault("no_trunk_peer", "trunk.peers")
+                Diagnostic::fault("no_trunk_peer", "trunk.peers")
                     .allowed(format!("calls need a {description}, and none is named"))
                     .remedy(format!("add a [[trunk.peers]] table with side = {:?}", side.keyword())),
             );
@@ -182,7 +182,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         let codes = [("received", code.received, 300..=699), ("sent", code.sent, 400..=699)];
         for (name, status, range) in codes.into_iter().filter(|(_, status, range)| !range.contains(status)) {
             found.push(
-                Problem::fault("range", format!("trunk.code[{n}].{name}"))
+                Diagnostic::fault("range", format!("trunk.code[{n}].{name}"))
                     .value(status.to_string())
                     .allowed(format!("allowed is a SIP code from {} to {}", range.start(), range.end()))
                     .remedy("write such a value"),
@@ -192,7 +192,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     for (n, number) in trunk.emergency_numbers.iter().enumerate() {
         if !number.bytes().all(|byte| byte.is_ascii_digit()) {
             found.push(
-                Problem::fault("form", format!("trunk.emergency_numbers[{n}]"))
+                Diagnostic::fault("form", format!("trunk.emergency_numbers[{n}]"))
                     .value(format!("{number:?}"))
                     .allowed("an emergency number has digits only")
                     .remedy("write it as people dial it: \"112\""),
@@ -201,12 +201,12 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     }
 }
 
-fn listeners(config: &Config, found: &mut Vec<Problem>) {
+fn listeners(config: &Config, found: &mut Vec<Diagnostic>) {
     let trunk = &config.trunk;
     for (n, address) in trunk.listen.iter().enumerate() {
         if let Some(other) = config.sip.listen.iter().find(|other| other.port == address.port && address.port != 0) {
             found.push(
-                Problem::fault("listener_twice", format!("trunk.listen[{n}]"))
+                Diagnostic::fault("listener_twice", format!("trunk.listen[{n}]"))
                     .value(format!("{:?}", address.to_string()))
                     .allowed(format!("users' requests arrive at this port ({other}), so calls need another one"))
                     .remedy("take 5066 for TCP or 5067 for TLS, and enter the same port in the Lync topology"),
@@ -214,7 +214,7 @@ fn listeners(config: &Config, found: &mut Vec<Problem>) {
         }
         if address.security == Security::Tls {
             found.push(
-                Problem::fault("form", format!("trunk.listen[{n}]"))
+                Diagnostic::fault("form", format!("trunk.listen[{n}]"))
                     .value(format!("{:?}", address.to_string()))
                     .allowed("on a trunk with TLS, both sides show a certificate")
                     .remedy("write mtls://"),
@@ -227,7 +227,7 @@ fn listeners(config: &Config, found: &mut Vec<Problem>) {
     for (name, path) in [("cert", &tls.cert), ("key", &tls.key), ("ca", &tls.ca)] {
         if uses_tls && path.is_none() {
             found.push(
-                Problem::fault("no_certificate", format!("trunk.{name}"))
+                Diagnostic::fault("no_certificate", format!("trunk.{name}"))
                     .allowed("a trunk with TLS needs certificates of both sides")
                     .remedy(format!("name the PEM file: {name} = \"{name}.pem\"")),
             );
@@ -236,7 +236,7 @@ fn listeners(config: &Config, found: &mut Vec<Problem>) {
 }
 
 /// Peers send the later messages of a call to the name in our Contact. `localhost` is the peer itself.
-fn check_fqdn(config: &Config, found: &mut Vec<Problem>) {
+fn check_fqdn(config: &Config, found: &mut Vec<Diagnostic>) {
     let trunk = &config.trunk;
     let trunk_fqdn = trunk.fqdn.as_ref().unwrap_or(&config.sip.fqdn);
     let is_remote = |peer: &&TrunkPeer| !peer.address.host.is_empty() && !peer.address.is_loopback();
@@ -244,27 +244,27 @@ fn check_fqdn(config: &Config, found: &mut Vec<Problem>) {
     if !is_loopback(trunk_fqdn.as_str()) {
         return;
     }
-    let problem = Problem::fault("no_trunk_name", "trunk.fqdn");
-    let problem = match &trunk.fqdn {
-        Some(trunk_fqdn) => problem.value(format!("{:?}", trunk_fqdn.as_str())),
-        None => problem,
+    let diagnostic = Diagnostic::fault("no_trunk_name", "trunk.fqdn");
+    let diagnostic = match &trunk.fqdn {
+        Some(trunk_fqdn) => diagnostic.value(format!("{:?}", trunk_fqdn.as_str())),
+        None => diagnostic,
     };
     found.push(
-        problem
+        diagnostic
             .allowed(format!("{:?} could not end calls: it would look for the gateway at {trunk_fqdn}", remote.name))
             .remedy("write the gateway's name in the Lync topology: fqdn = \"gw.contoso.com\""),
     );
 }
 
-fn peers(config: &Config, found: &mut Vec<Problem>) {
+fn peers(config: &Config, found: &mut Vec<Diagnostic>) {
     let trunk = &config.trunk;
     let mut first_at = BTreeMap::new();
     for (n, peer) in trunk.peers.iter().enumerate() {
         let key = |name: &str| format!("trunk.peers[{n}].{name}");
-        let name = || Problem::fault("form", key("name")).value(format!("{:?}", peer.name));
+        let name = || Diagnostic::fault("form", key("name")).value(format!("{:?}", peer.name));
         if n == PEERS_MAX {
-            let problem = Problem { rule: "too_many_peers", ..name() };
-            found.push(problem.allowed(format!("at most {PEERS_MAX} peers are used")).remedy("remove some"));
+            let diagnostic = Diagnostic { rule: "too_many_peers", ..name() };
+            found.push(diagnostic.allowed(format!("at most {PEERS_MAX} peers are used")).remedy("remove some"));
         }
         if peer.name.len() > NAME_BYTES_MAX || peer.name.chars().any(char::is_control) {
             let allowed = format!("a name has at most {NAME_BYTES_MAX} bytes and no control characters");
@@ -272,13 +272,13 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
         }
         let first = *first_at.entry(&peer.name).or_insert(n);
         if first < n && !peer.name.is_empty() {
-            let problem = Problem { rule: "peer_twice", ..name() };
-            let problem = problem.allowed(format!("trunk.peers[{first}] has this name already"));
-            found.push(problem.remedy("give each peer a name of its own"));
+            let diagnostic = Diagnostic { rule: "peer_twice", ..name() };
+            let diagnostic = diagnostic.allowed(format!("trunk.peers[{first}] has this name already"));
+            found.push(diagnostic.remedy("give each peer a name of its own"));
         }
         if peer.sources().is_empty() && !peer.address.host.is_empty() {
             found.push(
-                Problem::fault("no_networks", key("networks"))
+                Diagnostic::fault("no_networks", key("networks"))
                     .value("[]")
                     .allowed("others are refused, so the addresses from which this peer connects must be named")
                     .remedy("name them: networks = [\"10.0.0.20\"]"),
@@ -286,7 +286,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
         }
         if let Some(network) = peer.networks.iter().position(Network::is_everything) {
             found.push(
-                Problem::fault("everybody_trusted", format!("trunk.peers[{n}].networks[{network}]"))
+                Diagnostic::fault("everybody_trusted", format!("trunk.peers[{n}].networks[{network}]"))
                     .value(format!("{:?}", peer.networks[network].to_string()))
                     .allowed("this would let any address place calls at your expense")
                     .remedy("name the peer's addresses or network"),
@@ -297,7 +297,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
             && config.cti.iter().all(|configured| configured.name != *link)
         {
             found.push(
-                Problem::fault("peer_link", key("link"))
+                Diagnostic::fault("peer_link", key("link"))
                     .value(format!("{link:?}"))
                     .allowed("no [[cti]] link has this name")
                     .remedy("write the name of a link, or remove the key"),
@@ -306,10 +306,10 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
     }
 }
 
-fn credentials(peer: &TrunkPeer, key: impl Fn(&str) -> String, found: &mut Vec<Problem>) {
+fn credentials(peer: &TrunkPeer, key: impl Fn(&str) -> String, found: &mut Vec<Diagnostic>) {
     if peer.password_file.is_some() && peer.password_env.is_some() {
         found.push(
-            Problem::fault("two_passwords", key("password_env"))
+            Diagnostic::fault("two_passwords", key("password_env"))
                 .value(format!("{:?}", peer.password_env.as_deref().unwrap_or_default()))
                 .allowed("the password is in a file or in the environment, not both")
                 .remedy("remove password_file or password_env"),
@@ -317,7 +317,7 @@ fn credentials(peer: &TrunkPeer, key: impl Fn(&str) -> String, found: &mut Vec<P
     }
     if peer.user.is_some() != peer.password().is_some() {
         found.push(
-            Problem::fault("peer_account", key(if peer.user.is_some() { "password_file" } else { "user" }))
+            Diagnostic::fault("peer_account", key(if peer.user.is_some() { "password_file" } else { "user" }))
                 .allowed("a user and a password belong together")
                 .remedy("name user, and password_file or password_env; or remove them"),
         );
@@ -326,7 +326,7 @@ fn credentials(peer: &TrunkPeer, key: impl Fn(&str) -> String, found: &mut Vec<P
         && (user.contains(char::is_control) || user.contains(['"', '\\']))
     {
         found.push(
-            Problem::fault("form", key("user"))
+            Diagnostic::fault("form", key("user"))
                 .value(format!("{user:?}"))
                 .allowed("a user name has no quotes, backslashes or control characters")
                 .remedy("write it as the phone system has it"),

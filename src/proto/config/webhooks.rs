@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::Config;
 use super::http_url::HttpUrl;
-use super::problem::Problem;
+use super::problem::Diagnostic;
 use super::proxy::ProxyKeys;
 use super::reader::settings;
 use super::secret::SecretSource;
@@ -89,13 +89,13 @@ impl WebhookReceiver {
     }
 }
 
-pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+pub(super) fn check(config: &Config, found: &mut Vec<Diagnostic>) {
     let receivers = &config.webhooks.receivers;
     for (n, receiver) in receivers.iter().enumerate().take(RECEIVERS_MAX + 1) {
         let WebhookReceiver { name, url, events, .. } = receiver;
         let key = |name: &str| format!("webhooks.receivers[{n}].{name}");
         let mut fault = |rule, name: &str, allowed: &str, remedy: &str| {
-            found.push(Problem::fault(rule, key(name)).allowed(allowed).remedy(remedy));
+            found.push(Diagnostic::fault(rule, key(name)).allowed(allowed).remedy(remedy));
         };
         if n == RECEIVERS_MAX {
             fault("too_many", "name", &format!("a site has at most {RECEIVERS_MAX} receivers"), "remove one");
@@ -109,8 +109,8 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             fault("no_events", "events", "this receiver would get nothing", "choose an event, or remove the receiver");
         }
         if !url.is_secure() && !url.is_loopback() {
-            let problem = Problem::warning("calls_in_clear", key("url"));
-            found.push(problem.allowed("names and numbers cross the network unencrypted").remedy("use https://"));
+            let diagnostic = Diagnostic::warning("calls_in_clear", key("url"));
+            found.push(diagnostic.allowed("names and numbers cross the network unencrypted").remedy("use https://"));
         }
         receiver.proxy_keys().check(&format!("webhooks.receivers[{n}]"), found);
     }

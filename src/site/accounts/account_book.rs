@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_admin::auth::identity::Proof;
-use lyncpin_admin::{NotDone, Role};
+use lyncpin_admin::{ApiError, Role};
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_proto::machine::directory::USERS_MAX;
@@ -177,11 +177,11 @@ impl SignIn {
 }
 
 /// The name as it is stored: in lower case, so that `Grace` and `grace` are one account. Err: why it cannot be one.
-pub fn account_name(text: &str) -> Result<String, NotDone> {
+pub fn account_name(text: &str) -> Result<String, ApiError> {
     let name = text.trim().to_lowercase();
     let is_allowed = |c: char| c.is_alphanumeric() || ".-_@".contains(c);
     if name.is_empty() || name.len() > NAME_BYTES_MAX || !name.chars().all(is_allowed) {
-        return Err(NotDone::refused(AccountRefusal::BadName));
+        return Err(ApiError::refused(AccountRefusal::BadName));
     }
     Ok(name)
 }
@@ -218,7 +218,7 @@ pub enum AccountRefusal {
     #[error("the accounts cannot be changed now: {0}")]
     NotStored(Box<dyn std::error::Error + Send + Sync>),
     #[error("the account may be missing, so add the same person again: {0}")]
-    Incomplete(NotDone),
+    Incomplete(ApiError),
 }
 
 impl AccountBook {
@@ -303,14 +303,14 @@ impl AccountBook {
         self
     }
 
-    fn check_room(&self, role: Role) -> Result<(), NotDone> {
+    fn check_room(&self, role: Role) -> Result<(), ApiError> {
         let of_admin_page = || self.accounts.iter().filter(|account| account.role != Role::User).count();
         match role {
             Role::User if self.accounts.len() >= USERS_MAX + ACCOUNTS_MAX => {
-                Err(NotDone::refused(AccountRefusal::TooManyUsers))
+                Err(ApiError::refused(AccountRefusal::TooManyUsers))
             }
             Role::User => Ok(()),
-            _ if of_admin_page() >= ACCOUNTS_MAX => Err(NotDone::refused(AccountRefusal::TooMany)),
+            _ if of_admin_page() >= ACCOUNTS_MAX => Err(ApiError::refused(AccountRefusal::TooMany)),
             _ => Ok(()),
         }
     }
@@ -320,9 +320,9 @@ impl AccountBook {
         self.sign_ins.iter().filter(|sign_in| sign_in.is_of(name) && sign_in.is_valid(now_ms)).count()
     }
 
-    pub fn add(&mut self, account: Account) -> Result<(), NotDone> {
+    pub fn add(&mut self, account: Account) -> Result<(), ApiError> {
         let Err(at) = self.place_of(&account.name) else {
-            return Err(NotDone::refused(AccountRefusal::Exists { name: account.name }));
+            return Err(ApiError::refused(AccountRefusal::Exists { name: account.name }));
         };
         self.check_room(account.role)?;
         self.accounts.insert(at, account);
@@ -330,7 +330,7 @@ impl AccountBook {
     }
 
     /// Changes role or password. A new password ends the account's sign-ins.
-    pub fn change(&mut self, name: &str, role: Option<Role>, password: Option<String>) -> Result<(), NotDone> {
+    pub fn change(&mut self, name: &str, role: Option<Role>, password: Option<String>) -> Result<(), ApiError> {
         if self.account(name).is_some_and(|account| account.role == Role::User) {
             role.filter(|role| *role != Role::User).map_or(Ok(()), |role| self.check_room(role))?;
         }
@@ -345,7 +345,7 @@ impl AccountBook {
     }
 
     /// `None`: the account controls no phone.
-    pub fn change_user(&mut self, name: &str, user: Option<String>) -> Result<(), NotDone> {
+    pub fn change_user(&mut self, name: &str, user: Option<String>) -> Result<(), ApiError> {
         let account = self.accounts.iter_mut().find(|account| account.name == name).ok_or_else(|| unknown(name))?;
         account.user = user;
         self.people.remove(name);
@@ -355,7 +355,7 @@ impl AccountBook {
 
     /// Sets the password that its owner has chosen. `checked`: the account whose former password was right. All other
     /// sign-ins of the account end.
-    pub fn change_own_password(&mut self, sign_in: &str, checked: &Account, password: String) -> Result<(), NotDone> {
+    pub fn change_own_password(&mut self, sign_in: &str, checked: &Account, password: String) -> Result<(), ApiError> {
         let account = self.accounts.iter_mut().find(|account| *account == checked).ok_or_else(changed_meanwhile)?;
         account.password = password;
         self.sign_ins.retain(|other| other.id == sign_in || !other.is_of(&checked.name));
@@ -363,7 +363,7 @@ impl AccountBook {
     }
 
     /// Removes an account, and ends its sign-ins.
-    pub fn remove(&mut self, name: &str) -> Result<(), NotDone> {
+    pub fn remove(&mut self, name: &str) -> Result<(), ApiError> {
         self.remove_at(self.place_of(name).map_err(|_| unknown(name))?);
         Ok(())
     }
@@ -444,7 +444,7 @@ impl AccountBook {
 
     /// Adds a sign-in, and removes those that have ended. `checked`: the account whose password was right. Refused
     /// if it has changed since.
-    pub fn begin_sign_in(&mut self, sign_in: SignIn, checked: &Account) -> Result<(), NotDone> {
+    pub fn begin_sign_in(&mut self, sign_in: SignIn, checked: &Account) -> Result<(), ApiError> {
         if self.account(&sign_in.name) != Some(checked) {
             return Err(changed_meanwhile());
         }
@@ -484,13 +484,13 @@ impl AccountBook {
         }
     }
 
-    pub fn end_sign_in(&mut self, id: &str) -> Result<(), NotDone> {
+    pub fn end_sign_in(&mut self, id: &str) -> Result<(), ApiError> {
         self.sign_ins.retain(|sign_in| sign_in.id != id);
         Ok(())
     }
 
     /// Stores the time of a request.
-    pub(crate) fn use_sign_in(&mut self, id: &str, now_ms: u64) -> Result<(), NotDone> {
+    pub(crate) fn use_sign_in(&mut self, id: &str, now_ms: u64) -> Result<(), ApiError> {
         if let Some(sign_in) = self.sign_ins.iter_mut().find(|sign_in| sign_in.id == id && sign_in.is_use_due(now_ms)) {
             sign_in.used_ms = now_ms;
         }
@@ -498,12 +498,12 @@ impl AccountBook {
     }
 }
 
-fn changed_meanwhile() -> NotDone {
-    NotDone::refused(AccountRefusal::ChangedMeanwhile)
+fn changed_meanwhile() -> ApiError {
+    ApiError::refused(AccountRefusal::ChangedMeanwhile)
 }
 
-fn unknown(name: &str) -> NotDone {
-    NotDone::refused(AccountRefusal::Unknown { name: name.to_owned() })
+fn unknown(name: &str) -> ApiError {
+    ApiError::refused(AccountRefusal::Unknown { name: name.to_owned() })
 }
 
 impl RecordBody for AccountBook {

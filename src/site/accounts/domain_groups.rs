@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{NotDone, Role};
+use lyncpin_admin::{ApiError, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::config::{Config, Secret};
 use lyncpin_users::UserList;
@@ -78,7 +78,7 @@ pub(super) async fn follow_groups(
     }
 }
 
-async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> Result<(), NotDone> {
+async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> Result<(), ApiError> {
     let book = accounts.load()?;
     let ids: Vec<String> = book.domain_accounts(now_ms()).into_iter().map(str::to_owned).collect();
     // Apart from each other: a disabled account is signed out even if the search for its groups fails.

@@ -1,6 +1,6 @@
 //! Checks a typed name and its password against the accounts of the gateway, for both pages.
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::password::PasswordCheck;
 use lyncpin_admin::backend_slot::BackendSlot;
@@ -19,7 +19,7 @@ pub(crate) async fn check_local(
     by: Guesser,
     (typed, password): (&str, &str),
     has_domain: bool,
-) -> Result<Option<(PasswordCheck, Option<Account>)>, NotDone> {
+) -> Result<Option<(PasswordCheck, Option<Account>)>, ApiError> {
     let node = slot.backend();
     let book = SiteAccounts::of(&*node)?.load()?;
     // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot be

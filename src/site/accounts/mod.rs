@@ -22,7 +22,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Backend, NotDone};
+use lyncpin_admin::{Backend, ApiError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::supervision::spec::ChildSpec;
@@ -110,7 +110,7 @@ pub(crate) fn accepts_passwords(node: &dyn Backend) -> bool {
 }
 
 /// See [`FindSignIn`](lyncpin_admin::auth::identity::FindSignIn).
-pub fn find_sign_in(node: &dyn Backend, id: &str) -> Result<Option<Identity>, NotDone> {
+pub fn find_sign_in(node: &dyn Backend, id: &str) -> Result<Option<Identity>, ApiError> {
     let now_ms = now_ms();
     let accounts = SiteAccounts::of(node)?;
     let book = accounts.load()?;

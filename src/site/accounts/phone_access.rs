@@ -9,7 +9,7 @@ use lyncpin_users::UserList;
 
 use super::account_book::AccountBook;
 use super::phone_holders::{is_current, is_with_its_person};
-use super::phone_problem::PhoneProblem;
+use super::phone_problem::PhoneErrorCode;
 use crate::sign_on::SignOn;
 
 /// The sources of the facts about one person's credentials.
@@ -88,20 +88,20 @@ impl PhoneAccess<'_> {
 }
 
 /// The answer to a page. After `InDoubt` or `NoPhone`, it keeps its sign-in and tries again.
-pub(crate) fn problem_of_page(denial: Denial) -> PhoneProblem {
+pub(crate) fn error_code_for_page(denial: Denial) -> PhoneErrorCode {
     match denial {
-        Denial::InDoubt => PhoneProblem::InDoubt,
-        Denial::Missing => PhoneProblem::NoPhone,
-        Denial::Blocked => PhoneProblem::NoLicence,
-        Denial::Ended | Denial::Unconfirmed | Denial::NotPermitted | Denial::NoQuorum => PhoneProblem::SignedOut,
+        Denial::InDoubt => PhoneErrorCode::InDoubt,
+        Denial::Missing => PhoneErrorCode::NoPhone,
+        Denial::Blocked => PhoneErrorCode::NoLicence,
+        Denial::Ended | Denial::Unconfirmed | Denial::NotPermitted | Denial::NoQuorum => PhoneErrorCode::SignedOut,
     }
 }
 
 /// The answer to a program.
-pub(crate) fn problem_of_token(denial: Denial) -> PhoneProblem {
+pub(crate) fn error_code_for_token(denial: Denial) -> PhoneErrorCode {
     match denial {
-        Denial::InDoubt => PhoneProblem::InDoubt,
-        Denial::NotPermitted => PhoneProblem::TokenScope,
-        _ => PhoneProblem::TokenInvalid,
+        Denial::InDoubt => PhoneErrorCode::InDoubt,
+        Denial::NotPermitted => PhoneErrorCode::TokenScope,
+        _ => PhoneErrorCode::TokenInvalid,
     }
 }

@@ -2,7 +2,7 @@
 //! person.
 
 use lyncpin_admin::auth::identity::hashed_token;
-use lyncpin_admin::backend::{Backend, NotDone};
+use lyncpin_admin::backend::{Backend, ApiError};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::store::RecordBody;
@@ -16,7 +16,7 @@ use tracing::warn;
 
 use super::Accounts;
 use super::account_book::{Account, AccountBook};
-use super::phone_problem::{PhoneError, PhoneProblem};
+use super::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::people::{People, Register};
 
 /// Changes with the account's password.
@@ -117,7 +117,7 @@ pub(crate) async fn edit_phone(
 ) -> Result<(), PhoneError> {
     let address = Address::of(user);
     // Without its holder, the stored record would be replaced like that of a former one.
-    register.load(&address).map_err(NotDone::failed)?;
+    register.load(&address).map_err(ApiError::failed)?;
     let change = |phone: &mut PersonalPhone| {
         *phone = register.own_record(&address, std::mem::take(phone));
         change(phone)?;
@@ -149,5 +149,5 @@ where
 }
 
 pub(crate) fn not_stored(reason: impl ToString) -> PhoneError {
-    PhoneProblem::NotStored.failed_with(&reason.to_string())
+    PhoneErrorCode::NotStored.failed_with(&reason.to_string())
 }

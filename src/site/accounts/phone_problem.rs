@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use lyncpin_admin::NotDone;
-use lyncpin_admin::http::response::Problem;
+use lyncpin_admin::ApiError;
+use lyncpin_admin::http::response::ErrorBody;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -14,11 +14,12 @@ macro_rules! problems {
         /// The stable name of a problem. Later versions may add names.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
         #[serde(rename_all = "snake_case")]
-        pub enum PhoneProblem {
+        #[schema(as = PhoneProblem)]
+        pub enum PhoneErrorCode {
             $($code,)*
         }
 
-        impl PhoneProblem {
+        impl PhoneErrorCode {
             const ALL: &[Self] = &[$(Self::$code,)*];
 
             /// In English. `{}` stands for a detail.
@@ -93,12 +94,12 @@ problems! {
     TooManyKeys = "this person has too many calls with an Idempotency-Key in one day; try again later",
 }
 
-impl PhoneProblem {
+impl PhoneErrorCode {
     pub(crate) fn text_with(self, detail: &str) -> String {
         self.text().replace("{}", detail)
     }
 
-    /// Only for the forms that have no code: `OrderError::NotDone`, and the stored result of a dial.
+    /// Only for the forms that have no code: `OrderError::Api`, and the stored result of a dial.
     pub(crate) fn from_text(text: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|problem| match problem.text().split_once("{}") {
             Some((before, after)) => text.starts_with(before) && text.ends_with(after),
@@ -110,69 +111,69 @@ impl PhoneProblem {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{reason}")]
 pub struct PhoneError {
-    pub reason: NotDone,
+    pub reason: ApiError,
     /// `None`: the page shows the English reason.
     #[serde(default, deserialize_with = "known_code")]
-    pub code: Option<PhoneProblem>,
+    pub code: Option<PhoneErrorCode>,
 }
 
 /// A newer node may have codes that this one lacks.
-fn known_code<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<PhoneProblem>, D::Error> {
+fn known_code<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<PhoneErrorCode>, D::Error> {
     Ok(serde_json::from_value(serde_json::Value::deserialize(deserializer)?).ok())
 }
 
-impl From<NotDone> for PhoneError {
-    fn from(reason: NotDone) -> Self {
+impl From<ApiError> for PhoneError {
+    fn from(reason: ApiError) -> Self {
         Self { reason, code: None }
     }
 }
 
 impl PhoneError {
-    /// See [`PhoneProblem::from_text`].
-    pub fn from_text(reason: NotDone) -> Self {
-        Self { code: PhoneProblem::from_text(&reason.to_string()), reason }
+    /// See [`PhoneErrorCode::from_text`].
+    pub fn from_text(reason: ApiError) -> Self {
+        Self { code: PhoneErrorCode::from_text(&reason.to_string()), reason }
     }
 }
 
-impl PhoneProblem {
+impl PhoneErrorCode {
     pub fn refused(self) -> PhoneError {
-        self.because(NotDone::Refused(self.text().to_owned()))
+        self.because(ApiError::Refused(self.text().to_owned()))
     }
 
     pub fn failed(self) -> PhoneError {
-        self.because(NotDone::Failed(self.text().to_owned()))
+        self.because(ApiError::Failed(self.text().to_owned()))
     }
 
     pub fn refused_with(self, detail: &str) -> PhoneError {
-        self.because(NotDone::Refused(self.text_with(detail)))
+        self.because(ApiError::Refused(self.text_with(detail)))
     }
 
     /// A failure with this code, whose text has a detail.
     pub fn failed_with(self, detail: &str) -> PhoneError {
-        self.because(NotDone::Failed(self.text_with(detail)))
+        self.because(ApiError::Failed(self.text_with(detail)))
     }
 
     /// This code for a reason that is already worded.
-    pub fn because(self, reason: NotDone) -> PhoneError {
+    pub fn because(self, reason: ApiError) -> PhoneError {
         PhoneError { reason, code: Some(self) }
     }
 }
 
 impl IntoResponse for PhoneError {
     fn into_response(self) -> Response {
-        let problem = Problem { error: self.reason.to_string(), code: self.code.map(|code| json!(code)) };
+        let problem = ErrorBody { error: self.reason.to_string(), code: self.code.map(|code| json!(code)) };
         (self.reason.status(), Json(problem)).into_response()
     }
 }
 
 /// An error response with the code by which the phone page translates it.
-pub(crate) fn phone_problem(status: StatusCode, code: PhoneProblem) -> Response {
+pub(crate) fn phone_error_response(status: StatusCode, code: PhoneErrorCode) -> Response {
     (status, code.refused()).into_response()
 }
 
 /// The answer to a client that is locked out.
 pub(crate) fn locked_out() -> Response {
-    phone_problem(StatusCode::TOO_MANY_REQUESTS, PhoneProblem::LockedOut)
+    phone_error_response(StatusCode::TOO_MANY_REQUESTS, PhoneErrorCode::LockedOut)
 }
 
 #[cfg(test)]
@@ -181,16 +182,16 @@ mod tests {
 
     #[test]
     fn each_text_leads_back_to_its_code() {
-        for problem in PhoneProblem::ALL {
-            assert_eq!(PhoneProblem::from_text(&problem.text_with("5101")), Some(*problem));
+        for problem in PhoneErrorCode::ALL {
+            assert_eq!(PhoneErrorCode::from_text(&problem.text_with("5101")), Some(*problem));
         }
     }
 
     #[test]
     fn a_reworded_reason_keeps_its_code_and_an_unknown_code_keeps_its_reason() {
         let read = |code| serde_json::from_value(json!({ "reason": { "Refused": "other words" }, "code": code })).ok();
-        let reason = || NotDone::Refused("other words".to_owned());
-        assert_eq!(read("call_ended"), Some(PhoneProblem::CallEnded.because(reason())));
+        let reason = || ApiError::Refused("other words".to_owned());
+        assert_eq!(read("call_ended"), Some(PhoneErrorCode::CallEnded.because(reason())));
         assert_eq!(read("of_a_later_version"), Some(PhoneError::from(reason())));
     }
 }

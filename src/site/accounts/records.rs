@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{Backend, NotDone, Refusal};
+use lyncpin_admin::{Backend, ApiError, Refusal};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::contents::Contents;
@@ -63,9 +63,9 @@ impl SiteAccounts {
     }
 
     /// Removes those sign-ins from the store, so that they do not return with the former settings.
-    pub(super) async fn store_terms(&self) -> Result<(), NotDone> {
-        self.records.store().catch_up().await.map_err(NotDone::failed)?;
-        let first = self.records.load::<AccountBook>(KEY).map_err(NotDone::failed)?;
+    pub(super) async fn store_terms(&self) -> Result<(), ApiError> {
+        self.records.store().catch_up().await.map_err(ApiError::failed)?;
+        let first = self.records.load::<AccountBook>(KEY).map_err(ApiError::failed)?;
         if !first.is_some_and(|mut first| first.value.follow_terms(self.terms.as_deref())) {
             return Ok(());
         }
@@ -115,17 +115,17 @@ impl Parts {
 struct Outdated;
 
 impl SiteAccounts {
-    fn parts(&self) -> Result<Parts, NotDone> {
-        Parts::read(&self.records.store().scan(KEY)).map_err(NotDone::failed)
+    fn parts(&self) -> Result<Parts, ApiError> {
+        Parts::read(&self.records.store().scan(KEY)).map_err(ApiError::failed)
     }
 
     /// Err: this machine has no accounts, or cannot read them yet.
-    pub fn of(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+    pub fn of(backend: &dyn Backend) -> Result<Arc<Self>, ApiError> {
         Ok(backend.feature_or::<Accounts>(Refusal::NoAccounts)?.local.clone())
     }
 
     /// The accounts as stored on this node. It needs no quorum.
-    pub fn load(&self) -> Result<Arc<AccountBook>, NotDone> {
+    pub fn load(&self) -> Result<Arc<AccountBook>, ApiError> {
         let version = self.records.store().read(KEY).map_or(0, |record| record.version);
         let mut decoded = self.decoded.lock();
         if decoded.version != version {
@@ -133,7 +133,7 @@ impl SiteAccounts {
             let contents = Contents::of(&records);
             // A new book makes the register of people read the whole user list.
             if contents != decoded.contents {
-                let mut book = Parts::read(&records).map_err(NotDone::failed)?.joined();
+                let mut book = Parts::read(&records).map_err(ApiError::failed)?.joined();
                 book.follow_terms(self.terms.as_deref());
                 decoded.book = Arc::new(book);
             }
@@ -145,8 +145,8 @@ impl SiteAccounts {
 
     /// Calls `change` again if another node has changed the accounts meanwhile. Err: nothing has changed, unless the
     /// reason calls the outcome uncertain.
-    pub async fn change(&self, change: impl Fn(&mut AccountBook) -> Result<(), NotDone>) -> Result<(), NotDone> {
-        let failed = |error| NotDone::failed(AccountRefusal::NotStored(error));
+    pub async fn change(&self, change: impl Fn(&mut AccountBook) -> Result<(), ApiError>) -> Result<(), ApiError> {
+        let failed = |error| ApiError::failed(AccountRefusal::NotStored(error));
         let _one = self.changing.lock().await;
         loop {
             self.records.store().catch_up().await.map_err(|error| failed(error.into()))?;
@@ -155,7 +155,7 @@ impl SiteAccounts {
             let mut book = before.clone();
             change(&mut book)?;
             if self.is_sign_ins_only && book.accounts() != before.accounts() {
-                return Err(NotDone::failed(AccountRefusal::ServesAlone));
+                return Err(ApiError::failed(AccountRefusal::ServesAlone));
             }
             // A removal is noted before it is made, so that no restore undoes it.
             let gone = before.accounts().iter().filter(|account| book.account(&account.name).is_none());
@@ -204,7 +204,7 @@ mod tests {
         assert_eq!(one.load().unwrap(), other.load().unwrap());
         assert_eq!(one.load().unwrap().accounts().len(), 4);
         let refused = one.change(|book| book.remove("nobody")).await;
-        assert!(matches!(refused, Err(NotDone::Refused(_))), "{refused:?}");
+        assert!(matches!(refused, Err(ApiError::Refused(_))), "{refused:?}");
     }
 
     #[tokio::test]

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::Role;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::restore::{Skip, Tally};
@@ -61,7 +61,7 @@ pub(super) async fn restore(
     book: &AccountBook,
     people: &SavedPeople,
     is_removed: impl Fn(&str) -> bool,
-) -> Result<Tally, NotDone> {
+) -> Result<Tally, ApiError> {
     let mut saved = Vec::new();
     for account in book.accounts() {
         saved.push(judge(account, book, people, is_removed(&right_of(account))));
@@ -89,7 +89,7 @@ pub(super) async fn restore(
 }
 
 /// The present bindings are newer, so they replace saved ones.
-async fn restore_bindings(accounts: &SiteAccounts, saved: Vec<AdminBinding>) -> Result<(), NotDone> {
+async fn restore_bindings(accounts: &SiteAccounts, saved: Vec<AdminBinding>) -> Result<(), ApiError> {
     if saved.is_empty() {
         return Ok(());
     }

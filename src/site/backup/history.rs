@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::history::{Entry, Kind, Query};
@@ -62,7 +62,7 @@ pub(super) async fn records(node: &Arc<Node>) -> Vec<Record> {
 }
 
 /// Adds the changes that no node has to this node's history.
-pub(super) async fn restore(node: &Arc<Node>, saved: &[Record], is_preview: bool) -> Result<Tally, NotDone> {
+pub(super) async fn restore(node: &Arc<Node>, saved: &[Record], is_preview: bool) -> Result<Tally, ApiError> {
     let mut tally = Tally::default();
     let mut missing = Vec::new();
     for record in saved {

@@ -41,13 +41,13 @@ use std::error::Error;
 use std::sync::Arc;
 
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{NotDone, ServiceView};
+use lyncpin_admin::{ApiError, ServiceView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::backup::{self, Snapshot};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::alert::Alert;
-use lyncpin_proto::config::{Config, Problem};
+use lyncpin_proto::config::{Config, Diagnostic};
 use lyncpin_users::feature::Users;
 use lyncpin_users::identity::PeopleRegister;
 
@@ -106,7 +106,7 @@ enum RestoreRefusal {
     #[error("nothing was restored: another restore runs at this node")]
     Busy,
     #[error("nothing was restored: {}; raise the memory limit of each node and of the witness", .0.allowed)]
-    TooLarge(Box<Problem>),
+    TooLarge(Box<Diagnostic>),
     #[error("nothing was restored: {0}")]
     Unreadable(Box<dyn Error + Send + Sync>),
     #[error("nothing was restored: the site was changed after the preview; check a new one")]
@@ -117,13 +117,13 @@ enum RestoreRefusal {
     SettingsChanged,
 }
 
-fn unreadable(error: impl Error + Send + Sync + 'static) -> NotDone {
-    NotDone::refused(RestoreRefusal::Unreadable(Box::new(error)))
+fn unreadable(error: impl Error + Send + Sync + 'static) -> ApiError {
+    ApiError::refused(RestoreRefusal::Unreadable(Box::new(error)))
 }
 
 /// A restore has stopped half-way.
-fn interrupted(error: impl Error + Send + Sync + 'static) -> NotDone {
-    NotDone::failed(RestoreRefusal::Interrupted(Box::new(error)))
+fn interrupted(error: impl Error + Send + Sync + 'static) -> ApiError {
+    ApiError::failed(RestoreRefusal::Interrupted(Box::new(error)))
 }
 
 impl Backups {
@@ -148,12 +148,12 @@ impl Backups {
         }
     }
 
-    pub async fn backup_file(&self) -> Result<Vec<u8>, NotDone> {
+    pub async fn backup_file(&self) -> Result<Vec<u8>, ApiError> {
         let records = &self.node.records;
-        records.store().catch_up().await.map_err(NotDone::failed)?;
+        records.store().catch_up().await.map_err(ApiError::failed)?;
         // Err: the register may lack a person who has just got an account, which is no reason to have no backup.
         let _ = self.people.update().await;
         let (snapshot, _) = snapshot(&self.node).await;
-        spawn_blocking(|| backup::write(snapshot)).await.map_err(NotDone::failed)
+        spawn_blocking(|| backup::write(snapshot)).await.map_err(ApiError::failed)
     }
 }

@@ -9,7 +9,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::{Done, NotDone, Role};
+use lyncpin_admin::{Done, ApiError, Role};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
@@ -83,13 +83,13 @@ impl Backups {
     }
 
     /// Adds no other key of the text, because any key of this node may encrypt the next password.
-    async fn add_key(&self, id: String, text: &str) -> Result<Done, NotDone> {
-        let settings = self.settings.as_ref().ok_or_else(|| NotDone::refused(KeyRefusal::NoSettings))?;
+    async fn add_key(&self, id: String, text: &str) -> Result<Done, ApiError> {
+        let settings = self.settings.as_ref().ok_or_else(|| ApiError::refused(KeyRefusal::NoSettings))?;
         let found = text.split_whitespace().filter_map(KeyRing::parse).find(|key| key.ids().contains(&id));
-        let Some(key) = found else { return Err(NotDone::refused(KeyRefusal::Other { id })) };
+        let Some(key) = found else { return Err(ApiError::refused(KeyRefusal::Other { id })) };
         let folder = settings.in_use().file.settings_folder();
         let add = move || files::attempt(&folder.keys_path(), files::WRITE_TIMEOUT, move |_| folder.add_keys(key));
-        run_blocking(add).await.map_err(NotDone::failed)?;
+        run_blocking(add).await.map_err(ApiError::failed)?;
         Ok(Done::new("the recovery key is added"))
     }
 
@@ -98,8 +98,8 @@ impl Backups {
         files.map(|(name, content)| KeyFileView { name, content }).collect()
     }
 
-    fn is_key_due(&self) -> Result<bool, NotDone> {
-        let saved = self.node.records.load::<SavedKeys>(KEY).map_err(NotDone::failed)?;
+    fn is_key_due(&self) -> Result<bool, ApiError> {
+        let saved = self.node.records.load::<SavedKeys>(KEY).map_err(ApiError::failed)?;
         let saved = saved.map(|saved| saved.value.names).unwrap_or_default();
         Ok(self.key_files().iter().any(|file| !saved.contains(&file.name)))
     }
@@ -110,7 +110,7 @@ impl Backups {
     get, path = "/api/v1/recovery-key", operation_id = "recoveryKey", tag = "Look",
     responses((status = 200, body = RecoveryKeyView, description = "Its state."), Refused, Failed),
 )]
-async fn state(State(state): Shared) -> Result<Json<RecoveryKeyView>, NotDone> {
+async fn state(State(state): Shared) -> Result<Json<RecoveryKeyView>, ApiError> {
     // A witness has no key.
     let is_due = state.backend().feature::<Backups>().map_or(Ok(false), |backups| backups.is_key_due())?;
     Ok(Json(RecoveryKeyView { is_due }))
@@ -121,7 +121,7 @@ async fn state(State(state): Shared) -> Result<Json<RecoveryKeyView>, NotDone> {
     post, path = "/api/v1/recovery-key", operation_id = "downloadRecoveryKey", tag = "Act",
     responses((status = 200, body = Vec<KeyFileView>, description = "Usually one file."), Refused, Failed),
 )]
-async fn download(State(state): Shared) -> Result<Json<Vec<KeyFileView>>, NotDone> {
+async fn download(State(state): Shared) -> Result<Json<Vec<KeyFileView>>, ApiError> {
     let backups = state.backend().feature::<Backups>()?;
     let files = backups.key_files();
     let note = |saved: Option<&SavedKeys>| {
@@ -145,6 +145,6 @@ async fn add(
     State(state): Shared,
     Path(id): Path<String>,
     JsonBody(request): JsonBody<KeyRequest>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     state.backend().feature::<Backups>()?.add_key(id, &request.content).await
 }

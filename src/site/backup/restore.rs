@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::mem::{DropGuard, take};
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::feature::status::memory_limits;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::calls::CallFeed;
@@ -41,7 +41,7 @@ async fn check_users(
     list: Arc<UserList>,
     saved: Vec<Record>,
     voters: Option<Vec<MemoryLimit>>,
-) -> Result<BTreeMap<Address, String>, NotDone> {
+) -> Result<BTreeMap<Address, String>, ApiError> {
     let checking = spawn_blocking(move || {
         let mut size = ListSize::default();
         let mut written = 0;
@@ -54,7 +54,7 @@ async fn check_users(
             }
         }
         match size.too_large(written, 0, voters.as_deref()) {
-            Some(problem) => Err(NotDone::refused(RestoreRefusal::TooLarge(Box::new(problem)))),
+            Some(diagnostic) => Err(ApiError::refused(RestoreRefusal::TooLarge(Box::new(diagnostic)))),
             None => Ok(names),
         }
     });
@@ -63,11 +63,11 @@ async fn check_users(
 
 impl Backups {
     /// Reads the whole file before it changes anything. `memory_limits`: those of the other voters.
-    pub async fn restore_file(&self, file: BackupParts, terms: RestoreTerms) -> Result<RestoredView, NotDone> {
+    pub async fn restore_file(&self, file: BackupParts, terms: RestoreTerms) -> Result<RestoredView, ApiError> {
         if self.node.serves_alone {
-            return Err(NotDone::refused(RestoreRefusal::ServesAlone));
+            return Err(ApiError::refused(RestoreRefusal::ServesAlone));
         }
-        let Ok(_only_one) = self.restoring.try_lock() else { return Err(NotDone::refused(RestoreRefusal::Busy)) };
+        let Ok(_only_one) = self.restoring.try_lock() else { return Err(ApiError::refused(RestoreRefusal::Busy)) };
 
         let contents = Contents::read(file).await.map_err(unreadable)?;
         self.node.records.store().catch_up().await.map_err(interrupted)?;
@@ -77,7 +77,7 @@ impl Backups {
         if let Some(base) = terms.base {
             let preview = self.run_steps(contents.clone(), RestoreTerms { dry_run: true, ..terms }).await?;
             if preview.base() != base {
-                return Err(NotDone::refused(RestoreRefusal::PreviewOutdated));
+                return Err(ApiError::refused(RestoreRefusal::PreviewOutdated));
             }
         }
         let report = self.run_steps(contents, terms).await?;
@@ -88,7 +88,7 @@ impl Backups {
         Ok(report.view(terms.dry_run, &name_of))
     }
 
-    async fn run_steps(&self, mut contents: Contents, terms: RestoreTerms) -> Result<Report, NotDone> {
+    async fn run_steps(&self, mut contents: Contents, terms: RestoreTerms) -> Result<Report, ApiError> {
         let undone = if terms.also_removed { self.node.records.store().scan(removals::PREFIX) } else { Vec::new() };
         let mut report = Report {
             removal_versions: undone.into_iter().map(|record| record.version).collect(),
@@ -118,12 +118,12 @@ impl Backups {
         Ok(report)
     }
 
-    async fn target(&self, terms: RestoreTerms) -> Result<Target, NotDone> {
+    async fn target(&self, terms: RestoreTerms) -> Result<Target, ApiError> {
         let (records, list) = (&self.node.records, &self.users.list);
         if !terms.dry_run {
             return Ok(Target { records: records.clone(), list: list.clone(), accounts: self.accounts.clone() });
         }
-        let copy = records.copy_of_site().await.map_err(NotDone::failed)?;
+        let copy = records.copy_of_site().await.map_err(ApiError::failed)?;
         Ok(Target {
             list: list.on_copy(copy.clone()),
             accounts: Arc::new(SiteAccounts::new(copy.clone())),
@@ -138,7 +138,7 @@ impl Backups {
         contents: &mut Contents,
         terms: RestoreTerms,
         report: &mut Report,
-    ) -> Result<(), NotDone> {
+    ) -> Result<(), ApiError> {
         let Target { records, list, .. } = target;
         let saved_removals = Arc::new(Removals::from_records(&contents.removals).map_err(unreadable)?);
         let is_revoked = {

@@ -8,13 +8,13 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use futures_util::{StreamExt, TryStreamExt};
-use lyncpin_admin::http::response::{AuditDetail, Problem, problem};
+use lyncpin_admin::http::response::{AuditDetail, ErrorBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{NotDone, Refusal};
+use lyncpin_admin::{ApiError, Refusal};
 use lyncpin_node::store::cluster_node::ClusterNode;
 use utoipa_axum::routes;
 
@@ -48,12 +48,12 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
         Failed,
     ),
 )]
-async fn download(State(state): Shared) -> Result<Response, NotDone> {
+async fn download(State(state): Shared) -> Result<Response, ApiError> {
     let backend = state.backend();
     let bytes = match backend.feature::<Backups>() {
         Ok(backups) => backups.backup_file().await?,
         // A witness has the records, too.
-        Err(_) => backend.feature::<ClusterNode>()?.backup().await.map_err(NotDone::failed)?,
+        Err(_) => backend.feature::<ClusterNode>()?.backup().await.map_err(ApiError::failed)?,
     };
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response())
 }
@@ -66,14 +66,14 @@ async fn download(State(state): Shared) -> Result<Response, NotDone> {
     responses(
         (status = 200, body = RestoredView, description = "It was done."),
         Refused,
-        (status = 413, body = Problem, description = "The file is too long."),
+        (status = 413, body = ErrorBody, description = "The file is too long."),
         Failed,
     ),
 )]
-async fn restore(State(state): Shared, Query(terms): Query<RestoreTerms>, body: Body) -> Result<Response, NotDone> {
+async fn restore(State(state): Shared, Query(terms): Query<RestoreTerms>, body: Body) -> Result<Response, ApiError> {
     if body.size_hint().lower() > FILE_BYTES_MAX {
         let reason = format!("nothing was restored: a backup has at most {} MiB; check the file", FILE_BYTES_MAX >> 20);
-        return Ok(problem(StatusCode::PAYLOAD_TOO_LARGE, reason));
+        return Ok(error_response(StatusCode::PAYLOAD_TOO_LARGE, reason));
     }
     let limited = Body::new(http_body_util::Limited::new(body, FILE_BYTES_MAX as usize));
     let parts = limited.into_data_stream().map_err(io::Error::other).boxed();

@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::actor::failover::takeover::take_over_soon;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
@@ -23,7 +23,7 @@ use super::{interrupted, store_mark};
 const AT_ONCE: usize = 256;
 
 /// Call it when the restored users are in the list. `mark`: that of the backup's store.
-pub(super) async fn restore(node: &Arc<Node>, saved: Bounded, mark: Option<Record>) -> Result<Tally, NotDone> {
+pub(super) async fn restore(node: &Arc<Node>, saved: Bounded, mark: Option<Record>) -> Result<Tally, ApiError> {
     let Bounded { records: saved, mut tally, .. } = saved;
     let backup = store_mark::hash_of(&saved);
     // A single node takes no sessions over, not even its own after a restart.

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::{Record, Records};
 use lyncpin_proto::config::Config;
@@ -37,11 +37,11 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub async fn store(&self, records: &Records) -> Result<(), NotDone> {
+    pub async fn store(&self, records: &Records) -> Result<(), ApiError> {
         if self.new.is_empty() || versions::append_all(records, &self.new).await? {
             return Ok(());
         }
-        Err(NotDone::failed(RestoreRefusal::SettingsChanged))
+        Err(ApiError::failed(RestoreRefusal::SettingsChanged))
     }
 }
 
@@ -139,7 +139,7 @@ fn merge(
             return (version, checked.config, secrets);
         }
         let is_faulty =
-            |name: &&str| checked.problems.iter().any(|problem| problem.is_fault() && is_within(&problem.key, name));
+            |name: &&str| checked.diagnostics.iter().any(|diagnostic| diagnostic.is_fault() && is_within(&diagnostic.key, name));
         match SECTIONS.into_iter().filter(is_faulty).find(|name| !kept.contains(name)) {
             Some(name) => kept.extend([name]),
             None => kept.extend(SECTIONS),

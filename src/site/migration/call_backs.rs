@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::actor::personal_phone::{self, PREFIX};
 use lyncpin_node::calls::{CALL_BACKS, CallFeed, PhoneCall, accepts_call_backs, call_back_key, keep_call_back};
 use lyncpin_node::runtime::run_blocking;
@@ -228,7 +228,7 @@ impl Conversion {
     }
 
     /// A call-back that exists keeps its state. It only gains the owners, who may share the phone.
-    async fn store_call_backs(&self) -> Result<(), NotDone> {
+    async fn store_call_backs(&self) -> Result<(), ApiError> {
         let decide = |key: &str, stored: Option<&CallBack>| -> Result<Edit<CallBack>, !> {
             let converted = &self.call_backs[key];
             let mut call_back =
@@ -242,7 +242,7 @@ impl Conversion {
             Ok(Edit::Put(call_back))
         };
         for some in Vec::from_iter(self.call_backs.keys().cloned()).chunks(BATCH) {
-            self.register.0.edit_all(some, decide).await.map_err(NotDone::failed)?;
+            self.register.0.edit_all(some, decide).await.map_err(ApiError::failed)?;
         }
         Ok(())
     }
@@ -262,7 +262,7 @@ impl Conversion {
 
 impl People {
     /// `has_old_journals`: false if they are converted already.
-    pub(super) async fn convert_missed_calls(&self, has_old_journals: bool) -> Result<(), NotDone> {
+    pub(super) async fn convert_missed_calls(&self, has_old_journals: bool) -> Result<(), ApiError> {
         let (register, feed) = (self.register.clone(), self.calls.clone());
         let planning = run_blocking(move || {
             let old = old_records(&register.0);
@@ -301,7 +301,7 @@ impl People {
 
     /// Converts the missed calls in these records of a backup, and returns the number of new call-backs. Call it after the
     /// rest of each record has been restored at the address beside it.
-    pub(crate) async fn restore_missed_calls(&self, saved: Vec<(Address, Record)>) -> Result<usize, NotDone> {
+    pub(crate) async fn restore_missed_calls(&self, saved: Vec<(Address, Record)>) -> Result<usize, ApiError> {
         if saved.is_empty() {
             return Ok(0);
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::{Record, RecordBody, Records, part_of};
 use lyncpin_users::files::ImportedRow;
@@ -33,7 +33,7 @@ pub(crate) fn read(records: &Records) -> Option<(Vec<ImportedRow>, bool)> {
 }
 
 /// Call it when the rows are imported, or when a newer import has replaced them.
-pub(crate) async fn remove(records: &Records) -> Result<(), NotDone> {
+pub(crate) async fn remove(records: &Records) -> Result<(), ApiError> {
     super::remove::<{ RecordType::HeldRows as u8 }>(records, PREFIX).await
 }
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::calls::CALL_BACKS;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::Records;
@@ -54,7 +54,7 @@ pub(crate) fn keeps_calls_of(records: &Records, address: &Address, person: &Pers
 
 impl People {
     /// Passes on all kept calls, except those that one of the open `questions` concerns.
-    pub(super) async fn pass_kept_calls(&self, questions: &[Question]) -> Result<(), NotDone> {
+    pub(super) async fn pass_kept_calls(&self, questions: &[Question]) -> Result<(), ApiError> {
         let (records, now_ms) = (self.register.0.clone(), self.clock.now().0);
         for (record_key, json) in run_blocking(move || all_with_names::<ADDRESS>(&records, PREFIX, &[MEMBER])).await {
             if questions.iter().any(|question| key(&question.address) == record_key) {
@@ -82,7 +82,7 @@ impl People {
         Ok(())
     }
 
-    async fn store_kept_calls(&self, key: &Arc<str>, kept: &[KeptCalls]) -> Result<(), NotDone> {
+    async fn store_kept_calls(&self, key: &Arc<str>, kept: &[KeptCalls]) -> Result<(), ApiError> {
         let store = |_: &str, record: &mut Value| {
             if kept.is_empty() {
                 strip(record, "", &[MEMBER]);
@@ -94,7 +94,7 @@ impl People {
     }
 
     /// `people`: all who have the phone now.
-    async fn pass_to_newcomers(&self, kept: &KeptCalls, mut people: BTreeSet<Address>) -> Result<(), NotDone> {
+    async fn pass_to_newcomers(&self, kept: &KeptCalls, mut people: BTreeSet<Address>) -> Result<(), ApiError> {
         let own = self.register.address_of(&kept.calls.person);
         if own.as_ref().is_some_and(|own| people.remove(own)) {
             people.retain(|other| kept.is_watched && !kept.sharers.contains(&self.register.person_at(other)));
@@ -111,12 +111,12 @@ impl People {
             Ok::<_, !>(())
         };
         people.extend(own);
-        self.register.edit(&Vec::from_iter(people), note).await.map_err(NotDone::failed)?;
+        self.register.edit(&Vec::from_iter(people), note).await.map_err(ApiError::failed)?;
         self.request_review();
         self.pass_call_backs(&kept.calls, &heirs).await
     }
 
-    async fn pass_call_backs(&self, calls: &PassedCalls, heirs: &[Owner]) -> Result<(), NotDone> {
+    async fn pass_call_backs(&self, calls: &PassedCalls, heirs: &[Owner]) -> Result<(), ApiError> {
         // The call-back of a whole call has no line, so only the journals show that it was for another phone.
         let (records, former, passed) = (self.register.0.clone(), Owner::Person(calls.person.clone()), calls.clone());
         let owed = run_blocking(move || {
@@ -137,7 +137,7 @@ impl People {
             Ok(Edit::Put(call_back))
         };
         for stored in owed.await {
-            self.register.0.edit(&stored.key, pass).await.map_err(NotDone::failed)?;
+            self.register.0.edit(&stored.key, pass).await.map_err(ApiError::failed)?;
         }
         Ok(())
     }

@@ -30,7 +30,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
@@ -106,11 +106,11 @@ impl Migration {
 
 impl People {
     /// Converts the forms that a review would misread. Call it before each review, with other reviews locked out.
-    pub(crate) async fn convert_records(&self) -> Result<(), NotDone> {
+    pub(crate) async fn convert_records(&self) -> Result<(), ApiError> {
         let (migration, records) = (&self.migration, &self.register.0);
         let requests = migration.requests.load(Ordering::Relaxed);
         if migration.converted_requests.load(Ordering::Relaxed) != requests {
-            records.store().catch_up().await.map_err(NotDone::failed)?;
+            records.store().catch_up().await.map_err(ApiError::failed)?;
             let is_waiting = self.has_waiting_forms().await;
             // An attempt that was cancelled still holds the seat.
             if is_waiting || !is_marked(records) || WORKER.is_chosen(records) || self.has_old_members().await {
@@ -124,14 +124,14 @@ impl People {
         Ok(())
     }
 
-    async fn convert_all(&self) -> Result<(), NotDone> {
+    async fn convert_all(&self) -> Result<(), ApiError> {
         let records = &self.register.0;
         for _ in 0..ROUNDS_MAX {
             // The calls come first, because their records name people at the addresses that they have now.
             self.convert_missed_calls(!is_marked(records)).await?;
             self.convert_register().await?;
             let mark = |_: Option<&Raw<{ RecordType::MigrationMark as u8 }>>| Ok::<_, !>(Edit::Put(Raw(json!({}))));
-            records.edit(MARK, mark).await.map_err(NotDone::failed)?;
+            records.edit(MARK, mark).await.map_err(ApiError::failed)?;
             if !self.has_old_members().await {
                 break;
             }
@@ -145,7 +145,7 @@ impl People {
     }
 
     /// Converts the forms that need the user list. Call it after each review.
-    pub(crate) async fn finish_questions(&self) -> Result<(), NotDone> {
+    pub(crate) async fn finish_questions(&self) -> Result<(), ApiError> {
         let Migration { is_waiting, is_reviewed, .. } = &self.migration;
         if !is_waiting.load(Ordering::Relaxed)
             || !self.is_current().await
@@ -171,16 +171,16 @@ fn is_marked(records: &Records) -> bool {
 }
 
 /// Does the work as soon as no other node does.
-async fn as_worker(records: &Records, work: impl Future<Output = Result<(), NotDone>>) -> Result<(), NotDone> {
+async fn as_worker(records: &Records, work: impl Future<Output = Result<(), ApiError>>) -> Result<(), ApiError> {
     loop {
-        WORKER.enter(records, SEAT).await.map_err(NotDone::failed)?;
+        WORKER.enter(records, SEAT).await.map_err(ApiError::failed)?;
         if WORKER.is_chosen(records) {
             break;
         }
         sleep(SEAT_INTERVAL).await;
     }
     let worked = work.await;
-    WORKER.leave(records, SEAT).await.map_err(NotDone::failed)?;
+    WORKER.leave(records, SEAT).await.map_err(ApiError::failed)?;
     worked
 }
 
@@ -235,24 +235,24 @@ async fn rewrite<const KIND: u8>(
     records: &Records,
     keys: &[Arc<str>],
     change: impl Fn(&str, &mut Value) + Sync,
-) -> Result<(), NotDone> {
+) -> Result<(), ApiError> {
     let decide = |key: &str, stored: Option<&Raw<KIND>>| -> Result<Edit<Raw<KIND>>, !> {
         let Some(mut raw) = stored.cloned() else { return Ok(Edit::Keep) };
         change(key, &mut raw.0);
         Ok(Edit::Put(raw))
     };
     for some in keys.chunks(BATCH) {
-        records.edit_all(some, decide).await.map_err(NotDone::failed)?;
+        records.edit_all(some, decide).await.map_err(ApiError::failed)?;
     }
     Ok(())
 }
 
 /// Removes all records with this prefix.
-async fn remove<const KIND: u8>(records: &Records, prefix: &str) -> Result<(), NotDone> {
+async fn remove<const KIND: u8>(records: &Records, prefix: &str) -> Result<(), ApiError> {
     let keys = Vec::from_iter(records.store().scan(prefix).into_iter().map(|record| record.key));
     for some in keys.chunks(BATCH) {
         let decide = |_: &str, _: Option<&Raw<KIND>>| Ok::<_, !>(Edit::Remove);
-        records.edit_all(some, decide).await.map_err(NotDone::failed)?;
+        records.edit_all(some, decide).await.map_err(ApiError::failed)?;
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 //!
 //! The review ends those about the users file and Active Directory by itself, because it does not ask them again.
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::Records;
 use lyncpin_users::identity::Question;
@@ -32,7 +32,7 @@ impl People {
     }
 
     /// A page opens last, when its person has lost the calls of a successor.
-    pub(super) async fn finish_waiting_forms(&self) -> Result<(), NotDone> {
+    pub(super) async fn finish_waiting_forms(&self) -> Result<(), ApiError> {
         let records = &self.register.0;
         if has_waiting_rows(records) {
             self.import_waiting_rows(Vec::new()).await?;

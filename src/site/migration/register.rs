@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
@@ -217,7 +217,7 @@ fn join_candidates(draft: &mut Draft, candidates: Vec<(Address, PersonId)>) {
 
 impl People {
     /// The next review moves the accounts and records of joined people.
-    pub(super) async fn convert_register(&self) -> Result<(), NotDone> {
+    pub(super) async fn convert_register(&self) -> Result<(), ApiError> {
         let (register, now_ms) = (self.register.clone(), self.clock.now().0);
         let finding = run_blocking(move || (Conversion::find(&register, now_ms), old_answers(&register.0)));
         let (conversion, answers) = finding.await;
@@ -226,7 +226,7 @@ impl People {
         for addresses in commits(conversion.next.keys().cloned(), conversion.linked.clone()) {
             let by_key = BTreeMap::from_iter(addresses.into_iter().map(|address| (key(&address), address)));
             let decide = |key: &str, stored: Option<&Raw<ADDRESS>>| conversion.decide(&by_key[key], stored);
-            self.register.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await.map_err(NotDone::failed)?;
+            self.register.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await.map_err(ApiError::failed)?;
         }
         rewrite::<ANSWERED>(&self.register.0, &answers, |_, answer| convert_answer(answer, now_ms)).await
     }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Alerts, Context, Feature};
-use lyncpin_admin::{Done, Figures, NotDone, Refusal};
+use lyncpin_admin::{Done, Figures, ApiError, Refusal};
 use lyncpin_node::clock::{seconds_until, utc};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::RecordType;
@@ -127,47 +127,47 @@ impl PageCertificate {
     }
 
     /// Both are PEM. This node shows the certificate when this returns, and the other one a moment later.
-    async fn install(&self, chain_pem: String, key_pem: String) -> Result<Done, NotDone> {
+    async fn install(&self, chain_pem: String, key_pem: String) -> Result<Done, ApiError> {
         let certificate = ServerCertificate::from_pem(chain_pem.as_bytes(), key_pem.as_bytes());
-        let certificate = certificate.map_err(|error| NotDone::refused(CertificateRefusal::Unreadable(error)))?;
+        let certificate = certificate.map_err(|error| ApiError::refused(CertificateRefusal::Unreadable(error)))?;
         let facts = &certificate.facts;
         let names = if facts.names.is_empty() { "no name".to_owned() } else { facts.names.join(", ") };
         if !certificate.covers(self.pair_name.as_str()) {
             let pair_name = self.pair_name.clone();
-            return Err(NotDone::refused(CertificateRefusal::OtherName { names, pair_name }));
+            return Err(ApiError::refused(CertificateRefusal::OtherName { names, pair_name }));
         }
         if seconds_until(facts.not_after_unix_s) < 0 {
-            return Err(NotDone::refused(CertificateRefusal::Expired));
+            return Err(ApiError::refused(CertificateRefusal::Expired));
         }
         if facts.purposes.is_present && !facts.purposes.server_auth {
-            return Err(NotDone::refused(CertificateRefusal::NotForServers));
+            return Err(ApiError::refused(CertificateRefusal::NotForServers));
         }
 
-        let Some(keys) = self.keys.clone() else { return Err(NotDone::refused(CertificateRefusal::NoDataDir)) };
+        let Some(keys) = self.keys.clone() else { return Err(ApiError::refused(CertificateRefusal::NoDataDir)) };
         let key = run_blocking(move || keys.seal(key_pem.into_bytes())).await;
-        let key = key.map_err(|error| NotDone::failed(CertificateRefusal::NotSealed(error)))?;
+        let key = key.map_err(|error| ApiError::failed(CertificateRefusal::NotSealed(error)))?;
         self.store(Edit::Put(Stored { chain: certificate.chain_pem(), key })).await?;
         let until = utc(facts.not_after_unix_s.unsigned_abs() * 1_000);
         Ok(Done::new(format!("both pages now use the certificate for {names}, which is valid until {until} UTC")))
     }
 
-    async fn remove(&self) -> Result<Done, NotDone> {
+    async fn remove(&self) -> Result<Done, ApiError> {
         self.store(Edit::Remove).await?;
         Ok(Done::new("both pages now use their own certificates"))
     }
 
-    async fn store(&self, edit: Edit<Stored>) -> Result<(), NotDone> {
+    async fn store(&self, edit: Edit<Stored>) -> Result<(), ApiError> {
         if self.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
         let stored = self.records.edit(KEY, |_| Ok::<_, !>(edit.clone())).await;
-        stored.map_err(NotDone::failed)?;
-        self.show_stored().await.map_err(NotDone::failed)
+        stored.map_err(ApiError::failed)?;
+        self.show_stored().await.map_err(ApiError::failed)
     }
 
     /// Installs the certificate of a backup, unless this site has one or the saved one has expired.
-    pub(crate) async fn restore(&self, record: &Record, is_preview: bool) -> Result<Tally, NotDone> {
-        let saved = part_of::<Stored, Stored>(record).map_err(NotDone::failed)?;
+    pub(crate) async fn restore(&self, record: &Record, is_preview: bool) -> Result<Tally, ApiError> {
+        let saved = part_of::<Stored, Stored>(record).map_err(ApiError::failed)?;
         let key = self.keys.as_ref().and_then(|keys| keys.open(&saved.key));
         let certificate = key.map(|key| ServerCertificate::from_pem(saved.chain.as_bytes(), &key));
         let mut tally = Tally::default();

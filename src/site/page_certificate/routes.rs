@@ -7,7 +7,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -43,7 +43,7 @@ impl RequestBody for CertificateRequest {
 async fn install(
     State(state): Shared,
     JsonBody(CertificateRequest { cert, key }): JsonBody<CertificateRequest>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     state.backend().feature::<PageCertificate>()?.install(cert, key).await
 }
 
@@ -55,7 +55,7 @@ async fn install(
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn remove(State(state): Shared) -> Result<Done, NotDone> {
+async fn remove(State(state): Shared) -> Result<Done, ApiError> {
     state.backend().feature::<PageCertificate>()?.remove().await
 }
 
@@ -68,6 +68,6 @@ async fn remove(State(state): Shared) -> Result<Done, NotDone> {
         Refused, Failed,
     ),
 )]
-async fn authority(State(state): Shared) -> Result<String, NotDone> {
+async fn authority(State(state): Shared) -> Result<String, ApiError> {
     state.backend().feature::<Setup>()?.authority_for_browsers()
 }

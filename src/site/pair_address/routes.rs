@@ -7,7 +7,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use utoipa_axum::routes;
 
 use super::rehearsal::{Rehearsal, RehearsalView};
@@ -34,6 +34,6 @@ async fn rehearsal(State(state): Shared) -> Json<RehearsalView> {
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn rehearse(State(state): Shared) -> Result<Done, NotDone> {
+async fn rehearse(State(state): Shared) -> Result<Done, ApiError> {
     state.backend().feature::<Rehearsal>()?.begin(u64::MAX).await
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::{Done, NotDone, Role};
+use lyncpin_admin::{Done, ApiError, Role};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
@@ -98,7 +98,7 @@ pub(super) enum Comeback {
 pub(crate) async fn end_admin_sign_ins(
     accounts: &SiteAccounts,
     is_meant: impl Fn(&SignIn) -> bool,
-) -> Result<usize, NotDone> {
+) -> Result<usize, ApiError> {
     let book = accounts.load()?;
     let all: Vec<&SignIn> = book.sign_ins(now_ms()).map(|(sign_in, _)| sign_in).collect();
     let meant: Vec<&SignIn> = all.iter().copied().filter(|sign_in| is_meant(sign_in)).collect();
@@ -118,13 +118,13 @@ pub(crate) async fn end_admin_sign_ins(
 }
 
 impl People {
-    pub(crate) fn record_at(&self, address: &Address) -> Result<PersonalPhone, NotDone> {
-        let stored = self.register.0.load::<PersonalPhone>(&key(address.as_str())).map_err(NotDone::failed)?;
+    pub(crate) fn record_at(&self, address: &Address) -> Result<PersonalPhone, ApiError> {
+        let stored = self.register.0.load::<PersonalPhone>(&key(address.as_str())).map_err(ApiError::failed)?;
         Ok(self.register.own_record(address, stored.map(|stored| stored.value).unwrap_or_default()))
     }
 
     /// While the phone page is off, its sign-ins and tokens give no access.
-    pub(super) async fn all_access(&self, sign_on: Option<Arc<SignOn>>) -> Result<AllAccessView, NotDone> {
+    pub(super) async fn all_access(&self, sign_on: Option<Arc<SignOn>>) -> Result<AllAccessView, ApiError> {
         let book = self.accounts.load()?;
         let mut admin_page = BTreeMap::new();
         for (sign_in, role) in book.sign_ins(now_ms()).filter(|(one, role)| self.admits(&book, one, *role).is_ok()) {
@@ -160,7 +160,7 @@ impl People {
     }
 
     /// Recognises the sign-ins to the admin page of the person at this address.
-    fn is_own_sign_in(&self, address: &Address) -> Result<impl Fn(&SignIn) -> bool + Send, NotDone> {
+    fn is_own_sign_in(&self, address: &Address) -> Result<impl Fn(&SignIn) -> bool + Send, ApiError> {
         let book = self.accounts.load()?;
         let Holder { marks, subject, binding, .. } = self.register.address_record(address).holder;
         let domains = [marks.domain, self.record_at(address)?.domain_holder().map(str::to_owned)];
@@ -186,7 +186,7 @@ impl People {
         self.list.has_account(account) && self.list.may_be_address_of(address.as_str(), account)
     }
 
-    pub(super) fn access(&self, sign_on: Option<&SignOn>, address: &Address) -> Result<AccessView, NotDone> {
+    pub(super) fn access(&self, sign_on: Option<&SignOn>, address: &Address) -> Result<AccessView, ApiError> {
         let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(address);
         let phone = self.record_at(address)?;
         let book = self.accounts.load()?;
@@ -226,7 +226,7 @@ impl People {
         })
     }
 
-    pub(super) async fn end_access(&self, address: Address) -> Result<Done, NotDone> {
+    pub(super) async fn end_access(&self, address: Address) -> Result<Done, ApiError> {
         self.prepare_change().await?;
         self.end_invitation(&address).await?;
         let phone = self.record_at(&address)?;
@@ -238,7 +238,7 @@ impl People {
 
     /// Forgets the accounts of single sign-on that are bound to this address or barred from it, at all addresses. That
     /// includes an account of the admin page with this name.
-    pub(super) async fn unbind(&self, address: Address) -> Result<(), NotDone> {
+    pub(super) async fn unbind(&self, address: Address) -> Result<(), ApiError> {
         self.prepare_change().await?;
         let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(&address);
         self.end_provided_access(&address).await?;
@@ -247,7 +247,7 @@ impl People {
         let mut subjects: Vec<String> = of_admin_page.map(|one| one.subject.clone()).collect();
         subjects.extend(holder.subject.into_iter().chain(barred_subjects));
         for subject in &subjects {
-            self.register.0.note_removed(&[right_of(subject)], now_ms()).await.map_err(NotDone::failed)?;
+            self.register.0.note_removed(&[right_of(subject)], now_ms()).await.map_err(ApiError::failed)?;
             for named in self.register.naming(subject).await {
                 self.change_address_record(&named.address, |address_record| address_record.forget(subject)).await?;
             }
@@ -260,7 +260,7 @@ impl People {
     }
 
     /// Ends the sign-ins and tokens that came through the provider of single sign-on.
-    pub(crate) async fn end_provided_access(&self, address: &Address) -> Result<(), NotDone> {
+    pub(crate) async fn end_provided_access(&self, address: &Address) -> Result<(), ApiError> {
         let is_provided = |account: &PhoneAccount| *account == PhoneAccount::Provider;
         self.end_sign_ins_and_tokens(std::slice::from_ref(address), is_provided, Comeback::Excluded).await
     }
@@ -270,7 +270,7 @@ impl People {
         addresses: &[Address],
         is_meant: fn(&PhoneAccount) -> bool,
         comeback: Comeback,
-    ) -> Result<(), NotDone> {
+    ) -> Result<(), ApiError> {
         let ends = |token: &ApiToken| token.holder.as_ref().is_none_or(|holder| is_meant(&holder.account));
         let mut rights = Vec::new();
         for address in addresses {
@@ -278,7 +278,7 @@ impl People {
         }
         if !rights.is_empty() {
             // A removal is noted before it is made, so that no restore undoes it.
-            self.register.0.note_removed(&rights, now_ms()).await.map_err(NotDone::failed)?;
+            self.register.0.note_removed(&rights, now_ms()).await.map_err(ApiError::failed)?;
         }
         self.change_records(addresses, |_, phone| {
             match comeback {
@@ -295,7 +295,7 @@ impl People {
         &self,
         address: &Address,
         change: impl Fn(&mut AddressRecord),
-    ) -> Result<(), NotDone> {
+    ) -> Result<(), ApiError> {
         self.prepare_change().await?;
         if self.register.0.store().read(&super::register::key(address)).is_none() {
             return Ok(());
@@ -304,6 +304,6 @@ impl People {
             change(address_record);
             Ok::<_, !>(())
         };
-        self.register.edit(std::slice::from_ref(address), change).await.map_err(NotDone::failed)
+        self.register.edit(std::slice::from_ref(address), change).await.map_err(ApiError::failed)
     }
 }

@@ -5,7 +5,7 @@
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use lyncpin_admin::{NotDone, Role};
+use lyncpin_admin::{ApiError, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, PersonStatus, decide};
@@ -72,7 +72,7 @@ impl People {
     /// passwords stay. A person who is only missing keeps the phone page, because a table may lack a row by mistake.
     ///
     /// `is_new_list`: a block counts only then, because a list that this node has reviewed before may be outdated.
-    pub(super) async fn end_withdrawn_access(&self, is_new_list: bool) -> Result<(), NotDone> {
+    pub(super) async fn end_withdrawn_access(&self, is_new_list: bool) -> Result<(), ApiError> {
         let stakes = self.last_review.lock().stakes.clone();
         let (register, list, file) = (self.register.clone(), self.list.clone(), self.file.clone());
         let withdrawn = run_blocking(move || {
@@ -114,7 +114,7 @@ impl People {
 
     /// Ends the passwords and the invitation with which this person could open the phone page without the company
     /// account. Otherwise they would outlive that account.
-    pub(crate) async fn end_local_passwords(&self, address: &Address) -> Result<(), NotDone> {
+    pub(crate) async fn end_local_passwords(&self, address: &Address) -> Result<(), ApiError> {
         self.end_invitation(address).await?;
         let book = self.accounts.load()?;
         let mut accounts = self.names.accounts_at(&book, address).await;
@@ -128,7 +128,7 @@ impl People {
         self.change_accounts(accounts, AccountBook::close_phone_page).await
     }
 
-    pub(super) async fn end_invitation(&self, address: &Address) -> Result<(), NotDone> {
+    pub(super) async fn end_invitation(&self, address: &Address) -> Result<(), ApiError> {
         if self.register.address_record(address).holder.invitation.is_none() {
             return Ok(());
         }

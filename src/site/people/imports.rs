@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_users::identity::{Answer, EntryChange, PeopleRegister, Question};
 use lyncpin_users::routes::import::{Plan, PresentList};
-use lyncpin_users::{not_done, source_rows, waiting};
+use lyncpin_users::{api_error, source_rows, waiting};
 
 use super::People;
 use super::machine::State;
@@ -18,11 +18,11 @@ use super::moves::Decision;
 use crate::migration::held_import;
 
 impl PeopleRegister for People {
-    fn update(&self) -> BoxFuture<'_, Result<(), NotDone>> {
+    fn update(&self) -> BoxFuture<'_, Result<(), ApiError>> {
         Box::pin(self.review())
     }
 
-    fn import(&self, mut plan: Plan) -> BoxFuture<'_, Result<(), NotDone>> {
+    fn import(&self, mut plan: Plan) -> BoxFuture<'_, Result<(), ApiError>> {
         Box::pin(async move {
             let _turn = self.answering.lock().await;
             self.review().await?;
@@ -56,7 +56,7 @@ impl PeopleRegister for People {
         accounts.map(|account| account.name.clone()).collect()
     }
 
-    fn check_administrators(&self, sender: &Identity, loses_access: &dyn Fn(&Address) -> bool) -> Result<(), NotDone> {
+    fn check_administrators(&self, sender: &Identity, loses_access: &dyn Fn(&Address) -> bool) -> Result<(), ApiError> {
         if sender.proof.sign_in().is_none() {
             return Ok(());
         }
@@ -71,7 +71,7 @@ impl People {
     }
 
     /// Carries out the import of a whole file. It replaces the earlier questions about its people.
-    async fn import_file(&self, plan: Plan) -> Result<(), NotDone> {
+    async fn import_file(&self, plan: Plan) -> Result<(), ApiError> {
         let mut outdated = self.import_questions().await;
         if !outdated.is_empty() && !plan.replaces {
             let people: BTreeSet<Address> = plan.users.iter().map(|user| Address::of(&user.appearance.sip)).collect();
@@ -82,7 +82,7 @@ impl People {
     }
 
     /// Imports the rows of the answered questions, and those that are not held back.
-    pub(crate) async fn import_waiting_rows(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+    pub(crate) async fn import_waiting_rows(&self, answered: Vec<(Question, Answer)>) -> Result<(), ApiError> {
         let mut stored = self.import_questions().await;
         let is_release = !answered.is_empty();
         stored.retain(|question| is_release || !question.is_held_back);
@@ -100,7 +100,7 @@ impl People {
     }
 
     /// Leavers lose their entries and their access before any row is written, so an interruption grants nothing.
-    async fn write_plan(&self, mut plan: Plan, outdated: &[Question]) -> Result<(), NotDone> {
+    async fn write_plan(&self, mut plan: Plan, outdated: &[Question]) -> Result<(), ApiError> {
         self.unlicense_leavers(&mut plan).await;
         let identities = std::mem::take(&mut plan.identities);
         let mut leavers = BTreeMap::new();
@@ -135,14 +135,14 @@ impl People {
             }
         }
 
-        source_rows::revise(&self.list, removals).await.map_err(not_done)?;
+        source_rows::revise(&self.list, removals).await.map_err(api_error)?;
         self.carry_out(leavers).await?;
         // A new entry may get the id of a removed one, and must not count as its edit.
         self.review().await?;
-        source_rows::revise(&self.list, moves).await.map_err(not_done)?;
-        plan.write(&self.list).await.map_err(not_done)?;
-        waiting::add_questions(&self.list, outdated, &identities.waiting).await.map_err(not_done)?;
-        waiting::remove_questions(&self.list, outdated, &identities.waiting).await.map_err(not_done)?;
+        source_rows::revise(&self.list, moves).await.map_err(api_error)?;
+        plan.write(&self.list).await.map_err(api_error)?;
+        waiting::add_questions(&self.list, outdated, &identities.waiting).await.map_err(api_error)?;
+        waiting::remove_questions(&self.list, outdated, &identities.waiting).await.map_err(api_error)?;
         self.list.rebuild().await;
         self.carry_out(others).await?;
         // The plan has stored its leavers only after their entries were removed.

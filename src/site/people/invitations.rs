@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_admin::auth::identity::{hashed_token, token_naming, user_of_token};
-use lyncpin_admin::{Failure, NotDone, Refusal, Role};
+use lyncpin_admin::{Failure, ApiError, Refusal, Role};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::EditError;
@@ -18,8 +18,8 @@ use super::People;
 use super::machine::{AddressRecord, Invitation};
 use super::review::account_addresses;
 use crate::accounts::account_book::{Account, AccountBook, account_name};
-use crate::accounts::phone_access::problem_of_page;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_access::error_code_for_page;
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 const TOKEN_PREFIX: &str = "lyncpin-invitation-";
 const VALID_MS: u64 = 7 * 24 * 3_600_000;
@@ -51,17 +51,17 @@ enum InvitationRefusal {
 impl People {
     /// `user`: `None` for all people who may sign in, and have no account here, in Active Directory or at the provider of
     /// single sign-on. A person's earlier link stops working.
-    pub(super) async fn invite(&self, user: Option<String>) -> Result<Vec<InvitationView>, NotDone> {
+    pub(super) async fn invite(&self, user: Option<String>) -> Result<Vec<InvitationView>, ApiError> {
         let page = self.page_url.as_ref().ok_or(Refusal::PhonePageOff)?;
         if !self.accepts_passwords {
-            return Err(NotDone::refused(InvitationRefusal::PasswordsOff));
+            return Err(ApiError::refused(InvitationRefusal::PasswordsOff));
         }
         self.prepare_change().await?;
         self.catch_up().await?;
         if let Some(user) = &user
             && PersonStatus::in_list(&self.list.in_use().directory, user) == PersonStatus::Blocked
         {
-            return Err(NotDone::refused(InvitationRefusal::Blocked));
+            return Err(ApiError::refused(InvitationRefusal::Blocked));
         }
         let invited = self.invited(user.as_deref().map(Address::of)).await?;
         let book = self.accounts.load()?;
@@ -93,13 +93,13 @@ impl People {
             Ok::<_, !>(())
         };
         for some in Vec::from_iter(ids.keys().cloned()).chunks(BATCH) {
-            self.register.edit(some, store).await.map_err(NotDone::failed)?;
+            self.register.edit(some, store).await.map_err(ApiError::failed)?;
         }
         self.request_review();
         Ok(views)
     }
 
-    async fn invited(&self, only: Option<Address>) -> Result<BTreeMap<Address, ListedUser>, NotDone> {
+    async fn invited(&self, only: Option<Address>) -> Result<BTreeMap<Address, ListedUser>, ApiError> {
         let book = self.accounts.load()?;
         let (list, register) = (self.list.clone(), self.register.clone());
         Ok(run_blocking(move || {
@@ -136,7 +136,7 @@ impl People {
     /// The address of the person whom this token invites now.
     pub(crate) fn invitee(&self, token: &str) -> Result<Address, PhoneError> {
         let Some(user) = user_of_token(TOKEN_PREFIX, token) else {
-            return Err(PhoneProblem::InvitationInvalid.refused());
+            return Err(PhoneErrorCode::InvitationInvalid.refused());
         };
         let id = hashed_token(token);
         // The person may have moved since the token was issued.
@@ -148,35 +148,35 @@ impl People {
             let person = self.register.status(&self.list.in_use().directory, &address);
             return match decide(Credential::Invitation, AccountStatus::Valid, Some(person), Action::ChoosePassword) {
                 Ok(()) => Ok(address),
-                Err(denial) => Err(problem_of_page(denial).refused()),
+                Err(denial) => Err(error_code_for_page(denial).refused()),
             };
         }
-        Err(PhoneProblem::InvitationInvalid.refused())
+        Err(PhoneErrorCode::InvitationInvalid.refused())
     }
 
     /// Uses an invitation up, and gives the person's account this hash of a password. Returns the account's name.
     pub(crate) async fn accept(&self, token: &str, password: String) -> Result<String, PhoneError> {
         if self.serves_alone {
-            return Err(PhoneProblem::TryAgain.failed());
+            return Err(PhoneErrorCode::TryAgain.failed());
         }
         self.catch_up().await?;
         let address = self.invitee(token)?;
         let device =
             self.list.in_use().directory.appearances_of(address.as_str()).next().map(|entry| entry.device.to_owned());
-        let Some(device) = device else { return Err(PhoneProblem::NoPhone.refused()) };
+        let Some(device) = device else { return Err(PhoneErrorCode::NoPhone.refused()) };
 
         let id = hashed_token(token);
         let use_up = |address_record: &mut AddressRecord| {
             let used = address_record.holder.invitation.take_if(|invitation| invitation.id == id);
             if used.is_none() {
-                return Err(PhoneProblem::InvitationInvalid.refused());
+                return Err(PhoneErrorCode::InvitationInvalid.refused());
             }
             Ok(())
         };
         match self.register.edit(std::slice::from_ref(&address), use_up).await {
             Ok(()) => {}
             Err(EditError::Rejected(refusal)) => return Err(refusal),
-            Err(error) => return Err(NotDone::failed(error).into()),
+            Err(error) => return Err(ApiError::failed(error).into()),
         }
 
         let user = address.clone();
@@ -190,7 +190,7 @@ impl People {
         self.accounts.change(set_password).await?;
         own_account(&*self.accounts.load()?, &address)
             .map(|own| own.name)
-            .ok_or_else(|| PhoneProblem::NoPhone.refused())
+            .ok_or_else(|| PhoneErrorCode::NoPhone.refused())
     }
 }
 

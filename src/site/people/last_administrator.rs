@@ -4,7 +4,7 @@
 //! the sender can still add an administrator afterwards.
 
 use lyncpin_admin::auth::identity::{Identity, Proof};
-use lyncpin_admin::{NotDone, Role};
+use lyncpin_admin::{ApiError, Role};
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, decide};
 use lyncpin_proto::machine::person_id::Address;
 
@@ -20,7 +20,7 @@ impl People {
         sender: &Identity,
         book: &AccountBook,
         loses_access: impl Fn(&Address) -> bool,
-    ) -> Result<(), NotDone> {
+    ) -> Result<(), ApiError> {
         if sender.role != Role::Administrator || !matches!(sender.proof, Proof::SignIn(_)) {
             return Ok(());
         }
@@ -38,6 +38,6 @@ impl People {
         if book.accounts().iter().filter(|account| account.role == Role::Administrator).any(stays) {
             return Ok(());
         }
-        Err(NotDone::refused(AccountRefusal::LastAdministrator { name: sender.name.clone() }))
+        Err(ApiError::refused(AccountRefusal::LastAdministrator { name: sender.name.clone() }))
     }
 }

@@ -10,7 +10,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
@@ -94,7 +94,7 @@ impl People {
     }
 
     /// Ends the mark at this address. Call it before an entry is removed, or the next review adds it again.
-    pub(super) async fn unmark_leaver(&self, address: &Address) -> Result<(), NotDone> {
+    pub(super) async fn unmark_leaver(&self, address: &Address) -> Result<(), ApiError> {
         if !self.register.address_record(address).holder.disputed.has_left() {
             return Ok(());
         }
@@ -103,6 +103,6 @@ impl People {
             end_mark(&mut record.holder, self.clock.now().0);
             Ok::<_, !>(())
         };
-        self.register.edit(std::slice::from_ref(address), unmark).await.map_err(NotDone::failed)
+        self.register.edit(std::slice::from_ref(address), unmark).await.map_err(ApiError::failed)
     }
 }

@@ -42,7 +42,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::TryFutureExt;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{NotDone, Refusal};
+use lyncpin_admin::{ApiError, Refusal};
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::polls;
@@ -192,7 +192,7 @@ impl People {
     }
 
     /// Carries out a change of the user list. When it returns, the people whom it has removed have lost their access.
-    pub async fn around<T>(&self, change: impl Future<Output = Result<T, NotDone>>) -> Result<T, NotDone> {
+    pub async fn around<T>(&self, change: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
         // Otherwise a removal that is not noted yet could be hidden by this change.
         self.review().await?;
         let changed = change.await;
@@ -204,7 +204,7 @@ impl People {
     }
 
     /// Call it before a sign-in, because the address may just have passed to this person.
-    pub(crate) async fn catch_up(&self) -> Result<(), NotDone> {
+    pub(crate) async fn catch_up(&self) -> Result<(), ApiError> {
         if self.is_current().await { Ok(()) } else { self.review().await }
     }
 
@@ -232,18 +232,18 @@ impl People {
     }
 
     /// Waits until this node has all changes of the register. A node that serves alone refuses to make one.
-    async fn prepare_change(&self) -> Result<(), NotDone> {
+    async fn prepare_change(&self) -> Result<(), ApiError> {
         if self.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
-        self.register.0.store().catch_up().await.map_err(NotDone::failed)
+        self.register.0.store().catch_up().await.map_err(ApiError::failed)
     }
 
     pub(crate) async fn is_current(&self) -> bool {
         self.reviewed.lock().await.list.ptr_eq(&Arc::downgrade(&self.list.in_use()))
     }
 
-    fn inputs(&self) -> Result<Inputs, NotDone> {
+    fn inputs(&self) -> Result<Inputs, ApiError> {
         Ok(Inputs {
             list: Arc::downgrade(&self.list.in_use()),
             book: Arc::downgrade(&self.accounts.load()?),
@@ -253,7 +253,7 @@ impl People {
         })
     }
 
-    pub(crate) async fn review(&self) -> Result<(), NotDone> {
+    pub(crate) async fn review(&self) -> Result<(), ApiError> {
         let mut reviewed = self.reviewed.lock().await;
         let mut decisions = BTreeMap::new();
         for _ in 0..ATTEMPTS_MAX {

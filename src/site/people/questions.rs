@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::identity::{Answer, Answers, Kind, Question, QuestionsView, WaitingRows, summary};
 use lyncpin_users::source_rows::{self, SourceRow};
-use lyncpin_users::{not_done, waiting};
+use lyncpin_users::{api_error, waiting};
 use tokio::time::sleep;
 use tracing::warn;
 
@@ -46,19 +46,19 @@ impl People {
         Some(Alert::new(AlertKind::PeopleInDoubt, message, remedy))
     }
 
-    pub(super) async fn open_questions(&self) -> Result<Vec<Question>, NotDone> {
+    pub(super) async fn open_questions(&self) -> Result<Vec<Question>, ApiError> {
         self.catch_up().await?;
         let register = self.register.clone();
         Ok(run_blocking(move || all_questions(&register)).await)
     }
 
-    pub(super) async fn questions_view(&self) -> Result<QuestionsView, NotDone> {
+    pub(super) async fn questions_view(&self) -> Result<QuestionsView, ApiError> {
         let open = self.open_questions().await?;
         let view = run_blocking(move || QuestionsView::new(&open, &open)).await;
         Ok(QuestionsView { answered: self.recent_answers(), ..view })
     }
 
-    pub(super) async fn answer(&self, answers: &Answers) -> Result<Done, NotDone> {
+    pub(super) async fn answer(&self, answers: &Answers) -> Result<Done, ApiError> {
         let _turn = self.answering.lock().await;
         self.prepare_change().await?;
         self.list.rebuild().await;
@@ -69,7 +69,7 @@ impl People {
 
         let (answers, questions) = (answers.clone(), self.open_questions().await?);
         let (answered, questions) = run_blocking(move || (answers.assign(&questions), questions)).await;
-        let answered = answered.map_err(NotDone::refused)?;
+        let answered = answered.map_err(ApiError::refused)?;
 
         let (of_imports, others): (Vec<_>, Vec<_>) = answered.iter().cloned().partition(|(one, _)| one.is_of_import());
         let applying = Box::pin(async {
@@ -83,7 +83,7 @@ impl People {
     }
 
     /// Carries out the answers to all questions but those of imports.
-    async fn answer_sources(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+    async fn answer_sources(&self, answered: Vec<(Question, Answer)>) -> Result<(), ApiError> {
         let mut yielding = BTreeSet::new();
         let mut decisions = BTreeMap::new();
         for (Question { address, candidates, is_listed, .. }, answer) in answered {
@@ -104,10 +104,10 @@ impl People {
     }
 
     /// Removes the entered users with these addresses, and writes others `instead`.
-    pub(super) async fn remove_entries(&self, at: BTreeSet<Address>, instead: Vec<SourceRow>) -> Result<(), NotDone> {
+    pub(super) async fn remove_entries(&self, at: BTreeSet<Address>, instead: Vec<SourceRow>) -> Result<(), ApiError> {
         let removed = self.entries_at(at).await.into_values().flatten().map(|entry| (entry.user.id, None));
         let written = instead.into_iter().map(|entry| (entry.user.id.clone(), Some(entry)));
-        source_rows::revise(&self.list, removed.chain(written).collect()).await.map_err(not_done)
+        source_rows::revise(&self.list, removed.chain(written).collect()).await.map_err(api_error)
     }
 
     /// The entered users with these addresses.
@@ -130,8 +130,8 @@ impl People {
     pub async fn around_removal<T>(
         &self,
         id: &str,
-        removal: impl Future<Output = Result<T, NotDone>>,
-    ) -> Result<T, NotDone> {
+        removal: impl Future<Output = Result<T, ApiError>>,
+    ) -> Result<T, ApiError> {
         self.review().await?;
         let mut decisions = BTreeMap::new();
         if let Some(address) = self.list.address_of_entry(id) {
@@ -149,13 +149,13 @@ impl People {
         Ok(removed)
     }
 
-    pub(super) async fn carry_out(&self, decisions: BTreeMap<PersonId, Decision>) -> Result<(), NotDone> {
+    pub(super) async fn carry_out(&self, decisions: BTreeMap<PersonId, Decision>) -> Result<(), ApiError> {
         let _no_review = self.reviewed.lock().await;
         self.decide(decisions).await
     }
 
     /// Reviews the list with these decisions. The caller has locked out other reviews.
-    pub(super) async fn decide(&self, mut decisions: BTreeMap<PersonId, Decision>) -> Result<(), NotDone> {
+    pub(super) async fn decide(&self, mut decisions: BTreeMap<PersonId, Decision>) -> Result<(), ApiError> {
         if decisions.is_empty() {
             return Ok(());
         }
@@ -169,6 +169,6 @@ impl People {
                 sleep(CHECK_INTERVAL).await;
             }
         }
-        Err(NotDone::failed(ListChanges))
+        Err(ApiError::failed(ListChanges))
     }
 }

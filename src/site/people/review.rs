@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::{Edit, EditError};
@@ -17,7 +17,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_users::identity::{Extent, Kind, Question, Stake, held_back};
 use lyncpin_users::waiting::{self, Mask};
-use lyncpin_users::{UserList, not_done, source_rows};
+use lyncpin_users::{UserList, api_error, source_rows};
 use tracing::{error, info};
 
 use super::People;
@@ -299,8 +299,8 @@ impl People {
     /// False: a source of the list is being written, so nothing was compared, or the list must be compared again.
     ///
     /// It adds to `decisions` those that the next attempt needs.
-    pub(super) async fn compare(&self, decisions: &mut BTreeMap<PersonId, Decision>) -> Result<bool, NotDone> {
-        self.register.0.store().catch_up().await.map_err(NotDone::failed)?;
+    pub(super) async fn compare(&self, decisions: &mut BTreeMap<PersonId, Decision>) -> Result<bool, ApiError> {
+        self.register.0.store().catch_up().await.map_err(ApiError::failed)?;
         let (list, register) = (self.list.clone(), self.register.clone());
         let book = self.accounts.load()?;
         let callers = self.calls.users();
@@ -321,7 +321,7 @@ impl People {
             None => return Ok(false),
             Some((survey, Step::Store(outcome))) => (survey, outcome),
             Some((_, Step::Revise(yielding))) => {
-                source_rows::revise(&self.list, yielding.revisions).await.map_err(not_done)?;
+                source_rows::revise(&self.list, yielding.revisions).await.map_err(api_error)?;
                 self.last_review.lock().claimed.extend(yielding.claimed);
                 decisions.extend(yielding.decisions);
                 return Ok(false);
@@ -331,12 +331,12 @@ impl People {
         let Outcome { draft, stored_questions, questions, leavers, columns } = outcome;
         let stakes = survey.stakes.clone();
         // New rows are masked before the register changes, and released only afterwards.
-        waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
+        waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(api_error)?;
         if !self.store_draft(survey, draft, leavers).await? {
             return Ok(false);
         }
         decisions.clear();
-        waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
+        waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(api_error)?;
         if !questions.is_empty() || !stored_questions.is_empty() {
             self.list.rebuild().await;
         }
@@ -353,7 +353,7 @@ impl People {
     }
 
     /// Stores the changed records, and updates the data that names their people. False: the other node was faster.
-    async fn store_draft(&self, mut survey: Survey, draft: Draft, leavers: Vec<Address>) -> Result<bool, NotDone> {
+    async fn store_draft(&self, mut survey: Survey, draft: Draft, leavers: Vec<Address>) -> Result<bool, ApiError> {
         let Draft { records: mut next, linked, .. } = draft;
         let (registration, register) = (self.registration.clone(), self.register.clone());
         let (survey, next) = run_blocking(move || {
@@ -386,7 +386,7 @@ impl People {
             match self.register.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await {
                 Ok(()) => {}
                 Err(EditError::Rejected(Outdated)) => return Ok(false),
-                Err(error) => return Err(NotDone::failed(error)),
+                Err(error) => return Err(ApiError::failed(error)),
             }
         }
 
@@ -396,7 +396,7 @@ impl People {
     }
 
     /// Gives each account that names no person the id of the holder of its address.
-    async fn name_people_in_accounts(&self, before: &AddressRecords) -> Result<(), NotDone> {
+    async fn name_people_in_accounts(&self, before: &AddressRecords) -> Result<(), ApiError> {
         let book = self.accounts.load()?;
         let mut named = Vec::new();
         for account in book.accounts() {
@@ -421,7 +421,7 @@ impl People {
         &self,
         before: &AddressRecords,
         next: &AddressRecords,
-    ) -> Result<(), NotDone> {
+    ) -> Result<(), ApiError> {
         let mut leaving: BTreeSet<Address> = BTreeSet::new();
         for (address, record) in next {
             let former = &before[address].holder;
@@ -448,7 +448,7 @@ impl People {
         self.change_records(&concerned.await, |address, phone| phone.name_people(address, person_at)).await
     }
 
-    async fn move_accounts(&self) -> Result<(), NotDone> {
+    async fn move_accounts(&self) -> Result<(), ApiError> {
         let register = self.register.clone();
         let book = self.accounts.load()?;
         let moves = run_blocking(move || {
@@ -472,7 +472,7 @@ impl People {
     }
 
     /// Moves each record to its person's address, or removes it. Favourites follow their people.
-    async fn move_records(&self) -> Result<(), NotDone> {
+    async fn move_records(&self) -> Result<(), ApiError> {
         let register = self.register.clone();
         let (arrivals, outdated) = run_blocking(move || {
             let mut arrivals = BTreeMap::new();
@@ -515,7 +515,7 @@ impl People {
         &self,
         changes: Vec<T>,
         apply: fn(&mut AccountBook, &T),
-    ) -> Result<(), NotDone> {
+    ) -> Result<(), ApiError> {
         for some in changes.chunks(BATCH).map(<[T]>::to_vec).collect::<Vec<_>>() {
             let change = move |book: &mut AccountBook| {
                 for one in &some {
@@ -532,7 +532,7 @@ impl People {
         &self,
         addresses: &[Address],
         change: impl Fn(&Address, &mut PersonalPhone) + Sync,
-    ) -> Result<(), NotDone> {
+    ) -> Result<(), ApiError> {
         for some in addresses.chunks(BATCH) {
             let keys: Vec<Arc<str>> = some.iter().map(|address| personal_phone::key(address.as_str()).into()).collect();
             let decide = |key: &str, stored: Option<&PersonalPhone>| {
@@ -540,7 +540,7 @@ impl People {
                 change(&Address::of(key.trim_start_matches(personal_phone::PREFIX)), &mut phone);
                 Ok::<_, !>(if phone == PersonalPhone::default() { Edit::Remove } else { Edit::Put(phone) })
             };
-            self.register.0.edit_all(&keys, decide).await.map_err(NotDone::failed)?;
+            self.register.0.edit_all(&keys, decide).await.map_err(ApiError::failed)?;
         }
         Ok(())
     }

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert::{Alert, AlertKind};
@@ -107,7 +107,7 @@ impl BoundNames {
 
 impl People {
     /// Binds new names, and publishes the front desk. False: the register has changed, so the review must be repeated.
-    pub(super) async fn review_rights(&self) -> Result<bool, NotDone> {
+    pub(super) async fn review_rights(&self) -> Result<bool, ApiError> {
         let register = self.register.clone();
         let BoundNames { bound, ended, unreadable } = run_blocking(move || BoundNames::read(&register)).await;
         let list = self.list.in_use();
@@ -159,7 +159,7 @@ impl People {
     }
 
     /// Gives a name to the person at this address, or sets it free.
-    async fn bind_name(&self, name: &str, address: &Address, is_bound: bool) -> Result<(), NotDone> {
+    async fn bind_name(&self, name: &str, address: &Address, is_bound: bool) -> Result<(), ApiError> {
         if self.serves_alone {
             return Ok(());
         }
@@ -172,6 +172,6 @@ impl People {
             }
             Ok::<_, !>(())
         };
-        self.register.edit(std::slice::from_ref(address), bind).await.map_err(NotDone::failed)
+        self.register.edit(std::slice::from_ref(address), bind).await.map_err(ApiError::failed)
     }
 }

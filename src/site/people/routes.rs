@@ -11,7 +11,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{Done, NotDone, Role};
+use lyncpin_admin::{Done, ApiError, Role};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::text::csv_cell::csv_cell;
 use lyncpin_proto::text::plural::counted;
@@ -52,7 +52,7 @@ fn sign_on(state: &AdminState) -> Option<Arc<SignOn>> {
     get, path = "/api/v1/front-desk", operation_id = "frontDesk", tag = "Look",
     responses((status = 200, body = Vec<FrontDeskMemberView>, description = "Without the entries that fit no person."), Refused, Failed),
 )]
-async fn front_desk(State(state): Shared) -> Result<Json<Vec<FrontDeskMemberView>>, NotDone> {
+async fn front_desk(State(state): Shared) -> Result<Json<Vec<FrontDeskMemberView>>, ApiError> {
     Ok(Json(state.backend().feature::<People>()?.rights.members()))
 }
 
@@ -61,7 +61,7 @@ async fn front_desk(State(state): Shared) -> Result<Json<Vec<FrontDeskMemberView
     get, path = "/api/v1/questions", operation_id = "questions", tag = "Look",
     responses((status = 200, body = QuestionsView, description = "The open questions."), Refused, Failed),
 )]
-async fn questions(State(state): Shared) -> Result<Json<QuestionsView>, NotDone> {
+async fn questions(State(state): Shared) -> Result<Json<QuestionsView>, ApiError> {
     state.backend().feature::<People>()?.questions_view().await.map(Json)
 }
 
@@ -71,7 +71,7 @@ async fn questions(State(state): Shared) -> Result<Json<QuestionsView>, NotDone>
     request_body = Answers,
     responses(Executed, Refused, Failed),
 )]
-async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answers>) -> Result<Done, NotDone> {
+async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answers>) -> Result<Done, ApiError> {
     let node = state.backend();
     let done = node.feature::<People>()?.answer(&answers).await?;
     node.feature::<Users>()?.use_list();
@@ -83,7 +83,7 @@ async fn answer_questions(State(state): Shared, JsonBody(answers): JsonBody<Answ
     get, path = "/api/v1/access", operation_id = "allAccess", tag = "Account",
     responses((status = 200, body = AllAccessView, description = "Sorted by name."), Refused, Failed),
 )]
-async fn all_access(State(state): Shared) -> Result<Json<AllAccessView>, NotDone> {
+async fn all_access(State(state): Shared) -> Result<Json<AllAccessView>, ApiError> {
     state.backend().feature::<People>()?.all_access(sign_on(&state)).await.map(Json)
 }
 
@@ -93,11 +93,11 @@ async fn all_access(State(state): Shared) -> Result<Json<AllAccessView>, NotDone
     params(("name" = String, Path, description = "As in the list. The prefix `sso:` may be left out.")),
     responses(Executed, Refused, Failed),
 )]
-async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Result<Done, NotDone> {
+async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Result<Done, ApiError> {
     let names = [name.to_lowercase(), format!("sso:{name}").to_lowercase()];
     let accounts = SiteAccounts::of(&*state.backend())?;
     match end_admin_sign_ins(&accounts, |one| names.contains(&one.name.to_lowercase())).await? {
-        0 => Err(NotDone::refused(AccountRefusal::NotSignedIn { name: name.clone() })),
+        0 => Err(ApiError::refused(AccountRefusal::NotSignedIn { name: name.clone() })),
         ended => Ok(Done::new(format!("{} of {name} ended", counted(ended, "sign-in")))),
     }
 }
@@ -108,7 +108,7 @@ async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Result<Done
     params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses((status = 200, body = AccessView, description = "Those that give access now."), Refused, Failed),
 )]
-async fn access(State(state): Shared, Path(user): Path<String>) -> Result<Json<AccessView>, NotDone> {
+async fn access(State(state): Shared, Path(user): Path<String>) -> Result<Json<AccessView>, ApiError> {
     let user = to_sip(&*state.backend(), &user).await;
     state.backend().feature::<People>()?.access(sign_on(&state).as_deref(), &Address::of(&user)).map(Json)
 }
@@ -119,7 +119,7 @@ async fn access(State(state): Shared, Path(user): Path<String>) -> Result<Json<A
     params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses(Executed, Refused, Failed),
 )]
-async fn end_access(State(state): Shared, Path(user): Path<String>) -> Result<Done, NotDone> {
+async fn end_access(State(state): Shared, Path(user): Path<String>) -> Result<Done, ApiError> {
     let user = to_sip(&*state.backend(), &user).await;
     state.backend().feature::<People>()?.end_access(Address::of(&user)).await
 }
@@ -130,7 +130,7 @@ async fn end_access(State(state): Shared, Path(user): Path<String>) -> Result<Do
     params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses(Executed, Refused, Failed),
 )]
-async fn unbind(State(state): Shared, Path(user): Path<String>) -> Result<Done, NotDone> {
+async fn unbind(State(state): Shared, Path(user): Path<String>) -> Result<Done, ApiError> {
     let user = to_sip(&*state.backend(), &user).await;
     state.backend().feature::<People>()?.unbind(Address::of(&user)).await?;
     Ok(Done::new("the next account that signs in as this person is bound instead"))
@@ -165,7 +165,7 @@ struct InvitationsView {
 async fn invite(
     State(state): Shared,
     JsonBody(InvitationRequest { user }): JsonBody<InvitationRequest>,
-) -> Result<Response, NotDone> {
+) -> Result<Response, ApiError> {
     let user = match user {
         Some(user) => Some(to_sip(&*state.backend(), &user).await),
         None => None,

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
@@ -14,7 +14,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_users::identity::{Answer, AnsweredView, Question, summary};
 use lyncpin_users::source_rows::SourceRow;
-use lyncpin_users::{not_done, waiting, write_records};
+use lyncpin_users::{api_error, waiting, write_records};
 use serde::{Deserialize, Serialize};
 use tracing::info;
 
@@ -62,8 +62,8 @@ impl People {
         &self,
         questions: &[Question],
         answered: &[(Question, Answer)],
-        apply: BoxFuture<'_, Result<(), NotDone>>,
-    ) -> Result<(), NotDone> {
+        apply: BoxFuture<'_, Result<(), ApiError>>,
+    ) -> Result<(), ApiError> {
         if answered.is_empty() {
             return apply.await;
         }
@@ -77,12 +77,12 @@ impl People {
             one.newcomers = people.filter(|person| !asked.contains(person)).collect();
             records.insert(format!("{PREFIX}{}/{number}", one.request.id).into(), Some(one));
         }
-        write_records(&self.list, &records, BATCH).await.map_err(not_done)?;
+        write_records(&self.list, &records, BATCH).await.map_err(api_error)?;
         self.request_review();
         self.review().await
     }
 
-    async fn before_answers(&self, answered: &[(Question, Answer)]) -> Result<Vec<Answered>, NotDone> {
+    async fn before_answers(&self, answered: &[(Question, Answer)]) -> Result<Vec<Answered>, ApiError> {
         let mut at_ms = self.clock.now().0;
         while self.register.0.store().read(&format!("{PREFIX}{at_ms:012x}/0")).is_some() {
             at_ms += 1;
@@ -124,23 +124,23 @@ impl People {
         loaded.map(|stored| stored.value.request).collect()
     }
 
-    pub(super) async fn forget_old_answers(&self) -> Result<(), NotDone> {
+    pub(super) async fn forget_old_answers(&self) -> Result<(), ApiError> {
         let oldest = format!("{PREFIX}{:012x}", self.clock.now().0.saturating_sub(AWAY_MS_MAX));
         self.forget_answers(|key| *key < *oldest).await
     }
 
-    async fn forget_answers(&self, is_meant: impl Fn(&str) -> bool) -> Result<(), NotDone> {
+    async fn forget_answers(&self, is_meant: impl Fn(&str) -> bool) -> Result<(), ApiError> {
         let stored = self.register.0.store().scan(PREFIX).into_iter();
         let removals = stored.filter(|record| is_meant(&record.key)).map(|record| (record.key, None)).collect();
-        write_records::<Answered>(&self.list, &removals, BATCH).await.map_err(not_done)
+        write_records::<Answered>(&self.list, &removals, BATCH).await.map_err(api_error)
     }
 
     /// Undoes the answers of one request. It may be repeated after an error.
-    pub(super) async fn undo(&self, id: &str) -> Result<Done, NotDone> {
+    pub(super) async fn undo(&self, id: &str) -> Result<Done, ApiError> {
         let (records, prefix) = (self.register.0.clone(), format!("{PREFIX}{id}/"));
         let loading = run_blocking(move || records.load_all::<Answered>(&prefix).flatten().collect::<Vec<_>>());
         let saved: Vec<Answered> = loading.await.into_iter().map(|stored| stored.value).collect();
-        let Some(first) = saved.first() else { return Err(NotDone::refused(UndoError::Unknown { id: id.into() })) };
+        let Some(first) = saved.first() else { return Err(ApiError::refused(UndoError::Unknown { id: id.into() })) };
 
         let mut decisions = BTreeMap::new();
         let mut vacated = BTreeSet::new();
@@ -162,7 +162,7 @@ impl People {
         {
             let _no_review = self.reviewed.lock().await;
             self.remove_entries(vacated, saved.iter().flat_map(|one| one.entries.clone()).collect()).await?;
-            waiting::add_questions(&self.list, &[], &questions).await.map_err(not_done)?;
+            waiting::add_questions(&self.list, &[], &questions).await.map_err(api_error)?;
             self.decide(decisions).await?;
         }
 
@@ -177,20 +177,20 @@ impl People {
     }
 
     /// Refuses to undo a later removal, or to take an address from a person whom the answers did not concern.
-    fn check_undo(&self, saved: &[Answered], concerned: &BTreeMap<PersonId, Decision>) -> Result<(), NotDone> {
+    fn check_undo(&self, saved: &[Answered], concerned: &BTreeMap<PersonId, Decision>) -> Result<(), ApiError> {
         for Answered { question, record, ended, .. } in saved {
             let present = self.register.address_record(&record.address).holder;
             let has_entries = self.list.in_use().directory.appearances_of(record.address.as_str()).next().is_some();
             let has_kept_rows = present.state == State::Listed && present.description == record.holder.description;
             let is_taken = has_entries && !has_kept_rows && !concerned.contains_key(&present.id);
             if is_taken || (ended.is_none() && self.register.address_of(&record.holder.id).is_none()) {
-                return Err(NotDone::refused(UndoError::Changed { person: question.before.to_string() }));
+                return Err(ApiError::refused(UndoError::Changed { person: question.before.to_string() }));
             }
         }
         Ok(())
     }
 
-    async fn return_access(&self, Answered { record, ended, .. }: &Answered) -> Result<(), NotDone> {
+    async fn return_access(&self, Answered { record, ended, .. }: &Answered) -> Result<(), ApiError> {
         let Some(address) = self.register.address_of(&record.holder.id) else { return Ok(()) };
         let Some((mut accounts, phone)) = ended.clone() else { return Ok(()) };
         for account in &mut accounts {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{NotDone, Trouble};
+use lyncpin_admin::{ApiError, Trouble};
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::node::recent_callers::{Misfits, ringing_caller};
 use lyncpin_proto::alert::{Alert, AlertKind};
@@ -47,11 +47,11 @@ pub(super) struct CallerTestView {
 
 impl PhoneCheck {
     /// Waits until `phone` rings for a call from the outside number `typed`.
-    pub(super) async fn test_caller(&self, link: &str, phone: String, typed: &str) -> Result<CallerTestView, NotDone> {
+    pub(super) async fn test_caller(&self, link: &str, phone: String, typed: &str) -> Result<CallerTestView, ApiError> {
         let (config, _) = self.link_tests.link(link)?;
         let rules = self.node.rules.load_full();
         let numbers = rules.numbers(link);
-        let expected = to_e164(numbers.plan, typed).map_err(NotDone::refused)?;
+        let expected = to_e164(numbers.plan, typed).map_err(ApiError::refused)?;
         let ending = expected.number[expected.number.len() - COMPARED_DIGITS..].to_owned();
         let running = self.link_tests.running(link);
         let waiting = self.link_tests.exclusively(move || wait_for_caller(config, running, phone, ending));
@@ -141,7 +141,7 @@ async fn wait_for_caller(
             format!("the phone system has reported no call from that number at {phone}"),
             "check the number and that your mobile does not withhold it, and call only after the test has begun",
         )),
-        Err(conversation::NotDone::Refused(failure)) if failure == Failure::object_monitor_limit_exceeded() => {
+        Err(conversation::ServiceError::Refused(failure)) if failure == Failure::object_monitor_limit_exceeded() => {
             Err(Trouble::new(
                 format!("the phone system allows no further monitor of {phone}"),
                 "open the admin page of the other node, or name another phone",

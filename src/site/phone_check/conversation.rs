@@ -48,7 +48,7 @@ pub struct Conversation {
 
 /// Why a service was not executed.
 #[derive(Clone, Debug, PartialEq)]
-pub enum NotDone {
+pub enum ServiceError {
     Refused(Failure),
     Failed(LinkFailed),
 }
@@ -167,16 +167,16 @@ impl Conversation {
         timeout(time_max, self.phones.recv()).await.ok()?
     }
 
-    pub(crate) async fn monitor(&mut self, device: &str) -> Result<String, NotDone> {
+    pub(crate) async fn monitor(&mut self, device: &str) -> Result<String, ServiceError> {
         let service = Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };
         match self.ask(service).await? {
             Outcome::MonitorStart { xref, .. } => Ok(xref),
-            _ => Err(NotDone::Refused(Failure::Unspecified)),
+            _ => Err(ServiceError::Refused(Failure::Unspecified)),
         }
     }
 
     /// Sends a service to the phone system and waits for the result.
-    pub(crate) async fn ask(&mut self, service: Service) -> Result<Outcome, NotDone> {
+    pub(crate) async fn ask(&mut self, service: Service) -> Result<Outcome, ServiceError> {
         self.requests_sent += 1;
         let ask = ServiceId(self.requests_sent);
         let deadline_ms = self.request_timeout.as_millis() as u64;
@@ -186,15 +186,15 @@ impl Conversation {
         loop {
             let message = match timeout(time_max, self.from_link.recv()).await {
                 Ok(Some(message)) => message,
-                Ok(None) => return Err(NotDone::Failed(LinkFailed::Lost)),
-                Err(_) => return Err(NotDone::Failed(LinkFailed::TimedOut)),
+                Ok(None) => return Err(ServiceError::Failed(LinkFailed::Lost)),
+                Err(_) => return Err(ServiceError::Failed(LinkFailed::TimedOut)),
             };
             match message {
                 FromLink::Settled { ask: settled, result } if settled == ask => {
                     return match result {
-                        Ok(Outcome::Failed(failure)) => Err(NotDone::Refused(failure)),
+                        Ok(Outcome::Failed(failure)) => Err(ServiceError::Refused(failure)),
                         Ok(outcome) => Ok(outcome),
-                        Err(reason) => Err(NotDone::Failed(reason)),
+                        Err(reason) => Err(ServiceError::Failed(reason)),
                     };
                 }
                 FromLink::Event(event) => self.events.push_back(event),
@@ -247,7 +247,7 @@ pub(super) fn refusal_at(link: &Cti, failure: &Failure, phone: &str) -> Trouble 
         let cause = format!("the link's setting {} forbids this", forbidden.setting());
         return Trouble::new(cause, "change it if you accept the effects that docs/reference/asterisk.md describes");
     }
-    let mut trouble = NotDone::Refused(failure.clone()).trouble(phone);
+    let mut trouble = ServiceError::Refused(failure.clone()).trouble(phone);
     if link.address.system == PhoneSystem::Dmcc
         && let Some(remedy) = dmcc::station_remedy(failure)
     {
@@ -256,7 +256,7 @@ pub(super) fn refusal_at(link: &Cti, failure: &Failure, phone: &str) -> Trouble 
     trouble
 }
 
-impl NotDone {
+impl ServiceError {
     /// The cause and its remedy, for the report.
     pub(crate) fn trouble(&self, phone: &str) -> Trouble {
         let failure = match self {
@@ -312,7 +312,7 @@ mod tests {
 
     #[test]
     fn a_refusal_of_a_contact_centre_has_its_own_remedy() {
-        let trouble = NotDone::Refused(Refusal::NoClientLicense.failure()).trouble("5101");
+        let trouble = ServiceError::Refused(Refusal::NoClientLicense.failure()).trouble("5101");
         let expected = Trouble::new(
             "Cs_NoClientLicense: a user has no client licence",
             "assign Client Access to the user or to the station in Interaction Administrator",

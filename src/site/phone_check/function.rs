@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use lyncpin_proto::csta::{Event, EventBody, Features, Service};
 
-use super::conversation::{Conversation, NotDone, Trouble};
+use super::conversation::{Conversation, ServiceError, Trouble};
 use super::view::{FunctionView, Works};
 
 pub const SEE: &str = "see calls";
@@ -45,7 +45,7 @@ const CALLS: [(&str, &[&str], bool); 12] = [
 
 /// Checks all functions. Calls are not tried, so the phone does not ring.
 pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Features>) -> Vec<FunctionView> {
-    let done = |name, is_needed, result: Result<(), NotDone>| {
+    let done = |name, is_needed, result: Result<(), ServiceError>| {
         let problem = result.err().map(|error| error.trouble(phone));
         let name = str::to_owned(name);
         FunctionView {

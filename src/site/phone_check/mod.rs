@@ -56,8 +56,8 @@ impl Feature for PhoneCheck {
 }
 
 impl PhoneCheck {
-    fn running(backend: &dyn admin::Backend) -> Result<Arc<Self>, admin::NotDone> {
-        backend.feature().map_err(|_| admin::NotDone::refused(TestRefusal::NoPhoneSystems))
+    fn running(backend: &dyn admin::Backend) -> Result<Arc<Self>, admin::ApiError> {
+        backend.feature().map_err(|_| admin::ApiError::refused(TestRefusal::NoPhoneSystems))
     }
 
     pub fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
@@ -144,7 +144,7 @@ impl LinkTests {
         Self { permit: self.permit.clone(), ..Self::from_config(config) }
     }
 
-    pub async fn run(&self, link: &str, phone: Option<String>) -> Result<LinkTestView, admin::NotDone> {
+    pub async fn run(&self, link: &str, phone: Option<String>) -> Result<LinkTestView, admin::ApiError> {
         let (config, system) = self.link(link)?;
         let running = self.running(link);
         self.exclusively(move || async move { check_over(&config, running, system, phone.iter(), None).await }).await
@@ -156,7 +156,7 @@ impl LinkTests {
     }
 
     /// The settings of a link, and its phone system.
-    pub(crate) fn link(&self, name: &str) -> Result<(Cti, Option<String>), admin::NotDone> {
+    pub(crate) fn link(&self, name: &str) -> Result<(Cti, Option<String>), admin::ApiError> {
         let found = self.links.iter().find(|(config, _)| config.name == name).cloned();
         found.ok_or_else(|| Refusal::NoSuchLink { link: name.to_owned() }.into())
     }
@@ -165,9 +165,9 @@ impl LinkTests {
     pub(crate) async fn exclusively<T: Send + 'static, F: Future<Output = T>>(
         &self,
         converse: impl FnOnce() -> F + Send + 'static,
-    ) -> Result<T, admin::NotDone> {
+    ) -> Result<T, admin::ApiError> {
         let Ok(permit) = self.permit.clone().try_acquire_owned() else {
-            return Err(admin::NotDone::refused(TestRefusal::Busy));
+            return Err(admin::ApiError::refused(TestRefusal::Busy));
         };
         let (reply, receiver) = oneshot::channel();
         // On a thread of its own: the threads of the users have other work.
@@ -179,8 +179,8 @@ impl LinkTests {
             let _ = reply.send(result);
         };
         let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
-        begun.map_err(|reason| admin::NotDone::failed(TestRefusal::NoThread(reason)))?;
-        receiver.await.map_err(|_| admin::NotDone::failed(TestRefusal::Panicked))
+        begun.map_err(|reason| admin::ApiError::failed(TestRefusal::NoThread(reason)))?;
+        receiver.await.map_err(|_| admin::ApiError::failed(TestRefusal::Panicked))
     }
 }
 

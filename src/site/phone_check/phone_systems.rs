@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::{Done, NotDone, Trouble};
+use lyncpin_admin::{Done, ApiError, Trouble};
 use lyncpin_cti::asterisk::{AsteriskDriver, ListOf};
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::runtime::spawn_blocking;
@@ -41,7 +41,7 @@ impl PhoneCheck {
     }
 
     /// The phones that the phone system has now, in the order of their numbers.
-    pub(crate) async fn extensions(&self, link: String) -> Result<Vec<ExtensionView>, NotDone> {
+    pub(crate) async fn extensions(&self, link: String) -> Result<Vec<ExtensionView>, ApiError> {
         let (link, system) = self.link_tests.link(&link)?;
         let (mut phones, mails) =
             self.link_tests.exclusively(move || list_phones_and_mails(link)).await?.map_err(refused)?;
@@ -74,10 +74,10 @@ impl PhoneCheck {
         phone: String,
         number: String,
         source: Source,
-    ) -> Result<Done, NotDone> {
+    ) -> Result<Done, ApiError> {
         let (link, _) = self.link_tests.link(&link)?;
         let rules = self.node.rules.load_full();
-        let number = digits_to_dial(rules.numbers(&link.name), &number, source).map_err(NotDone::refused)?;
+        let number = digits_to_dial(rules.numbers(&link.name), &number, source).map_err(ApiError::refused)?;
         let running = self.link_tests.running(&link.name);
         self.link_tests.exclusively(move || place_call(link, running, phone, number)).await?.map_err(refused)?;
         Ok(Done::new("the call was placed. If the calling phone rings first, pick it up"))
@@ -86,7 +86,7 @@ impl PhoneCheck {
 
 impl LinkTests {
     /// The queues that the phone system has now, in the order of their numbers.
-    pub(crate) async fn queues(&self, link: &str) -> Result<QueueNamesView, NotDone> {
+    pub(crate) async fn queues(&self, link: &str) -> Result<QueueNamesView, ApiError> {
         let (link, _) = self.link(link)?;
         let address = link.address_shown();
         let mut queues = self.exclusively(move || list_queues(link)).await?.map_err(refused)?;
@@ -109,8 +109,8 @@ fn digits_to_dial(numbers: Numbers<'_>, text: &str, source: Source) -> Result<St
     }
 }
 
-pub(super) fn refused(trouble: Trouble) -> NotDone {
-    NotDone::refused(TestRefusal::AtPhoneSystem(trouble))
+pub(super) fn refused(trouble: Trouble) -> ApiError {
+    ApiError::refused(TestRefusal::AtPhoneSystem(trouble))
 }
 
 /// The phones, and the mail address of each extension. People can be added without one, so a failure to read those is none.
@@ -201,7 +201,7 @@ async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, ca
         // As a client does: some phone systems accept commands only for a monitored phone.
         match conversation.monitor(&phone).await {
             // The other node has the only monitor.
-            Err(conversation::NotDone::Refused(failure)) if failure == Failure::object_monitor_limit_exceeded() => {}
+            Err(conversation::ServiceError::Refused(failure)) if failure == Failure::object_monitor_limit_exceeded() => {}
             Err(error) => return Err(error.trouble(&phone)),
             Ok(_) => {}
         }
@@ -209,7 +209,7 @@ async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, ca
         let auto_originate = Some("doNotPrompt".to_owned());
         match conversation.ask(Service::MakeCall { calling, called, auto_originate, correlator: None }).await {
             Ok(_) => Ok(()),
-            Err(conversation::NotDone::Failed(error)) => {
+            Err(conversation::ServiceError::Failed(error)) => {
                 Err(Trouble::new(error.to_string(), "the call may have been placed, so look at the phone first"))
             }
             Err(refusal) => Err(refusal.trouble(&phone)),

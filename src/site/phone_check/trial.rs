@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use lyncpin_proto::csta::{ConnectionId, Event, EventBody, LocalState, Outcome, Service};
 
-use super::conversation::{Conversation, NotDone, Trouble};
+use super::conversation::{Conversation, ServiceError, Trouble};
 use super::function::{ANSWER, END, HOLD, MAKE, RESUME};
 use super::view::{FunctionView, Works};
 
@@ -83,7 +83,7 @@ async fn control(link: &mut Conversation, step: &str, call: ConnectionId) -> Res
         RESUME => Service::RetrieveCall { call },
         _ => Service::ClearConnection { connection: call, reason: None },
     };
-    link.ask(service).await.map_err(|error: NotDone| error.trouble(&phone))?;
+    link.ask(service).await.map_err(|error: ServiceError| error.trouble(&phone))?;
     let is_reported = |event: &Event| {
         let is_it = match &event.body {
             EventBody::Established { .. } => step == ANSWER,

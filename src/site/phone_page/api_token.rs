@@ -1,6 +1,6 @@
 //! Issues and revokes the tokens of programs. A person's token names its user, whose record has its hash.
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::auth::identity::{hashed_token, random_text, token_naming};
 use lyncpin_admin::auth::read_tokens::READ_PREFIX;
 use lyncpin_admin::backend::Backend;
@@ -15,7 +15,7 @@ use super::PhonePage;
 use super::token_view::{CreatedTokenView, NewToken};
 use super::tokens::{KEY, SiteTokens};
 use crate::accounts::phone_holders::has_ended;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::records::SiteAccounts;
 
 pub(crate) const PERSONAL_PREFIX: &str = "lyncpin-personal-";
@@ -31,7 +31,7 @@ impl RequestBody for NewToken {
 struct ReadIsForSite;
 
 /// The site's valid tokens of all scopes, oldest first.
-pub(super) fn of_site(node: &dyn Backend) -> Result<Tokens, NotDone> {
+pub(super) fn of_site(node: &dyn Backend) -> Result<Tokens, ApiError> {
     let for_crm = PhonePage::of(node).and_then(|page| page.site_tokens());
     let for_monitoring = node.feature::<SiteTokens>().and_then(|tokens| tokens.for_monitoring());
     let mut all = Vec::new();
@@ -39,7 +39,7 @@ pub(super) fn of_site(node: &dyn Backend) -> Result<Tokens, NotDone> {
         match tokens {
             Ok(tokens) => all.extend(tokens.all),
             // The phone page is off, or this machine serves no users.
-            Err(NotDone::Refused(_)) => {}
+            Err(ApiError::Refused(_)) => {}
             Err(failed) => return Err(failed),
         }
     }
@@ -55,14 +55,14 @@ pub(crate) async fn issue(
 ) -> Result<CreatedTokenView, PhoneError> {
     let (user, sign_in) = person.unzip();
     if user.is_none() && of_site(node)?.all.iter().any(|other| other.name == name.trim()) {
-        return Err(PhoneProblem::TokenNameTaken.refused());
+        return Err(PhoneErrorCode::TokenNameTaken.refused());
     }
     let token = match &user {
         Some(user) => token_naming(PERSONAL_PREFIX, user),
         None if scope == TokenScope::Read => random_text().map(|random| format!("{READ_PREFIX}{random}")),
         None => random_text().map(|random| format!("{SITE_PREFIX}{random}")),
     };
-    let token = token.ok_or_else(|| PhoneProblem::Internal.failed())?;
+    let token = token.ok_or_else(|| PhoneErrorCode::Internal.failed())?;
     let id = hashed_token(&token);
     let book = SiteAccounts::of(node)?.load()?;
     let address = user.clone();
@@ -73,13 +73,13 @@ pub(crate) async fn issue(
             tokens.all.retain(|token| !has_ended(&book, user, token));
         }
         tokens.add(&stored).map_err(|refusal| match refusal {
-            TokenRefusal::Name => PhoneProblem::TokenName.refused(),
-            TokenRefusal::NameTaken => PhoneProblem::TokenNameTaken.refused(),
-            TokenRefusal::Limit => PhoneProblem::TooManyTokens.refused(),
+            TokenRefusal::Name => PhoneErrorCode::TokenName.refused(),
+            TokenRefusal::NameTaken => PhoneErrorCode::TokenNameTaken.refused(),
+            TokenRefusal::Limit => PhoneErrorCode::TooManyTokens.refused(),
         })
     };
     match (user, scope) {
-        (Some(_), TokenScope::Read) => return Err(NotDone::refused(ReadIsForSite).into()),
+        (Some(_), TokenScope::Read) => return Err(ApiError::refused(ReadIsForSite).into()),
         (None, TokenScope::Read) => node.feature::<SiteTokens>()?.edit(READ_TOKENS_KEY, Box::new(add)).await?,
         (user, _) => PhonePage::of(node)?.edit_tokens(user.as_deref(), Box::new(add)).await?,
     }

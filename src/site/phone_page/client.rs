@@ -23,7 +23,7 @@ use super::phone_order::OrderError;
 use super::phone_view::{PhoneStatus, PhoneView};
 use super::view::commands;
 use super::{PhonePage, shared_phone};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// The session is refreshed this often at least, which also shows that it still exists.
 const REFRESH_MAX: Duration = Duration::from_secs(270);
@@ -191,7 +191,7 @@ impl PhoneClient {
 
     /// The person's phone ([`PhonePage::own_phone`]), while the person is signed in or a program dials. The first page
     /// may be faster than its sign-in's record.
-    fn phone_to_control(&self, phones: &PhonePage) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
+    fn phone_to_control(&self, phones: &PhonePage) -> Result<Appearance, (PhoneStatus, Option<PhoneErrorCode>)> {
         let is_lent = self.state.lock().lent_until > Some(Instant::now());
         if (is_lent && !phones.is_in_doubt(&self.user)) || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
             phones.own_phone(&self.user)
@@ -271,7 +271,7 @@ impl PhoneClient {
                         );
                     }
                 },
-                Err((status, problem)) => self.set_status(status, problem.map(PhoneProblem::failed)),
+                Err((status, problem)) => self.set_status(status, problem.map(PhoneErrorCode::failed)),
             }
             drop(phones);
 
@@ -419,7 +419,7 @@ impl PhoneClient {
             return Ok(session);
         }
         let problem = self.state.lock().problem.clone();
-        Err(problem.map_or(OrderError::Late, OrderError::Problem))
+        Err(problem.map_or(OrderError::Late, OrderError::Phone))
     }
 
     /// Ends the session, which frees the phone for others.
@@ -581,8 +581,8 @@ impl PhoneClient {
             None => false,
         };
         if !has_link {
-            view.problem = Some(PhoneProblem::SystemUnreachable.failed().to_string());
-            view.problem_code = Some(PhoneProblem::SystemUnreachable);
+            view.problem = Some(PhoneErrorCode::SystemUnreachable.failed().to_string());
+            view.problem_code = Some(PhoneErrorCode::SystemUnreachable);
         }
     }
 }

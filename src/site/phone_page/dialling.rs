@@ -10,7 +10,7 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
@@ -25,7 +25,7 @@ use super::orders::checked;
 use super::phone_order::{DialKey, OrderError};
 use super::phone_view::PhoneCommand;
 use super::{PhonePage, edit};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 pub(crate) const PREFIX: &str = RecordType::DialKeys.prefix();
 const KEPT_MS: u64 = 24 * 3_600_000;
@@ -42,7 +42,7 @@ struct UsedKeys {
 struct UsedKey {
     key: DialKey,
     at_ms: u64,
-    result: Option<Result<(), NotDone>>,
+    result: Option<Result<(), ApiError>>,
     /// The call that was dialled.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pbx_id: Option<String>,
@@ -64,20 +64,20 @@ impl UsedKeys {
     fn result_of(&self, key: DialKey, now_ms: u64) -> Option<Result<Option<String>, PhoneError>> {
         let used = self.all.iter().find(|used| used.key.id == key.id && used.is_kept(now_ms))?;
         Some(match &used.result {
-            _ if used.key != key => Err(PhoneProblem::KeyReused.refused()),
+            _ if used.key != key => Err(PhoneErrorCode::KeyReused.refused()),
             Some(result) => result.clone().map(|()| used.pbx_id.clone()).map_err(PhoneError::from_text),
-            None => Err(PhoneProblem::MaybeDialled.failed()),
+            None => Err(PhoneErrorCode::MaybeDialled.failed()),
         })
     }
 
     /// Ok: the caller may dial.
     fn begin(&mut self, key: DialKey, now_ms: u64) -> Result<(), PhoneError> {
         if let Some(result) = self.result_of(key, now_ms) {
-            return result.and(Err(PhoneProblem::MaybeDialled.failed()));
+            return result.and(Err(PhoneErrorCode::MaybeDialled.failed()));
         }
         self.all.retain(|used| used.is_kept(now_ms));
         if self.all.len() >= KEYS_MAX {
-            return Err(PhoneProblem::TooManyKeys.refused());
+            return Err(PhoneErrorCode::TooManyKeys.refused());
         }
         self.all.push(UsedKey { key, at_ms: now_ms, result: None, pbx_id: None });
         Ok(())
@@ -103,7 +103,7 @@ impl PhonePage {
             return Ok(result?);
         }
         if let Err((_, problem)) = self.own_phone(&client.user) {
-            return Err(problem.unwrap_or(PhoneProblem::PhoneNotChosen).refused().into());
+            return Err(problem.unwrap_or(PhoneErrorCode::PhoneNotChosen).refused().into());
         }
         client.lend_to_program();
         let Some(key) = key else { return self.execute(client, &command, None, id, deadline).await };
@@ -111,7 +111,7 @@ impl PhonePage {
         client.session(Duration::from_millis(deadline.ms_from(self.node.clock.now()))).await?;
         edit(&self.node, &record, &|keys: &mut UsedKeys| keys.begin(key, now_ms())).await?;
         let result = self.execute(client, &command, None, None, deadline).await.map_err(|error| match error {
-            OrderError::Late | OrderError::Unanswered => PhoneProblem::MaybeDialled.failed(),
+            OrderError::Late | OrderError::Unanswered => PhoneErrorCode::MaybeDialled.failed(),
             error => error.into(),
         });
         let stored = result.clone().map(drop).map_err(|error| error.reason);
@@ -157,8 +157,8 @@ mod tests {
         let mut keys = UsedKeys::default();
         let key = |id| DialKey { id, request: id };
         (1..=KEYS_MAX as u64).for_each(|id| keys.begin(key(id), 0).unwrap());
-        assert_eq!(keys.begin(key(0), KEPT_MS - 1), Err(PhoneProblem::TooManyKeys.refused()));
-        assert_eq!(keys.begin(key(1), KEPT_MS - 1), Err(PhoneProblem::MaybeDialled.failed()));
+        assert_eq!(keys.begin(key(0), KEPT_MS - 1), Err(PhoneErrorCode::TooManyKeys.refused()));
+        assert_eq!(keys.begin(key(1), KEPT_MS - 1), Err(PhoneErrorCode::MaybeDialled.failed()));
         assert_eq!((keys.begin(key(1), KEPT_MS), keys.all.len()), (Ok(()), 1));
     }
 }

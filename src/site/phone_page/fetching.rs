@@ -12,7 +12,7 @@ use tokio::time::sleep;
 use super::PhonePage;
 use super::front_desk::{Agent, queue_names};
 use super::phone_view::PhoneCommand;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// A link reports a call this long after its phone has begun to ring, at most.
 const REPORTED_WITHIN: Duration = Duration::from_millis(200);
@@ -28,14 +28,14 @@ impl PhonePage {
     ) -> Result<Option<String>, PhoneError> {
         let (PhoneCommand::Call { number } | PhoneCommand::Consult { number, .. }) = command else { return Ok(None) };
         let mut server = self.server_of_number(user, number, call);
-        if server == Err(PhoneProblem::CallEnded) && call.is_none() {
+        if server == Err(PhoneErrorCode::CallEnded) && call.is_none() {
             sleep(REPORTED_WITHIN).await;
             server = self.server_of_number(user, number, call);
         }
-        server.map_err(PhoneProblem::refused)
+        server.map_err(PhoneErrorCode::refused)
     }
 
-    fn server_of_number(&self, user: &str, number: &str, call: Option<&str>) -> Result<Option<String>, PhoneProblem> {
+    fn server_of_number(&self, user: &str, number: &str, call: Option<&str>) -> Result<Option<String>, PhoneErrorCode> {
         let Ok(phone) = self.own_phone(user) else { return Ok(None) };
         let Some(link) = self.link_of(&phone) else { return Ok(None) };
         let rules = self.node.rules.load();
@@ -65,14 +65,14 @@ impl PhonePage {
         };
 
         let chosen = candidates.into_iter().max_by_key(|desk| (desk.phone, desk.is_own));
-        let chosen = chosen.ok_or(PhoneProblem::CallEnded)?;
+        let chosen = chosen.ok_or(PhoneErrorCode::CallEnded)?;
         if !are_separate {
             return Ok(None);
         }
         match chosen.phone {
             Presence::InCall => {}
-            _ if desks.iter().any(|desk| desk.phone == Presence::InCall) => return Err(PhoneProblem::InCallElsewhere),
-            presence if presence < Presence::Unknown && !chosen.is_own => return Err(PhoneProblem::CallerOutOfReach),
+            _ if desks.iter().any(|desk| desk.phone == Presence::InCall) => return Err(PhoneErrorCode::InCallElsewhere),
+            presence if presence < Presence::Unknown && !chosen.is_own => return Err(PhoneErrorCode::CallerOutOfReach),
             _ => {}
         }
         Ok(Some(chosen.link.name.clone()))

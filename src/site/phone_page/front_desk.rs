@@ -21,7 +21,7 @@ use lyncpin_proto::machine::whole_call::{Queue, QueueMember, WaitingCaller};
 
 use super::PhonePage;
 use super::phone_view::{FrontDeskView, ParkedCallView, PhoneCommand, QueueView, WaitingCallerView};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// The rights to see the callers of other people that need no name in the settings.
 pub(super) struct CallerRights {
@@ -85,10 +85,10 @@ impl PhonePage {
             let rules = self.node.rules.load();
             return match extension(&rules.numbers(&link.name), colleague) {
                 Some(extension) => Ok(format!("{code}{extension}")),
-                None => Err(PhoneProblem::InvalidNumber.refused()),
+                None => Err(PhoneErrorCode::InvalidNumber.refused()),
             };
         }
-        Err(PhoneProblem::NotSupported.refused())
+        Err(PhoneErrorCode::NotSupported.refused())
     }
 
     /// Whether a pickup at this colleague's number would get this call.

@@ -42,7 +42,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::Refusal::PhonePageOff;
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Backend, NotDone};
+use lyncpin_admin::{Backend, ApiError};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::{choice, follow_choices, key};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
@@ -82,7 +82,7 @@ use crate::accounts::domain_sign_ins::DomainSignIns;
 use crate::accounts::names::Names;
 use crate::accounts::phone_access::PhoneAccess;
 use crate::accounts::phone_holders::{edit, edit_phone, not_stored};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::records::SiteAccounts;
 use crate::people::People;
 use crate::sign_on::SignOn;
@@ -244,7 +244,7 @@ impl PhonePage {
     }
 
     /// Err: this machine has no phone page, or none yet.
-    pub fn of(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+    pub fn of(backend: &dyn Backend) -> Result<Arc<Self>, ApiError> {
         let choices = backend.feature_or::<PhoneChoices>(PhonePageOff)?;
         Ok(choices.phones.clone().ok_or(PhonePageOff)?)
     }
@@ -261,7 +261,7 @@ impl PhonePage {
             return Ok(running.client.clone());
         }
         if clients.len() >= self.node.sessions_max {
-            return Err(PhoneProblem::TooManyPhones.failed());
+            return Err(PhoneErrorCode::TooManyPhones.failed());
         }
         let client = PhoneClient::new(user, self.itself.clone());
         let run = spawn_task(client.clone().run());
@@ -388,13 +388,13 @@ impl PhonePage {
     }
 
     /// The phone that this person controls: the chosen one, or the only one. Err: what the page shows instead.
-    fn own_phone(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
+    fn own_phone(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<PhoneErrorCode>)> {
         let user_list = self.node.rules.load().directory.clone();
         let chosen = choice(&self.node.records, user);
         user_list.chosen_appearance(user, None, chosen.as_ref()).map_err(|refusal| match refusal {
             Refusal::UserAmbiguous => (PhoneStatus::NotChosen, None),
-            Refusal::NoClientLicense => (PhoneStatus::Refused, Some(PhoneProblem::NoLicence)),
-            _ => (PhoneStatus::Refused, Some(PhoneProblem::NoPhone)),
+            Refusal::NoClientLicense => (PhoneStatus::Refused, Some(PhoneErrorCode::NoLicence)),
+            _ => (PhoneStatus::Refused, Some(PhoneErrorCode::NoPhone)),
         })
     }
 
@@ -406,11 +406,11 @@ impl PhonePage {
             .find(|refused| refused.user.eq_ignore_ascii_case(user))
             .is_some_and(|refused| refused.reason == Refusal::StationInUseByAnotherUser.name());
         let problem = match error {
-            SignInError::Invite(_) if is_taken => PhoneProblem::PhoneTaken,
-            SignInError::NotNormal { .. } => PhoneProblem::SystemUnreachable,
-            SignInError::Refused { failure, .. } if failure.means_no_such_device() => PhoneProblem::PhoneNotFound,
-            SignInError::Refused { .. } => PhoneProblem::PhoneRefused,
-            SignInError::Invite(_) | SignInError::Service { .. } => PhoneProblem::PhoneUnreachable,
+            SignInError::Invite(_) if is_taken => PhoneErrorCode::PhoneTaken,
+            SignInError::NotNormal { .. } => PhoneErrorCode::SystemUnreachable,
+            SignInError::Refused { failure, .. } if failure.means_no_such_device() => PhoneErrorCode::PhoneNotFound,
+            SignInError::Refused { .. } => PhoneErrorCode::PhoneRefused,
+            SignInError::Invite(_) | SignInError::Service { .. } => PhoneErrorCode::PhoneUnreachable,
         };
         problem.failed_with(device)
     }

@@ -21,7 +21,7 @@ use super::home::Location;
 use super::peer::{PeerError, Request};
 use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 use super::phone_view::PhoneCommand;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// A command is sent to the phone system within this time, or never. The page reports it one second later.
 const SEND_TIMEOUT_MS: u64 = 9_000;
@@ -33,8 +33,8 @@ const TEXT_BYTES_MAX: usize = 256;
 
 pub(super) fn checked(text: &str) -> Result<&str, PhoneError> {
     match text.trim() {
-        "" => Err(PhoneProblem::NumberMissing.refused()),
-        text if text.len() > TEXT_BYTES_MAX => Err(PhoneProblem::NumberTooLong.refused()),
+        "" => Err(PhoneErrorCode::NumberMissing.refused()),
+        text if text.len() > TEXT_BYTES_MAX => Err(PhoneErrorCode::NumberTooLong.refused()),
         text => Ok(text),
     }
 }
@@ -172,7 +172,7 @@ impl PhonePage {
             let lasting = client.session(left(0)).await?;
             let session = lasting.clone().with_deadline(deadline).at_server(server.clone());
             if pin.is_some() && !client.can("generateDigits") {
-                return Err(PhoneProblem::NotSupported.refused().into());
+                return Err(PhoneErrorCode::NotSupported.refused().into());
             }
             if let Some(id) = unrecorded_call.take() {
                 self.record_call(&client.user, id).await?;
@@ -207,7 +207,7 @@ impl PhonePage {
     async fn record_call(&self, user: &str, id: &str) -> Result<(), PhoneError> {
         let begin = |phone: &mut PersonalPhone| {
             if !phone.begin_dialling(id) {
-                return Err(PhoneProblem::MaybeDialled.failed());
+                return Err(PhoneErrorCode::MaybeDialled.failed());
             }
             Ok(())
         };
@@ -219,24 +219,24 @@ impl PhonePage {
 fn outcome(reply: Result<Reply, Unanswered>, link: Option<&Cti>) -> Result<(), PhoneError> {
     let reply = match reply {
         Ok(reply) => reply,
-        Err(error) if error.is_definite() => return Err(PhoneProblem::TryAgain.failed()),
-        Err(_) => return Err(PhoneProblem::NoResponse.failed()),
+        Err(error) if error.is_definite() => return Err(PhoneErrorCode::TryAgain.failed()),
+        Err(_) => return Err(PhoneErrorCode::NoResponse.failed()),
     };
     let Some(failure) = reply.refusal() else { return Ok(()) };
     match link.and_then(|link| Forbidden::from_failure(link, failure)) {
-        Some(Forbidden::SideEffects) => return Err(PhoneProblem::SideEffectForbidden.refused()),
-        Some(Forbidden::ForwardOutside) => return Err(PhoneProblem::ForwardingForbidden.refused()),
+        Some(Forbidden::SideEffects) => return Err(PhoneErrorCode::SideEffectForbidden.refused()),
+        Some(Forbidden::ForwardOutside) => return Err(PhoneErrorCode::ForwardingForbidden.refused()),
         None => {}
     }
     let problem = match failure.value().unwrap_or_default() {
-        "invalidCalledDeviceState" => PhoneProblem::PartyUnavailable,
-        reason if reason.contains("Called") || reason.contains("estination") => PhoneProblem::InvalidNumber,
-        reason if reason.contains("OutOfService") => PhoneProblem::PhoneNotConnected,
-        "serviceNotSupported" | "requestIncompatibleWithDevice" => PhoneProblem::NotSupported,
+        "invalidCalledDeviceState" => PhoneErrorCode::PartyUnavailable,
+        reason if reason.contains("Called") || reason.contains("estination") => PhoneErrorCode::InvalidNumber,
+        reason if reason.contains("OutOfService") => PhoneErrorCode::PhoneNotConnected,
+        "serviceNotSupported" | "requestIncompatibleWithDevice" => PhoneErrorCode::NotSupported,
         // The call exists, but it still rings, for example.
-        reason if reason.ends_with("State") || reason.starts_with("requestIncompatible") => PhoneProblem::Refused,
-        reason if reason.starts_with("noCall") || reason.contains("onnection") => PhoneProblem::CallEnded,
-        _ => PhoneProblem::Refused,
+        reason if reason.ends_with("State") || reason.starts_with("requestIncompatible") => PhoneErrorCode::Refused,
+        reason if reason.starts_with("noCall") || reason.contains("onnection") => PhoneErrorCode::CallEnded,
+        _ => PhoneErrorCode::Refused,
     };
     Err(problem.refused())
 }
@@ -286,6 +286,6 @@ async fn send(
         | PhoneCommand::RemoveFavourite { .. }
         | PhoneCommand::PickUp { .. }
         | PhoneCommand::ToMailbox { .. }
-        | PhoneCommand::Refresh => return Err(PhoneProblem::Internal.failed()),
+        | PhoneCommand::Refresh => return Err(PhoneErrorCode::Internal.failed()),
     })
 }

@@ -9,7 +9,7 @@ use lyncpin_users::phone_book_view::{DirectoryEntryView, PhoneState};
 
 use super::PhonePage;
 use super::orders::checked;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 const NAME_CHARS_MAX: usize = 64;
 
@@ -18,14 +18,14 @@ impl PhonePage {
     pub(super) async fn name_number(&self, user: &str, number: &str, name: &str) -> Result<(), PhoneError> {
         let number = checked(number)?;
         if !number.starts_with("tel:") || Tel::parse(number).is_err() || is_uncertain(number) {
-            return Err(PhoneProblem::InvalidNumber.refused());
+            return Err(PhoneErrorCode::InvalidNumber.refused());
         }
         let name = name.replace(char::is_control, " ");
         if name.chars().count() > NAME_CHARS_MAX {
-            return Err(PhoneProblem::NameTooLong.refused());
+            return Err(PhoneErrorCode::NameTooLong.refused());
         }
         let change = |phone: &mut PersonalPhone| {
-            phone.name_number(number, name.trim()).then_some(()).ok_or_else(|| PhoneProblem::TooManyContacts.refused())
+            phone.name_number(number, name.trim()).then_some(()).ok_or_else(|| PhoneErrorCode::TooManyContacts.refused())
         };
         self.edit_record(user, &change).await
     }

@@ -17,7 +17,7 @@ use lyncpin_users::phone_book_view::PhoneState;
 
 use super::PhonePage;
 use super::phone_view::{ColleagueView, PeopleView, WaitingCallerView};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// Colleagues who are always listed. Each change sends the whole list to the page.
 const COLLEAGUES_MAX: usize = 100;
@@ -203,17 +203,17 @@ impl PhonePage {
                 || written.shorter_text(&rules.dial_plan).is_some()
         };
         let favourite = match &written {
-            Ok(written) if is_doubtful(written) => return Err(PhoneProblem::InvalidNumber.refused()),
+            Ok(written) if is_doubtful(written) => return Err(PhoneErrorCode::InvalidNumber.refused()),
             // A PIN is never stored.
             Ok(WrittenNumber { pin: None, text, .. }) if Tel::parse(favourite).is_err() => text.as_str(),
             Ok(WrittenNumber { pin: None, .. }) => favourite,
             Err(_) if user_hash(favourite).is_some() => favourite,
-            _ => return Err(PhoneProblem::InvalidNumber.refused()),
+            _ => return Err(PhoneErrorCode::InvalidNumber.refused()),
         };
         let add = |phone: &mut PersonalPhone| {
             phone.add_favourite(favourite);
             let is_added = phone.favourites.iter().any(|one| one == favourite);
-            if is_added { Ok(()) } else { Err(PhoneProblem::TooManyFavourites.refused()) }
+            if is_added { Ok(()) } else { Err(PhoneErrorCode::TooManyFavourites.refused()) }
         };
         self.edit_record(user, &add).await?;
         self.people.request_review();

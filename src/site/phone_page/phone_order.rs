@@ -6,13 +6,13 @@ use std::fmt;
 use std::str::FromStr;
 
 use axum::response::{IntoResponse, Response};
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::personal_phone::Choice;
 use serde::{Deserialize, Serialize};
 
 use super::phone_view::PhoneCommand;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// A time on the clock of one node, written as `3f2a91c0.1766744589000`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,25 +76,27 @@ pub struct DialKey {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum OrderError {
     #[error(transparent)]
-    Problem(#[from] PhoneError),
-    /// A [`Self::Problem`] without a code.
+    #[serde(rename = "Problem")]
+    Phone(#[from] PhoneError),
+    /// A [`Self::Phone`] without a code.
     #[error(transparent)]
-    NotDone(#[from] NotDone),
+    #[serde(rename = "NotDone")]
+    Api(#[from] ApiError),
     /// Definite for this copy. Also if the deadline is a time of a node that no longer carries commands out.
-    #[error("{}", PhoneProblem::Late.text())]
+    #[error("{}", PhoneErrorCode::Late.text())]
     Late,
     /// Unsettled. A copy with the same id may be sent.
-    #[error("{}", PhoneProblem::NodeSilent.text())]
+    #[error("{}", PhoneErrorCode::NodeSilent.text())]
     Unanswered,
 }
 
 impl From<OrderError> for PhoneError {
     fn from(error: OrderError) -> Self {
         match error {
-            OrderError::Problem(error) => error,
-            OrderError::NotDone(reason) => Self::from_text(reason),
-            OrderError::Late => PhoneProblem::Late.failed(),
-            OrderError::Unanswered => PhoneProblem::NodeSilent.failed(),
+            OrderError::Phone(error) => error,
+            OrderError::Api(reason) => Self::from_text(reason),
+            OrderError::Late => PhoneErrorCode::Late.failed(),
+            OrderError::Unanswered => PhoneErrorCode::NodeSilent.failed(),
         }
     }
 }

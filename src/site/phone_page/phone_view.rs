@@ -6,7 +6,7 @@ use lyncpin_users::phone_book_view::PhoneState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::accounts::phone_problem::PhoneProblem;
+use crate::accounts::phone_problem::PhoneErrorCode;
 
 /// A person's phone and its calls.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -20,7 +20,7 @@ pub struct PhoneView {
     #[schema(required)]
     pub problem: Option<String>,
     #[schema(required)]
-    pub problem_code: Option<PhoneProblem>,
+    pub problem_code: Option<PhoneErrorCode>,
     /// The line that is controlled: `tel:+14255550101;ext=5101`. Empty: none.
     pub line: String,
     /// The phone's name in the phone system.

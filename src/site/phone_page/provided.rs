@@ -8,7 +8,7 @@
 
 use std::slice;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::store::site::EditError;
 use lyncpin_proto::machine::person_id::Address;
@@ -20,7 +20,7 @@ use tracing::info;
 use super::PhonePage;
 use crate::accounts::names::Fit;
 use crate::accounts::page_refusal::PageRefusal;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::people::binding::{Binding, Claimant};
 use crate::people::machine::AddressRecord;
 use crate::sign_on::account::{ProviderAccount, name_kind, usable};
@@ -48,7 +48,7 @@ impl PhonePage {
             }
         }
         if sign_on.subjects.may_be_hidden(&account.subject).await {
-            return Err(PhoneProblem::InDoubt.refused());
+            return Err(PhoneErrorCode::InDoubt.refused());
         }
         let bound = records.iter().find(|one| one.is_bound_to(&account.subject) && self.has_phone(&one.address.sip()));
         let (address, person) = match (self.identify(sign_on, &account, bound).await, &account.name) {
@@ -60,7 +60,7 @@ impl PhonePage {
         };
         let user = address.sip();
         if self.is_in_doubt(&user) {
-            return Err(PhoneProblem::InDoubt.refused());
+            return Err(PhoneErrorCode::InDoubt.refused());
         }
         let domain = person.as_ref().map(|person| person.account.id.clone());
         let registration = sign_on.registration.clone();
@@ -138,7 +138,7 @@ impl PhonePage {
             return Ok(true);
         }
         if self.node.serves_alone {
-            return Err(PhoneProblem::TryAgain.failed());
+            return Err(PhoneErrorCode::TryAgain.failed());
         }
         let holder = register.address_record(address).holder;
         let has_rival = claimant.has_rival(&holder);
@@ -151,7 +151,7 @@ impl PhonePage {
                 record.add_bar(subject, None);
                 Ok::<_, Outdated>(())
             };
-            register.edit(slice::from_ref(address), note).await.map_err(NotDone::failed)?;
+            register.edit(slice::from_ref(address), note).await.map_err(ApiError::failed)?;
             return Ok(false);
         }
         let wrongly_bound = bound.filter(|_| own.is_none()).map(|bound| &bound.address);
@@ -172,7 +172,7 @@ impl PhonePage {
         let addresses: Vec<Address> = others.chain([address]).cloned().collect();
         match register.edit(&addresses, change).await {
             Err(EditError::Rejected(Outdated)) => Ok(false),
-            stored => Ok(stored.map(|()| true).map_err(NotDone::failed)?),
+            stored => Ok(stored.map(|()| true).map_err(ApiError::failed)?),
         }
     }
 
@@ -229,8 +229,8 @@ struct Outdated;
 fn refuse(sign_on: &SignOn, account: &str, refusal: PageRefusal) -> PhoneError {
     sign_on.note_refusal(account, refusal, refusal.cause());
     match refusal {
-        PageRefusal::DomainDown => PhoneProblem::DirectoryDown.failed(),
-        PageRefusal::OtherSubject => PhoneProblem::OtherAccount.refused(),
-        _ => PhoneProblem::NoPhoneYet.refused(),
+        PageRefusal::DomainDown => PhoneErrorCode::DirectoryDown.failed(),
+        PageRefusal::OtherSubject => PhoneErrorCode::OtherAccount.refused(),
+        _ => PhoneErrorCode::NoPhoneYet.refused(),
     }
 }

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::actor::node::recent_attempts::PAGE_AGENT;
 use lyncpin_node::actor::personal_phone::users_of_phone;
 use lyncpin_node::clock::now_ms;
@@ -19,7 +19,7 @@ use tracing::info;
 use super::PhonePage;
 use super::home::Location;
 use super::peer::Request;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// The longest wait until the former person's session has ended.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -62,7 +62,7 @@ pub(super) async fn take(page: &PhonePage, user: &str, choice: Option<Choice>) -
         Some(choice) => page.node.rules.load().directory.entry_of(user, &choice),
         None => page.own_phone(user).ok(),
     };
-    take_from(page, &phone.ok_or_else(|| PhoneProblem::NotYourPhone.refused())?, |_| true).await
+    take_from(page, &phone.ok_or_else(|| PhoneErrorCode::NotYourPhone.refused())?, |_| true).await
 }
 
 /// Frees a phone for Lync if the pages of its other people are closed. Only the home node can see that, so the other
@@ -79,28 +79,28 @@ pub(super) async fn take_for_lync(page: &PhonePage, phone: Appearance) -> bool {
 /// Signs the other people at the phone of this entry out, if each of them `yields`.
 async fn take_from(page: &PhonePage, phone: &Appearance, yields: impl Fn(&str) -> bool) -> Result<(), PhoneError> {
     let records = &page.node.records;
-    records.store().catch_up().await.map_err(NotDone::failed)?;
+    records.store().catch_up().await.map_err(ApiError::failed)?;
     let rivals = page.rival_sessions(&phone.sip, phone).await;
     // A colleague who waits for the phone would get it first, so they are signed out too.
     let wants_it = |other: &str| page.own_phone(other).is_ok_and(|own| own.phone_hash() == phone.phone_hash());
     let waiting = colleagues(page, phone).filter(|(record, other)| wants_it(other) && page.is_signed_in(other, record));
     let mut others: Vec<String> = waiting.map(|(_, other)| other).collect();
     for (key, holder) in &rivals {
-        let Some(session) = records.load::<Session>(key).map_err(NotDone::failed)? else { continue };
+        let Some(session) = records.load::<Session>(key).map_err(ApiError::failed)? else { continue };
         let Session { dialog, calls, .. } = session.value;
         // Lync would sign in again at once.
         if !dialog.user_agent.starts_with(PAGE_AGENT) {
-            return Err(refuse(&phone.sip, holder, PhoneProblem::PhoneInLync));
+            return Err(refuse(&phone.sip, holder, PhoneErrorCode::PhoneInLync));
         }
         if !calls.is_empty() {
-            return Err(refuse(&phone.sip, holder, PhoneProblem::PhoneInCall));
+            return Err(refuse(&phone.sip, holder, PhoneErrorCode::PhoneInCall));
         }
         if !others.contains(holder) {
             others.push(holder.clone());
         }
     }
     if !others.iter().all(|other| yields(other)) {
-        return Err(PhoneProblem::PhoneTaken.refused());
+        return Err(PhoneErrorCode::PhoneTaken.refused());
     }
     for other in &others {
         page.change_record(other, |record| record.sign_out(|_| true)).await?;
@@ -115,13 +115,13 @@ async fn take_from(page: &PhonePage, phone: &Appearance, yields: impl Fn(&str) -
             sleep(RELEASE_POLL).await;
         }
     };
-    timeout(RELEASE_TIMEOUT, released).await.map_err(|_| PhoneProblem::TryAgain.failed())?;
+    timeout(RELEASE_TIMEOUT, released).await.map_err(|_| PhoneErrorCode::TryAgain.failed())?;
     info!(target: AUDIT, user = phone.sip, from = others.join(" "), "audit: a person took a shared phone");
     Ok(())
 }
 
 /// Logs which colleague keeps a phone that `user` has asked for.
-pub(super) fn refuse(user: &str, holder: &str, problem: PhoneProblem) -> PhoneError {
-    info!(user, holder, ?problem, "a shared phone stays with its present user");
-    problem.refused()
+pub(super) fn refuse(user: &str, holder: &str, code: PhoneErrorCode) -> PhoneError {
+    info!(user, holder, problem = ?code, "a shared phone stays with its present user");
+    code.refused()
 }

@@ -10,7 +10,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use utoipa_axum::routes;
 
 use super::api_token;
@@ -28,7 +28,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     get, path = "/api/v1/tokens", operation_id = "siteTokens", tag = "Account",
     responses((status = 200, body = Vec<TokenView>, description = "Oldest first."), Failed),
 )]
-async fn list(State(state): Shared) -> Result<Json<Vec<TokenView>>, NotDone> {
+async fn list(State(state): Shared) -> Result<Json<Vec<TokenView>>, ApiError> {
     Ok(Json(api_token::of_site(&*state.backend())?.all.into_iter().map(TokenView::from).collect()))
 }
 

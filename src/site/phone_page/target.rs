@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 use super::PhonePage;
 use super::orders::checked;
 use super::phone_view::PhoneCommand;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 /// What a text is.
 #[derive(Serialize, ToSchema)]
@@ -28,7 +28,7 @@ pub(super) struct ReadingView {
     has_several: bool,
     /// Why the dial plan refuses its number. Null: it does not, or the text has none.
     #[schema(required)]
-    problem_code: Option<PhoneProblem>,
+    problem_code: Option<PhoneErrorCode>,
     /// The text as keys of a keypad, with a comma for each pause. Null: it has none.
     #[schema(required)]
     keys: Option<String>,
@@ -125,21 +125,21 @@ fn only_target(numbers: Numbers<'_>, text: &str, source: Source) -> Option<Targe
     readings.targets.pop()
 }
 
-fn problem_of(error: &NumberError) -> PhoneProblem {
+fn error_code_of(error: &NumberError) -> PhoneErrorCode {
     match error {
-        NumberError::Ambiguous => PhoneProblem::AmbiguousNumber,
-        NumberError::NoInternationalPrefix => PhoneProblem::NoInternationalPrefix,
-        _ => PhoneProblem::InvalidNumber,
+        NumberError::Ambiguous => PhoneErrorCode::AmbiguousNumber,
+        NumberError::NoInternationalPrefix => PhoneErrorCode::NoInternationalPrefix,
+        _ => PhoneErrorCode::InvalidNumber,
     }
 }
 
 /// A text with which the home node and the session reach the party that `source` means.
 fn unambiguous(numbers: Numbers<'_>, typed: &TypedNumber, source: Source) -> Result<String, PhoneError> {
-    let mut readings = typed.readings(numbers, source).map_err(|error| problem_of(&error).refused())?;
+    let mut readings = typed.readings(numbers, source).map_err(|error| error_code_of(&error).refused())?;
     if readings.needs_choice {
-        return Err(PhoneProblem::AmbiguousNumber.refused());
+        return Err(PhoneErrorCode::AmbiguousNumber.refused());
     }
-    let target = readings.targets.pop().ok_or_else(|| PhoneProblem::InvalidNumber.refused())?;
+    let target = readings.targets.pop().ok_or_else(|| PhoneErrorCode::InvalidNumber.refused())?;
     // The text is kept if possible, because a failed call shows it.
     let is_read_alike = numbers.dialled(&typed.text).is_ok_and(|digits| digits == target.digits)
         && only_target(numbers, &typed.text, Source::Program).is_some_and(|other| other.digits == target.digits);
@@ -185,9 +185,9 @@ impl PhonePage {
     pub(super) fn typed_party(&self, user: &str, text: &str) -> Result<String, PhoneError> {
         let reading = self.reading_view(user, text, Source::Person);
         if !reading.choices.is_empty() {
-            return Err(PhoneProblem::AmbiguousNumber.refused());
+            return Err(PhoneErrorCode::AmbiguousNumber.refused());
         }
-        reading.target.map(|target| target.shown).ok_or_else(|| PhoneProblem::InvalidNumber.refused())
+        reading.target.map(|target| target.shown).ok_or_else(|| PhoneErrorCode::InvalidNumber.refused())
     }
 
     /// The command for the home node, which reads each number as that of a program.
@@ -218,9 +218,9 @@ impl PhonePage {
         *number = self.names.to_sip(number).await;
         let rules = self.node.rules.load();
         let numbers = self.link_name(user).map(|link| rules.numbers(link));
-        let typed = read(numbers, checked(number)?).map_err(|_| PhoneProblem::InvalidNumber.refused())?;
+        let typed = read(numbers, checked(number)?).map_err(|_| PhoneErrorCode::InvalidNumber.refused())?;
         if typed.pin.is_some() && !may_have_pin {
-            return Err(PhoneProblem::InvalidNumber.refused());
+            return Err(PhoneErrorCode::InvalidNumber.refused());
         }
         *number = match numbers {
             Some(numbers) => unambiguous(numbers, &typed, source)?,
@@ -246,7 +246,7 @@ impl PhonePage {
         let (Some(numbers), Ok(typed)) = (numbers, written) else { return view };
         let readings = match typed.readings(numbers, source) {
             Ok(readings) => readings,
-            Err(error) => return ReadingView { problem_code: Some(problem_of(&error)), ..view },
+            Err(error) => return ReadingView { problem_code: Some(error_code_of(&error)), ..view },
         };
         let targets: Vec<TargetView> =
             readings.targets.into_iter().map(|target| self.target_view(numbers, target, typed.pin.as_ref())).collect();

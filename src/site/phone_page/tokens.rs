@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::feature::Feature;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
@@ -29,12 +29,12 @@ impl SiteTokens {
         Self(node.clone())
     }
 
-    fn load(&self, key: &str) -> Result<Tokens, NotDone> {
-        let loaded = self.0.records.load::<Tokens>(key).map_err(NotDone::failed)?;
+    fn load(&self, key: &str) -> Result<Tokens, ApiError> {
+        let loaded = self.0.records.load::<Tokens>(key).map_err(ApiError::failed)?;
         Ok(loaded.map(|loaded| loaded.value).unwrap_or_default())
     }
 
-    pub(super) fn for_monitoring(&self) -> Result<Tokens, NotDone> {
+    pub(super) fn for_monitoring(&self) -> Result<Tokens, ApiError> {
         self.load(READ_TOKENS_KEY)
     }
 
@@ -47,7 +47,7 @@ impl SiteTokens {
 /// Checks a change, and notes its removals before they are made, so that no restore undoes them.
 async fn prepare_change(
     node: &Node,
-    load: impl FnOnce() -> Result<Tokens, NotDone>,
+    load: impl FnOnce() -> Result<Tokens, ApiError>,
     change: &TokensChange,
 ) -> Result<(), PhoneError> {
     // The change could be lost when the node rejoins.
@@ -65,7 +65,7 @@ async fn prepare_change(
 
 impl PhonePage {
     /// The site's tokens for a CRM.
-    pub(super) fn site_tokens(&self) -> Result<Tokens, NotDone> {
+    pub(super) fn site_tokens(&self) -> Result<Tokens, ApiError> {
         SiteTokens::new(&self.node).load(KEY)
     }
 

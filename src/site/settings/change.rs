@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::{NotDone, Refusal};
+use lyncpin_admin::{ApiError, Refusal};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::site::{
     ConfigFile, KeyChange, Merged, SECTIONS, Version, is_within, set, three_way, value_at,
 };
-use lyncpin_proto::config::{Checked, Config, Problem, Users};
+use lyncpin_proto::config::{Checked, Config, Diagnostic, Users};
 
 use super::error::SettingsError;
 use super::error::SettingsFailure;
@@ -26,7 +26,7 @@ const ATTEMPTS_MAX: usize = 8;
 pub(super) struct Draft {
     pub merged: Arc<Merged>,
     changes: Vec<KeyChange>,
-    warnings: Vec<Problem>,
+    warnings: Vec<Diagnostic>,
 }
 
 impl Draft {
@@ -43,7 +43,7 @@ impl Draft {
         let is_changed = |name: &&String| self.changes.iter().any(|change| is_within(&change.key, name));
         let sections = in_file.iter().filter(|name| SECTIONS.contains(&name.as_str())).filter(is_changed);
         let fault = |name: &String| {
-            Problem::fault("in_file", name)
+            Diagnostic::fault("in_file", name)
                 .allowed(format!("the configuration file of {node} has this section, so it is read-only here"))
                 .remedy(format!("run `sudo lyncpin ctl config adopt` on {node} to move it into the store"))
         };
@@ -55,7 +55,7 @@ impl Settings {
     pub(super) async fn draft(&self, change: &SettingsChange) -> Result<Draft, SettingsError> {
         let settings = self.node_settings()?;
         let records = &self.node.records;
-        records.store().catch_up().await.map_err(NotDone::failed)?;
+        records.store().catch_up().await.map_err(ApiError::failed)?;
         let mut stored = versions::all(records);
         if stored.is_empty() {
             stored.push(settings.in_use().version.clone());
@@ -66,14 +66,14 @@ impl Settings {
         let drafting = spawn_blocking(move || {
             let (version, changes) = next_version(requested, stored, &file)?;
             let merged = Arc::new(Merged::of(file, version));
-            let problems = problems_of(&merged, check);
-            if problems.iter().any(Problem::is_fault) {
-                Err(SettingsError::Invalid(problems))
+            let diagnostics = diagnostics_of(&merged, check);
+            if diagnostics.iter().any(Diagnostic::is_fault) {
+                Err(SettingsError::Invalid(diagnostics))
             } else {
-                Ok(Draft { merged, changes, warnings: problems })
+                Ok(Draft { merged, changes, warnings: diagnostics })
             }
         });
-        let draft = drafting.await.map_err(NotDone::failed)??;
+        let draft = drafting.await.map_err(ApiError::failed)??;
         if !change.is_adoption {
             draft.check_against_file(&self.name, &draft.merged.file.overrides())?;
         }
@@ -87,7 +87,7 @@ impl Settings {
     ) -> Result<SettingsChangedView, SettingsError> {
         let settings = self.node_settings()?;
         if self.node.serves_alone {
-            return Err(NotDone::from(Refusal::ServesAlone).into());
+            return Err(ApiError::from(Refusal::ServesAlone).into());
         }
         for _ in 0..ATTEMPTS_MAX {
             let draft = self.draft(&change).await?;
@@ -115,7 +115,7 @@ impl Settings {
                 return Ok(draft.view());
             }
         }
-        Err(NotDone::failed(SettingsFailure::Contended).into())
+        Err(ApiError::failed(SettingsFailure::Contended).into())
     }
 }
 
@@ -160,7 +160,7 @@ fn next_version(
     if serde_json::to_vec(&next).is_ok_and(|bytes| bytes.len() > VERSION_BYTES_MAX) {
         let limit = format!("the settings with their encrypted files may have {} KiB", VERSION_BYTES_MAX / 1024);
         let hint = "keep the section with the largest file in the configuration file of each node";
-        refuse(vec![Problem::fault("too_long", "").allowed(limit).remedy(hint)])?;
+        refuse(vec![Diagnostic::fault("too_long", "").allowed(limit).remedy(hint)])?;
     }
     let changes = next.changes_since(newest);
     if change.is_adoption {
@@ -171,44 +171,44 @@ fn next_version(
 }
 
 /// The findings of `check-config`, except those that an administrator can only fix on the machine.
-fn problems_of(merged: &Merged, check: fn(Checked) -> Vec<Problem>) -> Vec<Problem> {
+fn diagnostics_of(merged: &Merged, check: fn(Checked) -> Vec<Diagnostic>) -> Vec<Diagnostic> {
     // Many users take long to read.
     let config = Config { users: Users::default(), user: Vec::new(), ..merged.config().clone() };
     let in_file = merged.file.overrides();
     let is_stored = |key: &str| {
         SECTIONS.iter().any(|name| is_within(key, name)) && !in_file.iter().any(|name| is_within(key, name))
     };
-    let prevents_start = |problem: &Problem| problem.is_fault() && merged.checked.problems.contains(problem);
+    let prevents_start = |diagnostic: &Diagnostic| diagnostic.is_fault() && merged.checked.diagnostics.contains(diagnostic);
     let found = check(Checked { config, ..merged.checked.clone() }).into_iter();
-    let relevant = |problem: Problem| {
-        let is_fatal = prevents_start(&problem);
-        let problem = merged.at_its_key(problem);
-        (is_fatal || is_stored(&problem.key)).then_some(Problem { line: None, ..problem })
+    let relevant = |diagnostic: Diagnostic| {
+        let is_fatal = prevents_start(&diagnostic);
+        let diagnostic = merged.at_its_key(diagnostic);
+        (is_fatal || is_stored(&diagnostic.key)).then_some(Diagnostic { line: None, ..diagnostic })
     };
     found.filter_map(relevant).collect()
 }
 
-fn refuse(faults: Vec<Problem>) -> Result<(), SettingsError> {
+fn refuse(faults: Vec<Diagnostic>) -> Result<(), SettingsError> {
     if faults.is_empty() { Ok(()) } else { Err(SettingsError::Invalid(faults)) }
 }
 
 pub(super) fn conflicts(keys: Vec<String>) -> SettingsError {
     let fault = |key| {
-        Problem::fault("conflict", key)
+        Diagnostic::fault("conflict", key)
             .allowed("another administrator has changed this in the meantime")
             .remedy("load the settings again, and repeat your change")
     };
     SettingsError::Invalid(keys.into_iter().map(fault).collect())
 }
 
-fn not_of_site(name: &str) -> Problem {
-    Problem::fault("not_of_site", one_line(name))
+fn not_of_site(name: &str) -> Diagnostic {
+    Diagnostic::fault("not_of_site", one_line(name))
         .allowed(format!("these sections can be stored: {}", SECTIONS.join(", ")))
         .remedy("leave it in the configuration file of each machine")
 }
 
-fn differs_from_store(change: &KeyChange) -> Problem {
-    Problem::fault("differs", &change.key)
+fn differs_from_store(change: &KeyChange) -> Diagnostic {
+    Diagnostic::fault("differs", &change.key)
         .allowed(format!(
             "the store already has this section, with {}",
             change.from.as_deref().unwrap_or("the default")

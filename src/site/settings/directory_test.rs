@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_admin::{NotDone, Trouble};
+use lyncpin_admin::{ApiError, Trouble};
 use lyncpin_node::actor::worker_threads::block_on;
 use lyncpin_proto::config::Config;
 use lyncpin_proto::config::site::Merged;
@@ -18,9 +18,9 @@ use super::view::DirectoryTestView;
 const SAMPLE_MAX: usize = 20;
 
 /// One at a time, on a thread of its own: each holds all users in memory.
-pub(super) async fn run(merged: Arc<Merged>) -> Result<DirectoryTestView, NotDone> {
+pub(super) async fn run(merged: Arc<Merged>) -> Result<DirectoryTestView, ApiError> {
     static RUNNING: Semaphore = Semaphore::const_new(1);
-    let failed = |error| NotDone::failed(SettingsFailure::TestNotRun(error));
+    let failed = |error| ApiError::failed(SettingsFailure::TestNotRun(error));
     let permit = RUNNING.acquire().await.map_err(|error| failed(error.into()))?;
     let (reply, receiver) = oneshot::channel();
     let test = move || {

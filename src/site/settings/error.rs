@@ -1,15 +1,15 @@
 //! Why a request for the settings has failed.
 
-use lyncpin_admin::backend::NotDone;
-use lyncpin_proto::config::Problem;
+use lyncpin_admin::backend::ApiError;
+use lyncpin_proto::config::Diagnostic;
 
 #[derive(Debug, thiserror::Error)]
 pub enum SettingsError {
     /// Definite: nothing was stored.
     #[error("the settings have faults")]
-    Invalid(Vec<Problem>),
+    Invalid(Vec<Diagnostic>),
     #[error(transparent)]
-    NotDone(#[from] NotDone),
+    Api(#[from] ApiError),
 }
 
 /// Why a request for the settings is refused, whatever it contains.

@@ -6,10 +6,10 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::config::site::Merged;
-use lyncpin_proto::config::{Config, Cti, ListenAddress, Network, PeerName, PhonePage, Problem, Security, Sip, files};
+use lyncpin_proto::config::{Config, Cti, ListenAddress, Network, PeerName, PhonePage, Diagnostic, Security, Sip, files};
 use lyncpin_proto::machine::user_list::Source;
 
 use super::peers::Report;
@@ -22,7 +22,7 @@ impl Settings {
         present: &Merged,
         next: &Arc<Merged>,
         nodes: &[Report],
-    ) -> Result<Vec<Problem>, NotDone> {
+    ) -> Result<Vec<Diagnostic>, ApiError> {
         let old = present.config();
         let new = next.config();
         let front_ends: Vec<IpAddr> = nodes.iter().flat_map(|node| node.front_ends.clone()).collect();
@@ -40,7 +40,7 @@ impl Settings {
         Ok(found.into_iter().flatten().collect())
     }
 
-    async fn address_fault(&self, old: &Config, new: &Config) -> Option<Problem> {
+    async fn address_fault(&self, old: &Config, new: &Config) -> Option<Diagnostic> {
         let address = new.pair_address.ip?;
         if old.pair_address.ip == Some(address) {
             return None;
@@ -49,7 +49,7 @@ impl Settings {
         Some(fault("pair_address.ip", reason.to_string()))
     }
 
-    async fn links_fault(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Problem>, NotDone> {
+    async fn links_fault(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Diagnostic>, ApiError> {
         if links_up.is_empty() || old.cti == new.cti {
             return Ok(None);
         }
@@ -75,7 +75,7 @@ impl Settings {
     }
 
     /// Asks Asterisk for each new `dial_context`. If it cannot be asked, the status shows a wrong one later.
-    async fn dial_contexts_fault(&self, old: &Config, new: &Config) -> Result<Option<Problem>, NotDone> {
+    async fn dial_contexts_fault(&self, old: &Config, new: &Config) -> Result<Option<Diagnostic>, ApiError> {
         let tests = self.phone_check.link_tests.with_links_of(new);
         for (n, link) in new.cti.iter().enumerate() {
             let is_same = |other: &Cti| other.address == link.address && other.dial_context == link.dial_context;
@@ -92,7 +92,7 @@ impl Settings {
         Ok(None)
     }
 
-    async fn directory_fault(&self, old: &Config, next: &Arc<Merged>) -> Result<Option<Problem>, NotDone> {
+    async fn directory_fault(&self, old: &Config, next: &Arc<Merged>) -> Result<Option<Diagnostic>, ApiError> {
         let Some(head) = self.users.head(Source::ActiveDirectory) else { return Ok(None) };
         let old = &old.active_directory;
         let new = &next.config().active_directory;
@@ -125,8 +125,8 @@ fn has_same_login(old: &Cti, new: &Cti) -> bool {
     new == *old
 }
 
-fn fault(key: &str, reason: impl Into<String>) -> Problem {
-    Problem::fault("stops_service", key)
+fn fault(key: &str, reason: impl Into<String>) -> Diagnostic {
+    Diagnostic::fault("stops_service", key)
         .allowed(reason)
         .remedy("correct it; if it is intended, save it anyway (--force)")
 }
@@ -153,7 +153,7 @@ fn key_excluding_front_ends(old: &Sip, new: &Sip, connected: &[IpAddr]) -> Optio
 }
 
 /// Refuses to exclude half of the `visitors` or more. Without visitors, a part of a trusted network must stay.
-fn phone_page_fault(old: &PhonePage, new: &PhonePage, visitors: &BTreeSet<IpAddr>) -> Option<Problem> {
+fn phone_page_fault(old: &PhonePage, new: &PhonePage, visitors: &BTreeSet<IpAddr>) -> Option<Diagnostic> {
     const KEY: &str = "phone_page.trusted_peers";
     const COULD_LOSE: &str = "its users could lose the phone page";
     if !old.is_on() {

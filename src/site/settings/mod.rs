@@ -26,7 +26,7 @@ pub mod view;
 use std::sync::Arc;
 
 use lyncpin_admin::Backend;
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;
@@ -66,7 +66,7 @@ impl Feature for Settings {
 }
 
 impl Settings {
-    pub(crate) fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+    pub(crate) fn running(backend: &dyn Backend) -> Result<Arc<Self>, ApiError> {
         backend.feature_or(SettingsRefusal::NoSettings)
     }
 
@@ -87,8 +87,8 @@ impl Settings {
         }
     }
 
-    fn node_settings(&self) -> Result<&NodeSettings, NotDone> {
-        let no_file = || NotDone::refused(SettingsRefusal::NoFile);
+    fn node_settings(&self) -> Result<&NodeSettings, ApiError> {
+        let no_file = || ApiError::refused(SettingsRefusal::NoFile);
         self.process.as_deref().ok_or_else(no_file)
     }
 }
@@ -146,14 +146,14 @@ impl Settings {
     }
 
     /// The version with this number, and the newest one.
-    async fn earlier_and_newest(&self, number: u64) -> Result<(Version, Version), NotDone> {
-        self.node.records.store().catch_up().await.map_err(NotDone::failed)?;
+    async fn earlier_and_newest(&self, number: u64) -> Result<(Version, Version), ApiError> {
+        self.node.records.store().catch_up().await.map_err(ApiError::failed)?;
         let mut all = versions::all(&self.node.records);
         let earlier = all.iter().find(|one| one.number == number).cloned();
-        earlier.zip(all.pop()).ok_or_else(|| NotDone::refused(SettingsRefusal::NoSuchVersion { number }))
+        earlier.zip(all.pop()).ok_or_else(|| ApiError::refused(SettingsRefusal::NoSuchVersion { number }))
     }
 
-    pub(crate) async fn preview_restore(&self, number: u64) -> Result<SettingsRestorePreview, NotDone> {
+    pub(crate) async fn preview_restore(&self, number: u64) -> Result<SettingsRestorePreview, ApiError> {
         let (earlier, newest) = self.earlier_and_newest(number).await?;
         Ok(SettingsRestorePreview { base: newest.number, changes: earlier.changes_since(&newest) })
     }
@@ -201,7 +201,7 @@ impl Settings {
         let in_use = self.node.rules.load_full();
         // It reads the file of the address-book rules.
         let trial = spawn_blocking(move || number_trial::run(merged.config(), &in_use, number.trim()));
-        trial.await.map_err(NotDone::failed)?
+        trial.await.map_err(ApiError::failed)?
     }
 
     /// The configuration that this change would give. Nothing is stored.

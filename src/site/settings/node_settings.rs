@@ -7,7 +7,7 @@ use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::Records;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::site::{ConfigFile, Merged, SettingsFolder};
-use lyncpin_proto::config::{Checked, Problem};
+use lyncpin_proto::config::{Checked, Diagnostic};
 use parking_lot::Mutex;
 use tracing::{error, info, warn};
 
@@ -20,7 +20,7 @@ const NAMED_MAX: usize = 6;
 pub struct NodeSettings {
     pub(super) folder: SettingsFolder,
     /// The checks of `lyncpin check-config`.
-    pub(super) check: fn(Checked) -> Vec<Problem>,
+    pub(super) check: fn(Checked) -> Vec<Diagnostic>,
     in_use: Mutex<Arc<Merged>>,
     /// The file for the next gateway. It only changes when sections have moved from it into the store.
     pub(super) file: Mutex<Arc<ConfigFile>>,
@@ -40,7 +40,7 @@ pub(super) struct Failure {
 }
 
 impl NodeSettings {
-    pub fn new(merged: Arc<Merged>, check: fn(Checked) -> Vec<Problem>) -> Self {
+    pub fn new(merged: Arc<Merged>, check: fn(Checked) -> Vec<Diagnostic>) -> Self {
         Self {
             folder: merged.file.settings_folder(),
             check,

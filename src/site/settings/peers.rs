@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_node::actor::peer_request::RequestError;
 use lyncpin_node::countdown::Countdown;
@@ -57,9 +57,9 @@ pub(super) fn node_view((name, answer): Answer) -> NodeSettingsView {
 
 impl Settings {
     /// Answers another node. A witness gets no keys.
-    pub async fn exchange_settings(&self, from: &str, keys: KeyRing) -> Result<Report, NotDone> {
+    pub async fn exchange_settings(&self, from: &str, keys: KeyRing) -> Result<Report, ApiError> {
         if !self.node.pair.iter().flat_map(|pair| pair.other_data_nodes()).any(|name| name == from) {
-            return Err(NotDone::refused(SettingsRefusal::NotANode { name: from.to_owned() }));
+            return Err(ApiError::refused(SettingsRefusal::NotANode { name: from.to_owned() }));
         }
         let settings = self.node_settings()?;
         let missing = own_keys(settings).await.without(&keys.ids());

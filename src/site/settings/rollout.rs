@@ -95,7 +95,7 @@ impl Settings {
             return None;
         }
         let merged = spawn_blocking(move || Merged::of(file, version)).await.ok()?;
-        let Some(fault) = merged.checked.problems.iter().find(|problem| problem.is_fault()) else {
+        let Some(fault) = merged.checked.diagnostics.iter().find(|diagnostic| diagnostic.is_fault()) else {
             settings.failure.lock().take();
             return Some(Arc::new(merged));
         };

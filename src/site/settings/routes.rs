@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, Unchanged, problem};
+use lyncpin_admin::http::response::{AuditDetail, Unchanged, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused, Responses, json_response};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -70,7 +70,7 @@ impl IntoResponses for Invalid {
 impl IntoResponse for SettingsError {
     fn into_response(self) -> Response {
         let problems = match self {
-            Self::NotDone(error) => return error.into_response(),
+            Self::Api(error) => return error.into_response(),
             Self::Invalid(problems) => problems,
         };
         let faults = problems.iter().filter(|problem| problem.is_fault());
@@ -266,7 +266,7 @@ async fn test_link(
     JsonBody(test): JsonBody<SettingsLinkTest>,
 ) -> Result<Response, SettingsError> {
     if !may_name_phone(test.phone.trim()) {
-        return Ok(problem(StatusCode::BAD_REQUEST, NO_PHONE));
+        return Ok(error_response(StatusCode::BAD_REQUEST, NO_PHONE));
     }
     let phone = Some(test.phone.trim().to_owned()).filter(|phone| !phone.is_empty());
     let result = Settings::running(&*state.backend())?.try_link(test.change, test.link, phone).await?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, Records, part_of};
@@ -29,12 +29,12 @@ pub(crate) fn decode(record: &Record) -> Option<Version> {
 }
 
 /// False: another version has its number.
-pub(crate) async fn append(records: &Records, version: &Version) -> Result<bool, NotDone> {
+pub(crate) async fn append(records: &Records, version: &Version) -> Result<bool, ApiError> {
     append_all(records, std::slice::from_ref(version)).await
 }
 
 /// In one commit, so the nodes use only the last one.
-pub(crate) async fn append_all(records: &Records, versions: &[Version]) -> Result<bool, NotDone> {
+pub(crate) async fn append_all(records: &Records, versions: &[Version]) -> Result<bool, ApiError> {
     let by_key: BTreeMap<Arc<str>, &Version> =
         versions.iter().map(|one| (format!("{PREFIX}{:012}", one.number).into(), one)).collect();
     let create =
@@ -42,7 +42,7 @@ pub(crate) async fn append_all(records: &Records, versions: &[Version]) -> Resul
     match records.edit_all(&Vec::from_iter(by_key.keys().cloned()), create).await {
         Ok(()) => {}
         Err(EditError::Rejected(_)) => return Ok(false),
-        Err(error) => return Err(NotDone::failed(SettingsFailure::Unsettled(error.into()))),
+        Err(error) => return Err(ApiError::failed(SettingsFailure::Unsettled(error.into()))),
     }
     let stored = records.store().scan(PREFIX);
     let oldest: Vec<_> = stored.iter().rev().skip(VERSIONS_MAX).map(|record| record.key.clone()).collect();

@@ -1,7 +1,7 @@
 //! The site's settings, and changes to them.
 
 use lyncpin_admin::Trouble;
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::config::site::{KeyChange, Sections};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -96,10 +96,10 @@ pub struct SettingProblemView {
     pub remedy: String,
 }
 
-impl From<Problem> for SettingProblemView {
-    fn from(problem: Problem) -> Self {
-        let severity = if problem.is_fault() { "fault" } else { "warning" }.to_owned();
-        let Problem { key, rule, allowed, remedy, .. } = problem;
+impl From<Diagnostic> for SettingProblemView {
+    fn from(diagnostic: Diagnostic) -> Self {
+        let severity = if diagnostic.is_fault() { "fault" } else { "warning" }.to_owned();
+        let Diagnostic { key, rule, allowed, remedy, .. } = diagnostic;
         Self { severity, key, rule: rule.to_owned(), allowed, remedy }
     }
 }

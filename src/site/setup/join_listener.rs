@@ -6,7 +6,7 @@ use axum::extract::{ConnectInfo, DefaultBodyLimit, State};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::backend::ApiError;
 use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
@@ -70,7 +70,7 @@ async fn authority(State(state): State<Arc<JoinState>>, ConnectInfo(Caller(from)
     if let Some(refused) = too_fast(&state.rate_limit, Sender::Address(from.ip())) {
         return refused;
     }
-    state.folder.read(PairFile::Authority).map_err(NotDone::failed).into_response()
+    state.folder.read(PairFile::Authority).map_err(ApiError::failed).into_response()
 }
 
 async fn join(

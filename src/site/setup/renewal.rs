@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::peers::{AdminRequest, request_all};
 use lyncpin_cluster::mutant::{Mutant, mutant};
@@ -127,7 +127,7 @@ impl Renewal {
         if self.page_names.is_some() {
             return Ok(self.credentials.certify_voter(self.number, &public_key)?);
         }
-        let answers = request_all::<Result<String, NotDone>>(&self.pair, &AdminRequest::Certify { public_key }).await;
+        let answers = request_all::<Result<String, ApiError>>(&self.pair, &AdminRequest::Certify { public_key }).await;
         answers.into_iter().find_map(|(_, answer)| answer.ok()?.ok()).ok_or(RenewalError::NotSigned)
     }
 

@@ -6,9 +6,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, problem};
+use lyncpin_admin::http::response::{AuditDetail, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -52,10 +52,10 @@ impl RequestBody for JoinTokenRequest {
 async fn create_token(
     State(state): Shared,
     JsonBody(JoinTokenRequest { role, for_s }): JsonBody<JoinTokenRequest>,
-) -> Result<Response, NotDone> {
+) -> Result<Response, ApiError> {
     let for_s = for_s.unwrap_or(DAY_S);
     if !(1..=VALID_S_MAX).contains(&for_s) {
-        return Ok(problem(StatusCode::BAD_REQUEST, "a token is valid for one second to seven days"));
+        return Ok(error_response(StatusCode::BAD_REQUEST, "a token is valid for one second to seven days"));
     }
     let token = state.backend().feature::<Setup>()?.create_token(role, Duration::from_secs(for_s)).await?;
     Ok((Extension(AuditDetail(format!("for a {}", role.name()))), Json(token)).into_response())
@@ -66,6 +66,6 @@ async fn create_token(
     get, path = "/api/v1/balancer", operation_id = "balancer", tag = "Look",
     responses((status = 200, body = BalancerView, description = "The file, and the page's address."), Refused, Failed),
 )]
-async fn balancer(State(state): Shared) -> Result<Json<BalancerView>, NotDone> {
+async fn balancer(State(state): Shared) -> Result<Json<BalancerView>, ApiError> {
     state.backend().feature::<Setup>()?.balancer().map(Json)
 }

@@ -5,7 +5,7 @@ use lyncpin_node::transport::HttpError;
 use lyncpin_proto::config::SecretError;
 
 use crate::accounts::page_refusal::PageRefusal;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SignOnError {
@@ -94,8 +94,8 @@ impl SignOnError {
 impl From<&SignOnError> for PhoneError {
     fn from(error: &SignOnError) -> Self {
         if error.is_outage() {
-            return PhoneProblem::ProviderDown.failed();
+            return PhoneErrorCode::ProviderDown.failed();
         }
-        PhoneProblem::SignOnFailed.refused_with(&error.to_string())
+        PhoneErrorCode::SignOnFailed.refused_with(&error.to_string())
     }
 }

@@ -47,7 +47,7 @@ use self::pending::Pending;
 use self::subjects::Subjects;
 use crate::accounts::accepts_passwords;
 use crate::accounts::page_refusal::PageRefusal;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::provider::registration;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
@@ -164,7 +164,7 @@ impl SignOn {
     pub(crate) async fn begin(node: &dyn Backend, request: SignOnRequest) -> Result<SignOnView, PhoneError> {
         let sign_on = node.feature::<Self>()?;
         if sign_on.outage.lock().is_some() {
-            return Err(PhoneProblem::ProviderDown.failed());
+            return Err(PhoneErrorCode::ProviderDown.failed());
         }
         let pending = Pending::new()?;
         let url = sign_on.client.authorization_url(&pending, &request.page).await;

@@ -6,7 +6,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use lyncpin_admin::auth::identity::random_text;
-use lyncpin_admin::{Failure, NotDone};
+use lyncpin_admin::{Failure, ApiError};
 use lyncpin_node::clock::now_ms;
 use ring::digest::{SHA256, digest};
 
@@ -21,7 +21,7 @@ fn hash(text: &str) -> String {
 }
 
 impl Pending {
-    pub fn new() -> Result<Self, NotDone> {
+    pub fn new() -> Result<Self, ApiError> {
         Ok(Self(format!("{}.{}", now_ms(), random_text().ok_or(Failure::NoRandomness)?)))
     }
 

@@ -9,7 +9,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::{Access, RouteTable};
-use lyncpin_admin::{Backend, Failure, NotDone};
+use lyncpin_admin::{Backend, Failure, ApiError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use tracing::info;
@@ -19,7 +19,7 @@ use super::{SignOn, SignOnRequest, SignOnReturn, SignOnView, WaysView};
 use crate::accounts::Accounts;
 use crate::accounts::account_book::{AccountBook, ProvidedAccount, SignIn};
 use crate::accounts::page_refusal::PageRefusal;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::provider::terms;
 use crate::accounts::records::SiteAccounts;
 use crate::accounts::routes::sign_in::{SignedInView, run_detached};
@@ -94,12 +94,12 @@ async fn sign_in(node: &dyn Backend, returned: SignOnReturn) -> Result<SignedInV
     let person = match person {
         Err(refusal @ PageRefusal::AccountDisabled) => {
             sign_on.note_refusal(&account.shown, refusal, refusal.cause());
-            return Err(PhoneProblem::SignOnFailed.refused_with(refusal.cause()));
+            return Err(PhoneErrorCode::SignOnFailed.refused_with(refusal.cause()));
         }
         // The role comes from the provider, and administrators are needed most while Active Directory is down.
         person => person.ok().flatten(),
     };
-    let (token, id) = new_token().ok_or_else(|| NotDone::failed(Failure::NoRandomness))?;
+    let (token, id) = new_token().ok_or_else(|| ApiError::failed(Failure::NoRandomness))?;
     let mut sign_in = SignIn::of_provider(id, &account.shown, role, now_ms());
     sign_in.password_set_ms = person.as_ref().and_then(|person| person.password_set_ms);
     let domain = person.map(|person| person.account.id).or(unchecked);

@@ -2,7 +2,7 @@
 
 use axum::extract::Query;
 use hyper::{Method, Uri};
-use lyncpin_admin::{NotDone, Trouble};
+use lyncpin_admin::{ApiError, Trouble};
 use lyncpin_node::entra::{self, encoded};
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::config::sign_on::{Provider, SignOn};
@@ -14,7 +14,7 @@ use super::id_token::CLOCK_SKEW_S;
 use super::pending::Pending;
 
 /// Returns what would make a sign-in fail. `pages`: the redirect addresses that must be registered, if any.
-pub(crate) async fn run(settings: &SignOn, pages: &[&str]) -> Result<Option<Trouble>, NotDone> {
+pub(crate) async fn run(settings: &SignOn, pages: &[&str]) -> Result<Option<Trouble>, ApiError> {
     let Some(client) = Client::new(settings) else {
         return Ok(Some(Trouble::new("no issuer is named", "enter that of your provider")));
     };

@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use lyncpin_admin::feature::peers::{AdminRequest, TurnRequest, request_one};
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Backend, Done, NodeCommand, NotDone};
+use lyncpin_admin::{Backend, Done, NodeCommand, ApiError};
 use lyncpin_node::clock::{now_ms, utc};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::polls;
@@ -87,12 +87,12 @@ impl StopTurn {
         self.covers_drain.load(Ordering::Relaxed)
     }
 
-    async fn take(&self, hold_s: u64, until_restart: bool) -> Result<Done, NotDone> {
+    async fn take(&self, hold_s: u64, until_restart: bool) -> Result<Done, ApiError> {
         if !(1..=HOLD_MAX.as_secs()).contains(&hold_s) {
-            return Err(NotDone::refused(TurnError::Length));
+            return Err(ApiError::refused(TurnError::Length));
         }
         if let Some(cut) = contacts::find_cut(&self.pair).await {
-            return Err(NotDone::Failed(cut.message));
+            return Err(ApiError::Failed(cut.message));
         }
         let turn_s = if until_restart { UNTIL_RESTART_S } else { hold_s };
         self.request(TurnRequest::Take { process: *THIS_PROCESS, hold_s: turn_s, drain_s: Some(hold_s) }).await?;
@@ -100,12 +100,12 @@ impl StopTurn {
     }
 
     /// Ends the turn of this machine, or of one that does not answer.
-    async fn cancel(&self, backend: &dyn Backend) -> Result<Done, NotDone> {
+    async fn cancel(&self, backend: &dyn Backend) -> Result<Done, ApiError> {
         let mut process = *THIS_PROCESS;
         if let Some((holder, stop)) = planned_stop(self.pair.replica()) {
             for machine in backend.cluster().await.unwrap_or_default().nodes {
                 if machine.name == holder && holder != self.pair.name() && machine.status.is_some() {
-                    return Err(NotDone::refused(TurnError::OfRunningMachine(machine.label().to_owned())));
+                    return Err(ApiError::refused(TurnError::OfRunningMachine(machine.label().to_owned())));
                 }
             }
             process = stop.process;
@@ -114,7 +114,7 @@ impl StopTurn {
         Ok(Done::new("no machine has the turn to stop"))
     }
 
-    async fn request(&self, request: TurnRequest) -> Result<(), NotDone> {
+    async fn request(&self, request: TurnRequest) -> Result<(), ApiError> {
         if self.node.is_some() {
             return self.answer(&self.pair.name(), request).await;
         }
@@ -124,12 +124,12 @@ impl StopTurn {
                 return answer;
             }
         }
-        Err(NotDone::failed(TurnError::NoNode))
+        Err(ApiError::failed(TurnError::NoNode))
     }
 
     /// Carries out a request of this node or of the witness.
-    pub async fn answer(&self, machine: &str, request: TurnRequest) -> Result<(), NotDone> {
-        let Some((records, _)) = &self.node else { return Err(NotDone::failed(TurnError::NoNode)) };
+    pub async fn answer(&self, machine: &str, request: TurnRequest) -> Result<(), ApiError> {
+        let Some((records, _)) = &self.node else { return Err(ApiError::failed(TurnError::NoNode)) };
         let edited = match request {
             TurnRequest::Take { process, hold_s, drain_s } => {
                 let after = |seconds: u64| now_ms().saturating_add(seconds.saturating_mul(1_000));
@@ -140,8 +140,8 @@ impl StopTurn {
         };
         match edited {
             Ok(()) => Ok(()),
-            Err(EditError::Rejected(taken)) => Err(NotDone::refused(taken)),
-            Err(error) => Err(NotDone::failed(error)),
+            Err(EditError::Rejected(taken)) => Err(ApiError::refused(taken)),
+            Err(error) => Err(ApiError::failed(error)),
         }
     }
 

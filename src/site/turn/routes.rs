@@ -7,7 +7,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -41,7 +41,7 @@ impl RequestBody for NewTurn {
     request_body = NewTurn,
     responses(Executed, Refused, Failed),
 )]
-async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> Result<Done, NotDone> {
+async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> Result<Done, ApiError> {
     state.backend().feature::<StopTurn>()?.take(turn.hold_s, turn.until_restart).await
 }
 
@@ -53,7 +53,7 @@ async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> R
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn cancel_turn(State(state): Shared) -> Result<Done, NotDone> {
+async fn cancel_turn(State(state): Shared) -> Result<Done, ApiError> {
     let backend = state.backend();
     backend.feature::<StopTurn>()?.cancel(&*backend).await
 }

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use lyncpin_proto::config::{Config, LastGood, Problem, SAVE_AS_UTF8, decode_settings, files};
+use lyncpin_proto::config::{Config, LastGood, Diagnostic, SAVE_AS_UTF8, decode_settings, files};
 use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
 
 use super::entry::Entry;
@@ -52,7 +52,7 @@ impl Default for Attributes {
 impl Attributes {
     /// Reads lines such as `BusinessPhone = msRTCSIP-Line, telephoneNumber`. Fields that are not named keep their usual
     /// attribute.
-    fn parse(text: &str) -> Result<Self, Vec<Problem>> {
+    fn parse(text: &str) -> Result<Self, Vec<Diagnostic>> {
         let mut all = Self::default();
         let mut is_set = [false; FIELDS.len()];
         let mut faults = Vec::new();
@@ -62,8 +62,8 @@ impl Attributes {
                 continue;
             }
             let mut refuse = |allowed: String, hint: String| {
-                let problem = Problem::fault("attribute_line", "").at(Some(at + 1)).value(line);
-                faults.push(problem.allowed(allowed).remedy(hint));
+                let diagnostic = Diagnostic::fault("attribute_line", "").at(Some(at + 1)).value(line);
+                faults.push(diagnostic.allowed(allowed).remedy(hint));
             };
 
             let Some((name, attributes)) = line.split_once('=') else {
@@ -133,11 +133,11 @@ fn is_attribute(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_alphabetic()) && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
 }
 
-fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Problem>> {
+fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Diagnostic>> {
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let whole = |allowed: String, hint: &str| {
-        let problem = Problem::fault("attribute_file", "active_directory.attribute_file");
-        vec![problem.value(path.display().to_string()).allowed(allowed).remedy(hint)]
+        let diagnostic = Diagnostic::fault("attribute_file", "active_directory.attribute_file");
+        vec![diagnostic.value(path.display().to_string()).allowed(allowed).remedy(hint)]
     };
     let bytes = match files::read_at_most(path, FILE_BYTES_MAX + 1) {
         Ok(bytes) if bytes.len() as u64 > FILE_BYTES_MAX => {
@@ -152,7 +152,7 @@ fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Problem>> {
         }
     };
     let text = decode_settings(bytes.clone()).map_err(|error| whole(error.to_string(), SAVE_AS_UTF8))?;
-    let in_file = |problem: Problem| Problem { file: Some(name.clone()), ..problem };
+    let in_file = |diagnostic: Diagnostic| Diagnostic { file: Some(name.clone()), ..diagnostic };
     match Attributes::parse(&text) {
         Ok(attributes) => Ok((bytes, attributes)),
         Err(faults) => Err(faults.into_iter().map(in_file).collect()),
@@ -160,7 +160,7 @@ fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Problem>> {
 }
 
 /// The faults of `attribute_file`, for a check of the configuration.
-pub fn attribute_faults(config: &Config) -> Vec<Problem> {
+pub fn attribute_faults(config: &Config) -> Vec<Diagnostic> {
     let Some(path) = &config.active_directory.attribute_file else { return Vec::new() };
     read(path).err().unwrap_or_default()
 }
@@ -225,7 +225,7 @@ mod tests {
 
     fn parse(text: &str) -> Result<Attributes, Vec<String>> {
         let text = decode_settings(text.into()).unwrap();
-        let describe = |fault: &Problem| format!("{} {}", fault.line.unwrap_or_default(), fault.allowed);
+        let describe = |fault: &Diagnostic| format!("{} {}", fault.line.unwrap_or_default(), fault.allowed);
         Attributes::parse(&text).map_err(|faults| faults.iter().map(describe).collect())
     }
 

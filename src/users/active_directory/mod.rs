@@ -22,7 +22,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
-use lyncpin_proto::config::{Config, LastGood, LdapAddress, Problem};
+use lyncpin_proto::config::{Config, LastGood, LdapAddress, Diagnostic};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::phone_book::Contact;
 use lyncpin_proto::machine::user_list::ListedUser;
@@ -151,11 +151,11 @@ impl ActiveDirectory {
 }
 
 /// Checks the LDAP filter of a configuration.
-pub fn filter_fault(config: &Config) -> Option<Problem> {
+pub fn filter_fault(config: &Config) -> Option<Diagnostic> {
     let filter = config.active_directory.filter.as_ref()?;
     let is_good = connection::is_filter(&filter::standard_form(filter));
     (!is_good).then(|| {
-        Problem::fault("ldap_filter", "active_directory.filter")
+        Diagnostic::fault("ldap_filter", "active_directory.filter")
             .value(format!("{filter:?}"))
             .allowed("this is not a valid LDAP filter")
             .remedy(

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
-use lyncpin_proto::config::{Config, Encoding, Problem};
+use lyncpin_proto::config::{Config, Encoding, Diagnostic};
 use lyncpin_proto::machine::phone_book::{Contact, name_key, uri_of_number};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -61,7 +61,7 @@ impl ContactChanges {
         let room = Room::now().replacing(self.stored.len());
         let FileContacts { contacts, faults, warnings, columns, incomplete } =
             self.read(file, terms, config.users.file_bytes_max)?;
-        let mut problems = if faults.is_empty() { warnings } else { faults };
+        let mut diagnostics = if faults.is_empty() { warnings } else { faults };
         let mut size = ListSize::default();
         for row in &contacts {
             size.add_contact(&row.contact);
@@ -77,30 +77,30 @@ impl ContactChanges {
             return Err(ContactRefused::TooMany);
         }
 
-        view.faults = problems.iter().filter(|problem| problem.is_fault()).count();
+        view.faults = diagnostics.iter().filter(|diagnostic| diagnostic.is_fault()).count();
         let loss = if terms.accept_loss { None } else { Loss::detect(self.stored.len(), after) };
         if let Some(Loss { before, after }) = loss {
-            let problem =
-                Problem::warning("most_lost", "accept_loss").remedy("if that is meant, confirm it (--accept-loss)");
-            problems.insert(0, problem.allowed(format!("the import would leave {after} of {before} contacts")));
+            let diagnostic =
+                Diagnostic::warning("most_lost", "accept_loss").remedy("if that is meant, confirm it (--accept-loss)");
+            diagnostics.insert(0, diagnostic.allowed(format!("the import would leave {after} of {before} contacts")));
         }
-        if view.users == 0 && problems.is_empty() {
-            problems
-                .push(Problem::fault("empty", "file").allowed("the file has no contact").remedy("choose another one"));
+        if view.users == 0 && diagnostics.is_empty() {
+            diagnostics
+                .push(Diagnostic::fault("empty", "file").allowed("the file has no contact").remedy("choose another one"));
         }
-        if problems.len() > SHOWN_MAX {
-            let further = format!("at least {} further problems are not listed", problems.len() - SHOWN_MAX);
-            problems.truncate(SHOWN_MAX);
-            problems
-                .push(Problem::warning("more", "file").allowed(further).remedy("correct these, and import it again"));
+        if diagnostics.len() > SHOWN_MAX {
+            let further = format!("at least {} further problems are not listed", diagnostics.len() - SHOWN_MAX);
+            diagnostics.truncate(SHOWN_MAX);
+            diagnostics
+                .push(Diagnostic::warning("more", "file").allowed(further).remedy("correct these, and import it again"));
         }
-        view.problems = problems.iter().map(RowProblemView::from_problem).collect();
+        view.problems = diagnostics.iter().map(RowProblemView::from_diagnostic).collect();
 
         if terms.dry_run {
             self.changed.clear();
             view.version = version;
         } else if view.users == 0 || loss.is_some() {
-            let Problem { allowed: message, remedy, .. } = problems.swap_remove(0);
+            let Diagnostic { allowed: message, remedy, .. } = diagnostics.swap_remove(0);
             return Err(ContactRefused::File { message, remedy });
         }
         Ok(ImportView { is_entered: !terms.dry_run, ..view })

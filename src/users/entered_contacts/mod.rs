@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use lyncpin_admin::{NotDone, Refusal};
+use lyncpin_admin::{ApiError, Refusal};
 use lyncpin_node::memory_limit::NoRoom;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::kinds::ENTERED_CONTACTS;
@@ -79,7 +79,7 @@ impl Users {
     async fn change_contacts<T: Send + 'static>(
         &self,
         decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
-    ) -> Result<T, NotDone> {
+    ) -> Result<T, ApiError> {
         self.change_contacts_in(&self.list, decide).await
     }
 
@@ -88,12 +88,12 @@ impl Users {
         &self,
         target: &Arc<UserList>,
         decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
-    ) -> Result<T, NotDone> {
+    ) -> Result<T, ApiError> {
         if self.node.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
         let records = target.records();
-        records.store().catch_up().await.map_err(NotDone::failed)?;
+        records.store().catch_up().await.map_err(ApiError::failed)?;
 
         let list = target.clone();
         let plan = self.dial_plan();
@@ -101,10 +101,10 @@ impl Users {
             let mut changes = ContactChanges::new(list.listed_contacts(ENTERED_CONTACTS), plan);
             decide(&mut changes).map(|result| (result, changes.changed, changes.shown))
         });
-        let (result, changed, shown) = deciding.await.map_err(NotDone::refused)?;
+        let (result, changed, shown) = deciding.await.map_err(ApiError::refused)?;
 
         let removed = Vec::from_iter(changed.iter().filter(|(_, next)| next.is_none()).map(|(id, _)| right_of(id)));
-        records.note_removed(&removed, self.list.now_ms()).await.map_err(NotDone::failed)?;
+        records.note_removed(&removed, self.list.now_ms()).await.map_err(ApiError::failed)?;
 
         let mut by_key: BTreeMap<Arc<str>, BTreeMap<String, Option<ListedContact>>> = BTreeMap::new();
         for (id, next) in changed {
@@ -124,8 +124,8 @@ impl Users {
             }
             if bucket.contacts.is_empty() { Edit::Remove } else { Edit::Put(bucket) }
         };
-        target.edit_many(&Vec::from_iter(by_key.keys().cloned()), BATCH, apply).await.map_err(NotDone::failed)?;
-        if is_outdated.into_inner() { Err(NotDone::refused(ContactRefused::Outdated)) } else { Ok(result) }
+        target.edit_many(&Vec::from_iter(by_key.keys().cloned()), BATCH, apply).await.map_err(ApiError::failed)?;
+        if is_outdated.into_inner() { Err(ApiError::refused(ContactRefused::Outdated)) } else { Ok(result) }
     }
 
     /// Adds the contacts of a backup that are missing, unless they were removed after it.
@@ -134,7 +134,7 @@ impl Users {
         target: &Arc<UserList>,
         saved: Vec<Record>,
         is_removed: impl Fn(&str) -> bool + Send + 'static,
-    ) -> Result<Tally, NotDone> {
+    ) -> Result<Tally, ApiError> {
         self.change_contacts_in(target, move |changes| {
             let mut tally = Tally::default();
             for record in saved {

@@ -7,12 +7,12 @@ use axum::http::{StatusCode, header};
 use axum::response::{ErrorResponse, IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::{Problem, problem};
+use lyncpin_admin::http::response::{ErrorBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
-use lyncpin_admin::{Done, NotDone, Role};
+use lyncpin_admin::{Done, ApiError, Role};
 use lyncpin_node::store::kinds::ENTERED_CONTACTS;
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -51,7 +51,7 @@ async fn read(state: &AdminState, respond: impl FnOnce(&Users) -> Response + Sen
 async fn change<T: Send + 'static>(
     state: &AdminState,
     decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
-) -> Result<T, NotDone> {
+) -> Result<T, ApiError> {
     state.backend().feature::<Users>()?.change_contacts(decide).await
 }
 
@@ -112,7 +112,7 @@ async fn export_workbook(State(state): Shared) -> Response {
     ];
     let respond = move |users: &Users| match all(users).workbook(&users.dial_plan()) {
         Ok(file) => (headers, file).into_response(),
-        Err(error) => NotDone::failed(error).into_response(),
+        Err(error) => ApiError::failed(error).into_response(),
     };
     read(&state, respond).await
 }
@@ -127,7 +127,7 @@ fn all(users: &Users) -> ContactsView {
     request_body = ContactFields,
     responses(Executed, Refused, Failed),
 )]
-async fn add(State(state): Shared, JsonBody(fields): JsonBody<ContactFields>) -> Result<Done, NotDone> {
+async fn add(State(state): Shared, JsonBody(fields): JsonBody<ContactFields>) -> Result<Done, ApiError> {
     change(&state, |contacts| contacts.add(fields.checked(&contacts.plan)?)).await?;
     Ok(Done::new("the contact was added"))
 }
@@ -152,7 +152,7 @@ async fn edit(
     Path(id): Path<String>,
     Query(Shown { version }): Query<Shown>,
     JsonBody(fields): JsonBody<ContactFields>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     change(&state, |contacts| contacts.replace(id, version, Some(fields.checked(&contacts.plan)?))).await?;
     Ok(Done::new("the contact was changed"))
 }
@@ -167,7 +167,7 @@ async fn remove(
     State(state): Shared,
     Path(id): Path<String>,
     Query(Shown { version }): Query<Shown>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     change(&state, |contacts| contacts.replace(id, version, None)).await?;
     Ok(Done::new("the contact was removed"))
 }
@@ -186,9 +186,9 @@ async fn remove(
     ),
     responses(
         (status = 200, body = ImportView, description = "The changes that were made, or would be."),
-        (status = 408, body = Problem, description = "The file was cut off, or came too slowly."),
+        (status = 408, body = ErrorBody, description = "The file was cut off, or came too slowly."),
         Refused,
-        (status = 413, body = Problem, description = "The file is too long for [users] file_bytes_max, or for the memory."),
+        (status = 413, body = ErrorBody, description = "The file is too long for [users] file_bytes_max, or for the memory."),
         Failed,
     ),
 )]
@@ -205,7 +205,7 @@ async fn import(
     terms.encoding = terms.encoding.filter(|_| sheets.is_empty());
     if terms.replace && terms.sheet.is_none() && sheets.len() > 1 {
         let reason = "the workbook has several sheets, and the contacts of the others would be removed; choose a sheet";
-        return Err(problem(StatusCode::CONFLICT, reason).into());
+        return Err(error_response(StatusCode::CONFLICT, reason).into());
     }
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let (view, _) = change(&state, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, turn))).await?;

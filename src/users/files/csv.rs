@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
@@ -22,7 +22,7 @@ use super::records::{BadLine, Malformed, Record};
 use super::row::{Absent, Place, Row};
 use super::skipped::{is_total, total_rows};
 use super::status::{self, Status, Statuses};
-use super::table::{Table, problem_of};
+use super::table::{Table, diagnostic_of};
 use super::{employee_id, person};
 use crate::leavers::{Leavers, still_out};
 
@@ -32,38 +32,38 @@ const TEXTS: [usize; 5] = [SIP, LINE, DEVICE, PARTITION, SYSTEM];
 /// Parameters of a Line URI. A field that begins with one shows that the separator `;` has cut the URI.
 const LINE_PARAMETERS: [&str; 5] = ["ext=", "phone-context=", "isub=", "device=", "partition="];
 
-/// Returns the enabled rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
+/// Returns the enabled rows in order and all diagnostics. Stops after `rows_max` rows or `diagnostics_max` diagnostics.
 /// `leavers`: those of the previous file, and afterwards those of this one.
 pub(super) fn read(
     text: &str,
     file: &Arc<str>,
     rows_max: usize,
-    problems_max: usize,
+    diagnostics_max: usize,
     leavers: &mut Leavers,
-) -> (Vec<Row>, Vec<Problem>) {
+) -> (Vec<Row>, Vec<Diagnostic>) {
     match Table::open(text, &OF_USERS_FILE) {
         Ok(table) => {
-            let (mut rows, mut problems) =
-                read_rows(as_users_file(table), PhoneColumn::Device, text, file, rows_max, problems_max);
+            let (mut rows, mut diagnostics) =
+                read_rows(as_users_file(table), PhoneColumn::Device, text, file, rows_max, diagnostics_max);
             // A file with too many rows is not read to its end, so it must remain too long.
             let is_whole = rows.iter().filter(|row| !row.is_disabled).count() < rows_max;
             let mut disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
             if let Some(first) = disabled.first() {
-                problems.push(first.locate(disabled_rows(disabled.len()), None));
+                diagnostics.push(first.locate(disabled_rows(disabled.len()), None));
             }
             let former = std::mem::take(leavers);
             if is_whole && !former.is_empty() {
                 let out = Vec::from_iter(rows.extract_if(.., |row| row.absent.status && former.has(&row.describe())));
                 if let Some(first) = out.first() {
-                    problems.push(first.locate(still_out(out.len(), &first.describe()), Some("status")));
+                    diagnostics.push(first.locate(still_out(out.len(), &first.describe()), Some("status")));
                 }
                 disabled.extend(out);
             }
             leavers.update(disabled.iter().map(Row::describe), rows.iter().map(Row::describe));
-            (rows, problems)
+            (rows, diagnostics)
         }
         Err(faults) => {
-            (Vec::new(), faults.into_iter().map(|fault| Problem { file: Some(file.to_string()), ..fault }).collect())
+            (Vec::new(), faults.into_iter().map(|fault| Diagnostic { file: Some(file.to_string()), ..fault }).collect())
         }
     }
 }
@@ -88,12 +88,12 @@ pub(super) fn read_rows(
     text: &str,
     file: &Arc<str>,
     rows_max: usize,
-    problems_max: usize,
-) -> (Vec<Row>, Vec<Problem>) {
-    let in_file = |problem: Problem| Problem { file: Some(file.to_string()), ..problem };
-    let mut problems: Vec<Problem> = device_column(&table).into_iter().map(in_file).collect();
-    if problems.iter().any(Problem::is_fault) {
-        return (Vec::new(), problems);
+    diagnostics_max: usize,
+) -> (Vec<Row>, Vec<Diagnostic>) {
+    let in_file = |diagnostic: Diagnostic| Diagnostic { file: Some(file.to_string()), ..diagnostic };
+    let mut diagnostics: Vec<Diagnostic> = device_column(&table).into_iter().map(in_file).collect();
+    if diagnostics.iter().any(Diagnostic::is_fault) {
+        return (Vec::new(), diagnostics);
     }
 
     let columns = column_numbers(&table);
@@ -106,9 +106,9 @@ pub(super) fn read_rows(
     let mut numbers = BusinessNumbers::default();
     let (mut without_mail, mut faulty_count) = (None, 0);
     let unended_line = (!text.ends_with('\n')).then(|| text.lines().count());
-    while rows.len() < rows_max && problems.len() < problems_max && faulty_count < FAULTS_MAX {
+    while rows.len() < rows_max && diagnostics.len() < diagnostics_max && faulty_count < FAULTS_MAX {
         let Some((record, shift)) = next_record(&mut table) else { break };
-        problems.extend(swallowed_rows(&record, &table).map(in_file));
+        diagnostics.extend(swallowed_rows(&record, &table).map(in_file));
 
         let person = Person { mobile: person::short(table.value(&record, MOBILE)), ..person::read(&record, &table) };
         if is_total(&record, &table, &person.name) {
@@ -139,7 +139,7 @@ pub(super) fn read_rows(
             Err(fault) => (unchecked_entry(&record, &table, phones), Some(in_file(fault.at(Some(record.line))))),
         };
 
-        faulty_count += usize::from(fault.as_ref().is_some_and(Problem::is_fault));
+        faulty_count += usize::from(fault.as_ref().is_some_and(Diagnostic::is_fault));
         let mut row = Row {
             absent: Absent {
                 partition: absent.partition && appearance.partition.is_none(),
@@ -173,20 +173,20 @@ pub(super) fn read_rows(
     }
 
     match statuses.finish() {
-        Ok(warnings) => problems.extend(warnings.into_iter().map(in_file)),
+        Ok(warnings) => diagnostics.extend(warnings.into_iter().map(in_file)),
         Err(fault) => return (Vec::new(), vec![in_file(*fault)]),
     }
     // A file with too many rows is not read to its end, so it must remain too long.
     let shared = if rows.len() < rows_max { numbers.take_shared(&mut rows) } else { None };
-    problems.extend(without_mail.into_iter().chain(shared).chain(total_rows(&total_lines)).map(in_file));
+    diagnostics.extend(without_mail.into_iter().chain(shared).chain(total_rows(&total_lines)).map(in_file));
     if let Some(first) = phoneless_lines.first() {
-        problems.push(in_file(without_phone(phoneless_lines.len()).at(Some(*first))));
-    } else if rows.is_empty() && rows_max > 0 && problems.iter().all(|problem| !problem.is_fault()) {
-        problems.push(in_file(no_user(left_out, disabled.len()).at(Some(table.line))));
+        diagnostics.push(in_file(without_phone(phoneless_lines.len()).at(Some(*first))));
+    } else if rows.is_empty() && rows_max > 0 && diagnostics.iter().all(|diagnostic| !diagnostic.is_fault()) {
+        diagnostics.push(in_file(no_user(left_out, disabled.len()).at(Some(table.line))));
     }
     rows.append(&mut disabled);
     employee_id::remove_shared(&mut rows);
-    (rows, problems)
+    (rows, diagnostics)
 }
 
 fn absent_columns(table: &Table<'_>) -> Absent {
@@ -203,7 +203,7 @@ fn absent_columns(table: &Table<'_>) -> Absent {
 }
 
 /// The next row, and the fault by which its cells may be in the wrong columns.
-fn next_record(table: &mut Table<'_>) -> Option<(Record, Option<Problem>)> {
+fn next_record(table: &mut Table<'_>) -> Option<(Record, Option<Diagnostic>)> {
     let fault = match table.next_row()? {
         Ok(record) => {
             let shift = shifted(&record, table);
@@ -214,7 +214,7 @@ fn next_record(table: &mut Table<'_>) -> Option<(Record, Option<Problem>)> {
                 return Some((record, shift));
             }
             // A quote of a later row has closed a stray one. The rows up to it must not be lost.
-            problem_of(BadLine { line: record.line, reason: Malformed::OpenQuote })
+            diagnostic_of(BadLine { line: record.line, reason: Malformed::OpenQuote })
         }
         Err(fault) => fault,
     };
@@ -262,15 +262,15 @@ fn find_keys(row: &mut Row, record: &Record, table: &Table<'_>) {
     }
 }
 
-fn no_mail_address(cell: &str) -> Problem {
-    Problem::warning("mail_address", "mail")
+fn no_mail_address(cell: &str) -> Diagnostic {
+    Diagnostic::warning("mail_address", "mail")
         .value(format!("{cell:?}"))
         .allowed("a cell without a mail address counts as empty; this is the first one")
         .remedy("enter an address such as alice@contoso.com, or empty the cell")
 }
 
-fn disabled_rows(rows: usize) -> Problem {
-    Problem::warning("rows_disabled", "entry")
+fn disabled_rows(rows: usize) -> Diagnostic {
+    Diagnostic::warning("rows_disabled", "entry")
         .value(counted(rows, "row"))
         .allowed("rows that mark their person as disabled give no access; this is the first one")
         .remedy("if these people have not left, correct the column with their status")
@@ -300,7 +300,7 @@ fn entry(record: &Record, table: &Table<'_>, device: String, partition: Option<&
 }
 
 /// Warns of two stray quotes, which turn the rows between them into one cell.
-pub(super) fn swallowed_rows(record: &Record, table: &Table<'_>) -> Option<Problem> {
+pub(super) fn swallowed_rows(record: &Record, table: &Table<'_>) -> Option<Diagnostic> {
     if table.width() <= 1 {
         return None;
     }
@@ -311,27 +311,27 @@ pub(super) fn swallowed_rows(record: &Record, table: &Table<'_>) -> Option<Probl
     }
 
     let rows = counted(rows, "row");
-    let problem = Problem::warning("csv_rows_in_cell", "entry")
+    let diagnostic = Diagnostic::warning("csv_rows_in_cell", "entry")
         .at(Some(record.line))
         .allowed(format!("a quoted cell seems to contain {rows} of the table, so people may be missing"))
         .remedy("remove the quote that begins in this line, or close it in this line");
-    Some(problem)
+    Some(diagnostic)
 }
 
-fn without_phone(rows: usize) -> Problem {
-    Problem::warning("no_phone", "entry")
+fn without_phone(rows: usize) -> Diagnostic {
+    Diagnostic::warning("no_phone", "entry")
         .value(counted(rows, "row"))
         .allowed("rows without a phone at work are left out; this is the first one")
         .remedy("if another column has the phones, choose it (--columns device=NAME)")
 }
 
 /// `left_out`: rows of an export whose users do not control a phone.
-fn no_user(left_out: usize, disabled: usize) -> Problem {
-    let problem = Problem::warning("no_user", "entry");
+fn no_user(left_out: usize, disabled: usize) -> Diagnostic {
+    let diagnostic = Diagnostic::warning("no_user", "entry");
     match left_out {
-        0 if disabled > 0 => problem.allowed("every row marks its person as disabled").remedy("check the export"),
-        0 => problem.allowed("there is no row below the header").remedy("if an export has failed, repeat it"),
-        _ => problem
+        0 if disabled > 0 => diagnostic.allowed("every row marks its person as disabled").remedy("check the export"),
+        0 => diagnostic.allowed("there is no row below the header").remedy("if an export has failed, repeat it"),
+        _ => diagnostic
             .value(format!("{} rows", left_out + disabled))
             .allowed("none has a Line URI and is enabled for remote call control")
             .remedy("enable the users in Lync (docs/features/lync.md#4-the-users), then export them again"),
@@ -339,24 +339,24 @@ fn no_user(left_out: usize, disabled: usize) -> Problem {
 }
 
 /// An export of Lync has no column for phones, so the extensions of the lines name them. Our own table must have it.
-fn device_column(table: &Table<'_>) -> Option<Problem> {
+fn device_column(table: &Table<'_>) -> Option<Diagnostic> {
     if table.field(DEVICE).is_some() {
         return None;
     }
-    let problem = if table.is_alias(LINE) {
-        Problem::warning("device_from_line", "header")
+    let diagnostic = if table.is_alias(LINE) {
+        Diagnostic::warning("device_from_line", "header")
             .allowed("there is no column `device`, so each phone is called as the `;ext=` of its Line URI")
             .remedy("add the column if the call manager gives phones other names")
     } else {
-        Problem::fault("csv_header", "header")
+        Diagnostic::fault("csv_header", "header")
             .allowed("the column `device` is missing")
             .remedy("add it; it holds the call manager's name for each phone")
     };
-    Some(problem.at(Some(table.line)))
+    Some(diagnostic.at(Some(table.line)))
 }
 
 /// `None`: according to the export, this user does not control a phone.
-fn user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Result<Option<Appearance>, Box<Problem>> {
+fn user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Result<Option<Appearance>, Box<Diagnostic>> {
     let Some((mut device, partition)) = phones.read(record, table) else { return Ok(None) };
     let flag = |column: usize, name: &str| read_flag(record, table, column, name);
     let line = table.value(record, LINE);
@@ -371,11 +371,11 @@ fn user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Result<O
 
     if !table.has(DEVICE) {
         let Some(extension) = extension(line) else {
-            let problem = Problem::fault("no_device", "line")
+            let diagnostic = Diagnostic::fault("no_device", "line")
                 .value(format!("{line:?}"))
                 .allowed("without `;ext=` the Line URI does not name the phone")
                 .remedy("add a column `device` with the call manager's names for all phones");
-            return Err(in_cell(problem, record, table, LINE).into());
+            return Err(in_cell(diagnostic, record, table, LINE).into());
         };
         device = extension;
     }
@@ -383,22 +383,22 @@ fn user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Result<O
 }
 
 /// Reads a cell with true or false. An empty one counts as true.
-fn read_flag(record: &Record, table: &Table<'_>, column: usize, name: &str) -> Result<bool, Box<Problem>> {
+fn read_flag(record: &Record, table: &Table<'_>, column: usize, name: &str) -> Result<bool, Box<Diagnostic>> {
     let word = table.value(record, column);
     if word.is_empty() {
         return Ok(true);
     }
     parse_boolean(word).ok_or_else(|| {
-        let problem = Problem::fault("csv_licensed", name)
+        let diagnostic = Diagnostic::fault("csv_licensed", name)
             .value(format!("{word:?}"))
             .allowed("allowed is true or false, in any language; nothing means true");
-        in_cell(problem.remedy("write one of the two"), record, table, column).into()
+        in_cell(diagnostic.remedy("write one of the two"), record, table, column).into()
     })
 }
 
-/// Gives a problem the line and the column of its cell.
-pub(super) fn in_cell(problem: Problem, record: &Record, table: &Table<'_>, column: usize) -> Problem {
-    Problem { column: table.field(column).map(|field| field + 1), ..problem.at(Some(record.line)) }
+/// Gives a diagnostic the line and the column of its cell.
+pub(super) fn in_cell(diagnostic: Diagnostic, record: &Record, table: &Table<'_>, column: usize) -> Diagnostic {
+    Diagnostic { column: table.field(column).map(|field| field + 1), ..diagnostic.at(Some(record.line)) }
 }
 
 fn is_line_parameter(field: &str) -> bool {
@@ -407,14 +407,14 @@ fn is_line_parameter(field: &str) -> bool {
 }
 
 /// Detects that values may be in the wrong columns. Spreadsheets only omit or add empty fields at the end of a row.
-fn shifted(record: &Record, table: &Table<'_>) -> Option<Problem> {
+fn shifted(record: &Record, table: &Table<'_>) -> Option<Diagnostic> {
     let fields = &record.fields;
     if table.separator == ';'
         && let Some(cut) = fields.iter().find(|field| is_line_parameter(field))
     {
-        let problem = Problem::fault("line_cut", "line").value(format!("{cut:?}"));
-        let problem = problem.allowed("semicolons separate the fields, and one has cut the Line URI in two");
-        return Some(problem.remedy("put each Line URI into quotes: \"tel:+14255550101;ext=5101\""));
+        let diagnostic = Diagnostic::fault("line_cut", "line").value(format!("{cut:?}"));
+        let diagnostic = diagnostic.allowed("semicolons separate the fields, and one has cut the Line URI in two");
+        return Some(diagnostic.remedy("put each Line URI into quotes: \"tel:+14255550101;ext=5101\""));
     }
 
     // `…,5101,no` below `…,device,partition,licensed`: the last value given may belong to a later column.
@@ -432,7 +432,7 @@ fn shifted(record: &Record, table: &Table<'_>) -> Option<Problem> {
     if !(is_shifted || is_cut_off || is_too_long || has_moved) {
         return None;
     }
-    let problem = Problem::fault("csv_fields", "entry").value(format!("{} fields", fields.len()));
-    let problem = problem.allowed(format!("the header names {} columns", table.width()));
-    Some(problem.remedy("give each line as many; quote fields that hold the separator"))
+    let diagnostic = Diagnostic::fault("csv_fields", "entry").value(format!("{} fields", fields.len()));
+    let diagnostic = diagnostic.allowed(format!("the header names {} columns", table.width()));
+    Some(diagnostic.remedy("give each line as many; quote fields that hold the separator"))
 }

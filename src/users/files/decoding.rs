@@ -1,6 +1,6 @@
 //! The encoding of a list of users or contacts, and the remedies if it is not stated.
 
-use lyncpin_proto::config::{Encoding, NotText, Problem, USUAL_ENCODINGS};
+use lyncpin_proto::config::{Encoding, NotText, Diagnostic, USUAL_ENCODINGS};
 
 /// The rule of a list that cannot be decoded, and the parameter of an import that states its encoding.
 const ENCODING: &str = "encoding";
@@ -23,7 +23,7 @@ impl Decoding {
     }
 
     /// `is_table`: a spreadsheet can save the file.
-    pub fn fault(self, error: NotText, is_table: bool) -> Problem {
+    pub fn fault(self, error: NotText, is_table: bool) -> Diagnostic {
         let save = if is_table { "save the file as \"CSV UTF-8\"" } else { "save the file as UTF-8" };
         let how = match self.setting.and_then(|key| key.split_once('.')) {
             Some((section, key)) => format!("({key} = \"NAME\" in [{section}], and restart the node)"),
@@ -31,7 +31,7 @@ impl Decoding {
         };
         let names =
             if matches!(error, NotText::Zero { .. }) { "which on Windows is utf-16le" } else { USUAL_ENCODINGS };
-        Problem::fault(ENCODING, self.setting.unwrap_or(ENCODING))
+        Diagnostic::fault(ENCODING, self.setting.unwrap_or(ENCODING))
             .at(error.line())
             .allowed(format!("{error}, so the file is not read"))
             .remedy(format!("{save}, or state its encoding {how}, {names}"))

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Problem, SAVE_AS_UTF8, decode_settings, files};
+use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Diagnostic, SAVE_AS_UTF8, decode_settings, files};
 use lyncpin_proto::machine::dial_plan::{DialPlan, Rule, has_prefix_for_each_carrier};
 
-use super::load::PROBLEMS_MAX;
+use super::load::DIAGNOSTICS_MAX;
 
 /// Largest accepted file of address-book rules; Lync's sample has 10 KB.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
@@ -19,7 +19,7 @@ const COPY: &str = "address-book-rules.txt";
 pub fn dial_plan_at_start(
     config: &Config,
     copies: Option<&LastGood>,
-) -> Result<(DialPlan, Vec<Problem>), Vec<Problem>> {
+) -> Result<(DialPlan, Vec<Diagnostic>), Vec<Diagnostic>> {
     let (Some(copies), Some(file)) = (copies, config.dial_plan.address_book_rules.as_deref()) else {
         return Ok((dial_plan(config)?, Vec::new()));
     };
@@ -46,19 +46,19 @@ pub fn dial_plan_at_start(
 }
 
 /// Returns the dial plan, or all its faults. Blocks while it reads the file of address-book rules.
-pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
+pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Diagnostic>> {
     let settings = &config.dial_plan;
     let mut faults = digits(config);
     if settings.rule.len() > DIAL_RULES_MAX {
-        let problem = Problem::fault("too_many_dial_rules", format!("dial_plan.rule[{DIAL_RULES_MAX}]"));
-        faults.push(problem.allowed(format!("at most {DIAL_RULES_MAX} rules are read")).remedy("remove some"));
+        let diagnostic = Diagnostic::fault("too_many_dial_rules", format!("dial_plan.rule[{DIAL_RULES_MAX}]"));
+        faults.push(diagnostic.allowed(format!("at most {DIAL_RULES_MAX} rules are read")).remedy("remove some"));
     }
     let mut rules = Vec::new();
     for (at, rule) in settings.rule.iter().enumerate().take(DIAL_RULES_MAX) {
         match Rule::new(at + 1, rule) {
             Ok(rule) => rules.push(rule),
             Err(error) => faults.push(
-                Problem::fault("dial_pattern", format!("dial_plan.rule[{at}].pattern"))
+                Diagnostic::fault("dial_pattern", format!("dial_plan.rule[{at}].pattern"))
                     .value(format!("{:?}", rule.pattern))
                     .allowed(format!("this is not a valid regular expression: {error}"))
                     .remedy("correct it; single quotes keep TOML from reading the backslashes"),
@@ -68,7 +68,7 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
             && !is_link_or_peer(config, link)
         {
             faults.push(
-                Problem::fault("dial_link", format!("dial_plan.rule[{at}].link"))
+                Diagnostic::fault("dial_link", format!("dial_plan.rule[{at}].link"))
                     .value(format!("{link:?}"))
                     .allowed("no [[cti]] link and no peer of [trunk] has this name")
                     .remedy("write a link's name, or leave the key out for all links"),
@@ -90,52 +90,52 @@ fn is_link_or_peer(config: &Config, name: &str) -> bool {
 }
 
 /// Warns if the country has no common international prefix, and the site has stated none.
-pub fn unstated_prefix(config: &Config) -> Option<Problem> {
+pub fn unstated_prefix(config: &Config) -> Option<Diagnostic> {
     let settings = &config.dial_plan;
     if settings.international_prefix.is_some() || !has_prefix_for_each_carrier(settings.country_code.as_deref()?) {
         return None;
     }
-    let problem = Problem::warning("dial_prefix", "dial_plan.international_prefix")
+    let diagnostic = Diagnostic::warning("dial_prefix", "dial_plan.international_prefix")
         .allowed("each carrier of this country has its own prefix, so calls abroad are refused")
         .remedy("state the prefix that your phones dial before a country code, e.g. \"001\"");
-    Some(problem)
+    Some(diagnostic)
 }
 
 /// Warns of translations that name a group which their pattern does not have. Their result is no number.
-pub fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Problem> {
+pub fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Diagnostic> {
     let file = config.dial_plan.address_book_rules.as_deref().and_then(Path::file_name);
     let file = file.map(|name| name.to_string_lossy().into_owned());
     let (configured, address_book) = plan.rules();
 
     let mut warnings = Vec::new();
     for rule in configured {
-        if warnings.len() >= PROBLEMS_MAX {
+        if warnings.len() >= DIAGNOSTICS_MAX {
             break;
         }
         warnings.extend(unknown_group(rule, format!("dial_plan.rule[{}].translation", rule.place - 1)));
     }
     for rule in address_book {
-        if warnings.len() >= PROBLEMS_MAX {
+        if warnings.len() >= DIAGNOSTICS_MAX {
             break;
         }
         if let Some(warning) = unknown_group(rule, "translation".to_owned()) {
-            warnings.push(Problem { file: file.clone(), ..warning.at(Some(rule.place)) });
+            warnings.push(Diagnostic { file: file.clone(), ..warning.at(Some(rule.place)) });
         }
     }
     warnings
 }
 
-fn unknown_group(rule: &Rule, key: String) -> Option<Problem> {
-    let problem = Problem::warning(UNKNOWN_GROUP, key).value(rule.unknown_group()?);
-    let problem = problem.allowed("the pattern has no such group, so this rule gives no number");
-    Some(problem.remedy("write $1 for the first group, ${name} for (?<name>...), or $& for the entire number"))
+fn unknown_group(rule: &Rule, key: String) -> Option<Diagnostic> {
+    let diagnostic = Diagnostic::warning(UNKNOWN_GROUP, key).value(rule.unknown_group()?);
+    let diagnostic = diagnostic.allowed("the pattern has no such group, so this rule gives no number");
+    Some(diagnostic.remedy("write $1 for the first group, ${name} for (?<name>...), or $& for the entire number"))
 }
 
 /// Whether a text is valid for a setting.
 type Check<'c> = &'c dyn Fn(&str) -> bool;
 
 /// Checks the settings that are parts of a number.
-fn digits(config: &Config) -> Vec<Problem> {
+fn digits(config: &Config) -> Vec<Diagnostic> {
     let settings = &config.dial_plan;
     let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
     let is_code = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b'*' | b'#'));
@@ -155,16 +155,16 @@ fn digits(config: &Config) -> Vec<Problem> {
         if let Some(value) = value.as_deref()
             && !fits(value)
         {
-            let problem = Problem::fault("dial_digits", format!("dial_plan.{name}")).value(format!("{value:?}"));
-            faults.push(problem.allowed(format!("allowed is: {allowed}")).remedy("write such a value"));
+            let diagnostic = Diagnostic::fault("dial_digits", format!("dial_plan.{name}")).value(format!("{value:?}"));
+            faults.push(diagnostic.allowed(format!("allowed is: {allowed}")).remedy("write such a value"));
         }
     }
     if settings.country_code.is_none() {
         for name in checks_that_need_a_country(config) {
-            let problem = Problem::fault("dial_country", format!("dial_plan.{name}"))
+            let diagnostic = Diagnostic::fault("dial_country", format!("dial_plan.{name}"))
                 .allowed("it has no effect without country_code")
                 .remedy("add country_code, e.g. country_code = \"49\"");
-            faults.push(problem);
+            faults.push(diagnostic);
         }
     }
     faults
@@ -182,10 +182,10 @@ fn checks_that_need_a_country(config: &Config) -> impl Iterator<Item = &'static 
 
 /// Reads `Company_Phone_Number_Normalization_Rules.txt`: comments with `#`, and pairs of lines with a pattern
 /// and its translation.
-fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
+fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Diagnostic>> {
     let whole = |rule, reason: String, hint: &str| {
-        let problem = Problem::fault(rule, "dial_plan.address_book_rules").value(path.display().to_string());
-        vec![problem.allowed(reason).remedy(hint)]
+        let diagnostic = Diagnostic::fault(rule, "dial_plan.address_book_rules").value(path.display().to_string());
+        vec![diagnostic.allowed(reason).remedy(hint)]
     };
     let bytes = files::read_at_most(path, FILE_BYTES_MAX + 1).map_err(|reason| {
         whole("unreadable", format!("the file cannot be read: {reason}"), "check the path and its permissions")
@@ -201,14 +201,14 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
 
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let fault = |line: usize, value: &str, reason: String, hint: &str| {
-        let problem = Problem { file: Some(name.clone()), ..Problem::fault("address_book_rule", "") };
-        problem.at(Some(line)).value(value).allowed(reason).remedy(hint)
+        let diagnostic = Diagnostic { file: Some(name.clone()), ..Diagnostic::fault("address_book_rule", "") };
+        diagnostic.at(Some(line)).value(value).allowed(reason).remedy(hint)
     };
     let lines = text.lines().map(str::trim).zip(1..);
     let mut lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
     let mut rules = Vec::new();
     let mut faults = Vec::new();
-    while faults.len() < PROBLEMS_MAX
+    while faults.len() < DIAGNOSTICS_MAX
         && let Some((pattern, at)) = lines.next()
     {
         let Some((translation, _)) = lines.next() else {
@@ -240,7 +240,7 @@ mod tests {
 
     use super::*;
 
-    fn plan_of(settings: &str, address_book: &str) -> Result<DialPlan, Vec<Problem>> {
+    fn plan_of(settings: &str, address_book: &str) -> Result<DialPlan, Vec<Diagnostic>> {
         let folder = tempfile::tempdir().expect("folder");
         let file = folder.path().join("rules.txt");
         std::fs::write(&file, address_book).expect("written");

@@ -51,7 +51,7 @@ mod tests {
         let users = [(alice, person("=1+1")), (bob, person("Çelik; Bob"))];
         let table = csv_of(users.iter().map(|(user, person)| (user, person)));
         let read = import("export.csv", table.as_bytes(), 10);
-        assert_eq!(read.problems, []);
+        assert_eq!(read.diagnostics, []);
         assert_eq!(read.users, users);
         for name in ["a;=b", "a; \"-b;+c", "'=a", "'99 Design", "a;'=b", "a;''@b", "O'Neil; 's-Hertogenbosch"] {
             let table = csv_of([(&users[0].0, &person(name))]);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Encoding, Problem, sort};
+use lyncpin_proto::config::{Encoding, Diagnostic, sort};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::transaction::fingerprint;
@@ -16,7 +16,7 @@ use super::completion::{complete_line, is_generated, unused_address};
 use super::csv;
 use super::decoding::Decoding;
 use super::import_columns::{ColumnChoice, ImportTable};
-use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, too_many_faults, whole};
+use super::load::{FAULTS_MAX, DIAGNOSTICS_MAX, from_bytes, too_many_faults, whole};
 use super::row::{Absent, Place, Row};
 use super::skipped::{Skipped, mark_nameless};
 use super::spreadsheet::is_error_value;
@@ -32,7 +32,7 @@ pub struct Import {
     /// The valid rows, in order.
     pub users: Vec<(Appearance, Person)>,
     /// In the order of lines. The rows with faults are left out; those with warnings are among the users.
-    pub problems: Vec<Problem>,
+    pub diagnostics: Vec<Diagnostic>,
 }
 
 /// A row of a file.
@@ -80,9 +80,9 @@ pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
         columns: &ColumnChoice::default(),
         plan: &DialPlan::default(),
     };
-    let (mut rows, problems, _) = import_rows(name, bytes.to_vec(), &rules);
+    let (mut rows, diagnostics, _) = import_rows(name, bytes.to_vec(), &rules);
     rows.retain(|row| !row.is_disabled && !row.is_skipped());
-    Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), problems }
+    Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), diagnostics }
 }
 
 /// Imports a file like [`import`]. It holds the text and the rows in memory once, and the text only while it reads.
@@ -91,9 +91,9 @@ pub(crate) fn import_rows(
     name: &str,
     bytes: Vec<u8>,
     rules: &ImportRules<'_>,
-) -> (Vec<ImportedRow>, Vec<Problem>, Vec<ImportColumnView>) {
+) -> (Vec<ImportedRow>, Vec<Diagnostic>, Vec<ImportColumnView>) {
     let mut columns = Vec::new();
-    let read_table = |text: &str, file: &Arc<str>, rows_max: usize, problems_max: usize| {
+    let read_table = |text: &str, file: &Arc<str>, rows_max: usize, diagnostics_max: usize| {
         let mut found = match ImportTable::guess(text) {
             Ok(found) => found,
             Err(faults) => return (Vec::new(), faults),
@@ -106,7 +106,7 @@ pub(crate) fn import_rows(
 
         let warning = found.table.field(SIP).is_none().then(without_addresses);
         let phones = found.phones(rules.plan);
-        let (mut rows, mut problems) = csv::read_rows(found.table, phones, text, file, rows_max, problems_max);
+        let (mut rows, mut diagnostics) = csv::read_rows(found.table, phones, text, file, rows_max, diagnostics_max);
         if !found.is_users_file {
             mark_nameless(&mut rows);
             give_addresses(&mut rows);
@@ -114,20 +114,20 @@ pub(crate) fn import_rows(
         for row in &mut rows {
             complete(row, found.is_users_file, rules.plan);
         }
-        problems.extend(warning);
-        (rows, problems)
+        diagnostics.extend(warning);
+        (rows, diagnostics)
     };
 
     let path = Path::new(name);
     let rows_max = rules.users_max.saturating_add(1);
     let decoding = Decoding::of_import(rules.encoding);
-    let (rows, problems) = from_bytes(path, bytes, decoding, rules.bytes_max, rows_max, FAULTS_MAX, read_table);
-    let (rows, problems) = valid_rows(path, rows, problems, rules.users_max);
-    (rows, problems, columns)
+    let (rows, diagnostics) = from_bytes(path, bytes, decoding, rules.bytes_max, rows_max, FAULTS_MAX, read_table);
+    let (rows, diagnostics) = valid_rows(path, rows, diagnostics, rules.users_max);
+    (rows, diagnostics, columns)
 }
 
-fn without_addresses() -> Problem {
-    Problem::warning("no_addresses", "sip")
+fn without_addresses() -> Diagnostic {
+    Diagnostic::warning("no_addresses", "sip")
         .allowed("no column has sign-in addresses, so new people can use the phone page, but not Lync")
         .remedy("for Lync, choose the column with the SIP addresses (--columns sip=NAME)")
 }
@@ -166,13 +166,13 @@ fn complete(row: &mut Row, is_users_file: bool, plan: &DialPlan) {
     }
 }
 
-/// Returns the usable rows, then the skipped and the disabled ones, and adds their problems.
+/// Returns the usable rows, then the skipped and the disabled ones, and adds their diagnostics.
 fn valid_rows(
     path: &Path,
     mut rows: Vec<Row>,
-    mut problems: Vec<Problem>,
+    mut diagnostics: Vec<Diagnostic>,
     users_max: usize,
-) -> (Vec<ImportedRow>, Vec<Problem>) {
+) -> (Vec<ImportedRow>, Vec<Diagnostic>) {
     let mut disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
     disabled.iter_mut().for_each(Row::clear_unusable_keys);
     if rows.len() > users_max {
@@ -184,19 +184,19 @@ fn valid_rows(
     let mut skipped = Skipped::take(&mut rows);
     // Err: not for rows without faults.
     let _ = skipped.take_repeated(&mut rows);
-    problems.extend(skipped.problems().into_iter().chain(skipped.cut_off));
-    if problems.len() >= FAULTS_MAX {
+    diagnostics.extend(skipped.diagnostics().into_iter().chain(skipped.cut_off));
+    if diagnostics.len() >= FAULTS_MAX {
         return (Vec::new(), too_many_faults(path));
     }
-    problems.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
-    sort(&mut problems);
+    diagnostics.extend(rows.iter().filter_map(Row::damage).take(DIAGNOSTICS_MAX));
+    sort(&mut diagnostics);
 
     let skipped = skipped.rows.into_iter().map(imported_row).map(|mut row| {
         row.skipped_phone = Some(std::mem::replace(&mut row.user.appearance.device, NO_VALUE.to_owned()));
         row
     });
     let rows = rows.into_iter().map(imported_row).chain(skipped).chain(disabled.into_iter().map(imported_row));
-    (rows.collect(), problems)
+    (rows.collect(), diagnostics)
 }
 
 fn imported_row(row: Row) -> ImportedRow {
@@ -212,8 +212,8 @@ fn plain(appearance: Appearance) -> Appearance {
     Appearance { partition: or_none(appearance.partition), system: or_none(appearance.system), ..appearance }
 }
 
-/// The faults of one entry that is entered by hand. The key of each problem is its field.
-pub fn faults_of(appearance: &Appearance) -> Vec<Problem> {
+/// The faults of one entry that is entered by hand. The key of each diagnostic is its field.
+pub fn faults_of(appearance: &Appearance) -> Vec<Diagnostic> {
     let place = Place::Line { file: "".into(), line: 0, columns: Arc::new([]) };
     let (appearance, person, absent) = (appearance.clone(), Person::default(), Absent::default());
     Row { appearance, person, employee_id: None, is_disabled: false, fault: None, open_cell: None, absent, place }
@@ -224,11 +224,11 @@ pub fn faults_of(appearance: &Appearance) -> Vec<Problem> {
 mod tests {
     use super::*;
 
-    /// `line key rule` of each problem, and the users' addresses.
+    /// `line key rule` of each diagnostic, and the users' addresses.
     fn read(name: &str, bytes: impl AsRef<[u8]>, users_max: usize) -> (Vec<String>, Vec<String>) {
         let read = import(name, bytes.as_ref(), users_max);
-        let describe = |p: &Problem| format!("{} {} {}", p.line.unwrap_or_default(), p.key, p.rule);
-        (read.problems.iter().map(describe).collect(), read.users.into_iter().map(|(user, _)| user.sip).collect())
+        let describe = |p: &Diagnostic| format!("{} {} {}", p.line.unwrap_or_default(), p.key, p.rule);
+        (read.diagnostics.iter().map(describe).collect(), read.users.into_iter().map(|(user, _)| user.sip).collect())
     }
 
     #[test]
@@ -236,9 +236,9 @@ mod tests {
         let text = "sip;line;device\nalice@contoso.com;tel:5101;5101\nbob;tel:5102;5102\n\
                     carol@contoso.com;\"tel:+1425;ext=5103\";5103\ndave@contoso.com;1,42556E+11;5104\n\
                     alice@contoso.com;tel:5101;5101\nerin@contoso.com;tel:5105;\n";
-        let (problems, users) = read("users.csv", text, 100);
+        let (diagnostics, users) = read("users.csv", text, 100);
         assert_eq!(
-            problems,
+            diagnostics,
             ["3 entry rows_skipped", "3 sip sip_address", "5 line line_uri", "6 entry user_twice", "7 entry no_phone"]
         );
         assert_eq!(users, ["alice@contoso.com", "carol@contoso.com"]);

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 use serde::Deserialize;
@@ -81,8 +81,8 @@ impl ColumnChoice {
     }
 
     /// Makes the table read each chosen field from its column.
-    pub(super) fn apply(&self, table: &mut Table<'_>) -> Result<(), Vec<Problem>> {
-        let fault = Problem::fault("csv_header", "header").at(Some(table.line));
+    pub(super) fn apply(&self, table: &mut Table<'_>) -> Result<(), Vec<Diagnostic>> {
+        let fault = Diagnostic::fault("csv_header", "header").at(Some(table.line));
         for (field, column) in &self.0 {
             let position = match column.parse::<usize>() {
                 Ok(number) => number.checked_sub(1).filter(|position| *position < table.width()),
@@ -128,7 +128,7 @@ pub(super) struct ImportTable<'t> {
 
 impl<'t> ImportTable<'t> {
     /// Finds the header and guesses the columns.
-    pub fn guess(text: &'t str) -> Result<Self, Vec<Problem>> {
+    pub fn guess(text: &'t str) -> Result<Self, Vec<Diagnostic>> {
         let table = Table::find(text, &OF_USERS_FILE)?;
         let is_users_file = match (table.field(SIP), table.field(LINE)) {
             (Some(_), Some(_)) => true,
@@ -157,7 +157,7 @@ impl<'t> ImportTable<'t> {
     }
 
     /// Applies the choice. Returns the faults of the header; with one, no row can be read.
-    pub fn choose(&mut self, choice: &ColumnChoice) -> Vec<Problem> {
+    pub fn choose(&mut self, choice: &ColumnChoice) -> Vec<Diagnostic> {
         let table = &mut self.table;
         if self.is_users_file && choice.0.is_empty() {
             return table.faults(&OF_USERS_FILE);
@@ -176,7 +176,7 @@ impl<'t> ImportTable<'t> {
         if table.field(DEVICE).is_some() || table.is_alias(LINE) {
             return Vec::new();
         }
-        let fault = Problem::fault("csv_header", "header").at(Some(table.line));
+        let fault = Diagnostic::fault("csv_header", "header").at(Some(table.line));
         let hint = "choose it (--columns device=NAME). A line above the first user must name the columns";
         vec![fault.allowed("the column with the extensions was not found").remedy(hint)]
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
-use lyncpin_proto::config::{Config, Lines, NotText, Problem, SAVE_AS_UTF8, Severity, decode, files, sort};
+use lyncpin_proto::config::{Config, Lines, NotText, Diagnostic, SAVE_AS_UTF8, Severity, decode, files, sort};
 use lyncpin_proto::machine::directory::{Directory, EntryFault, Fault};
 use lyncpin_proto::machine::user_list::People;
 
@@ -20,8 +20,8 @@ use crate::leavers::Leavers;
 /// The setting that names the users file.
 pub(super) const KEY: &str = "users.file";
 
-/// Limit of reported problems. A damaged spreadsheet may have one in each line.
-pub const PROBLEMS_MAX: usize = 200;
+/// Limit of reported diagnostics. A damaged spreadsheet may have one in each line.
+pub const DIAGNOSTICS_MAX: usize = 200;
 
 /// Faults that are counted. A file with more is no table of users.
 pub(super) const FAULTS_MAX: usize = 10_000;
@@ -31,13 +31,13 @@ pub(super) const FAULTS_MAX: usize = 10_000;
 pub struct Loaded {
     pub users: FileUsers,
     pub leavers: Leavers,
-    pub warnings: Vec<Problem>,
+    pub warnings: Vec<Diagnostic>,
 }
 
 /// Reads `[[user]]` and the users file of a checked configuration. `lines` has the line of each configuration
 /// key. Blocks while it reads the file. After an `Err` the caller keeps its present user list, or does not
 /// start.
-pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
+pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Diagnostic>> {
     load_after(config, lines, &FileUsers::default, Leavers::default())
 }
 
@@ -48,7 +48,7 @@ pub fn load_after(
     lines: &Lines,
     previous: &dyn Fn() -> FileUsers,
     leavers: Leavers,
-) -> Result<Loaded, Vec<Problem>> {
+) -> Result<Loaded, Vec<Diagnostic>> {
     load_within(config, lines, Room::now(), previous, leavers)
 }
 
@@ -59,7 +59,7 @@ pub(super) fn load_within(
     room: Room,
     previous: &dyn Fn() -> FileUsers,
     mut leavers: Leavers,
-) -> Result<Loaded, Vec<Problem>> {
+) -> Result<Loaded, Vec<Diagnostic>> {
     let users_max = config.users.users_max;
     let mut rows = Row::from_tables(&config.user, None, lines, Offset::default());
     let mut faults = Vec::new();
@@ -67,7 +67,7 @@ pub(super) fn load_within(
     let mut skipped = Skipped::default();
     if let Some(path) = &config.users.file {
         let rows_max = (users_max + 1).saturating_sub(rows.len());
-        let (mut more, mut problems) = from_file(path, config, rows_max, room, &mut leavers);
+        let (mut more, mut diagnostics) = from_file(path, config, rows_max, room, &mut leavers);
         // A file with too many rows is not read to its end, so it must remain too long.
         if more.len() < rows_max {
             mark_words(&mut more, previous);
@@ -78,7 +78,7 @@ pub(super) fn load_within(
         }
         if more.is_empty() || skipped.cut_off.is_some() {
             let reasons = skipped.reasons.drain(..).chain(skipped.cut_off.take());
-            problems.extend(reasons.map(|reason| Problem { severity: Severity::Fault, ..reason }));
+            diagnostics.extend(reasons.map(|reason| Diagnostic { severity: Severity::Fault, ..reason }));
         }
         let mut size = ListSize::default();
         for row in &more {
@@ -88,7 +88,7 @@ pub(super) fn load_within(
         // The rows of the file are many, and are not copied.
         more.splice(..0, rows);
         rows = more;
-        (faults, warnings) = problems.into_iter().partition(Problem::is_fault);
+        (faults, warnings) = diagnostics.into_iter().partition(Diagnostic::is_fault);
     }
     for row in rows.iter_mut().chain(&mut skipped.rows) {
         row.appearance.system = config.system_named(row.appearance.system.as_deref());
@@ -98,17 +98,17 @@ pub(super) fn load_within(
     }
 
     if rows.len() > users_max {
-        let problem = Problem::fault("too_many_users", "").value(format!("{} users or more", rows.len()));
-        let problem = problem.allowed(format!("at most users_max = {users_max} users are held"));
-        let problem = problem.remedy("raise [users] users_max (up to 200000), or remove users");
-        faults.push(rows[users_max].locate(problem, None));
+        let diagnostic = Diagnostic::fault("too_many_users", "").value(format!("{} users or more", rows.len()));
+        let diagnostic = diagnostic.allowed(format!("at most users_max = {users_max} users are held"));
+        let diagnostic = diagnostic.remedy("raise [users] users_max (up to 200000), or remove users");
+        faults.push(rows[users_max].locate(diagnostic, None));
         rows.truncate(users_max);
     }
 
     let user_list = match skipped.take_repeated(&mut rows) {
         Ok(user_list) => user_list,
         Err(more) => {
-            faults.extend(more.iter().take(FAULTS_MAX).map(|entry| problem_of(entry, &rows)));
+            faults.extend(more.iter().take(FAULTS_MAX).map(|entry| diagnostic_of(entry, &rows)));
             return Err(shortened(faults));
         }
     };
@@ -116,71 +116,71 @@ pub(super) fn load_within(
         return Err(shortened(faults));
     }
 
-    warnings.extend(skipped.problems().into_iter().map(|problem| Problem { severity: Severity::Warning, ..problem }));
+    warnings.extend(skipped.diagnostics().into_iter().map(|diagnostic| Diagnostic { severity: Severity::Warning, ..diagnostic }));
     warnings.extend(shared_stations(&user_list, &rows));
     warnings.extend(systems(config, &user_list, &rows));
-    warnings.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
+    warnings.extend(rows.iter().filter_map(Row::damage).take(DIAGNOSTICS_MAX));
     let people = People::with_employee_ids(rows.iter().map(|row| (&row.person, row.employee_id.as_deref())));
     let users = FileUsers { directory: Arc::new(user_list), people: Arc::new(people) };
     Ok(Loaded { users, leavers, warnings: shortened(warnings) })
 }
 
-pub(super) fn problem_of(entry: &EntryFault, rows: &[Row]) -> Problem {
+pub(super) fn diagnostic_of(entry: &EntryFault, rows: &[Row]) -> Diagnostic {
     let first = match entry.fault {
         Fault::Duplicate { first_row } => rows.get(first_row),
         _ => None,
     };
-    rows[entry.row].problem(&entry.fault, first)
+    rows[entry.row].diagnostic(&entry.fault, first)
 }
 
-fn shared_stations(user_list: &Directory, rows: &[Row]) -> Vec<Problem> {
+fn shared_stations(user_list: &Directory, rows: &[Row]) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     for shared in user_list.shared_stations().into_iter().take(FAULTS_MAX) {
         let first = &rows[shared.first_row];
         let row = &rows[shared.row];
-        let problem = Problem::warning("station_shared", "").value(format!("{:?}", row.appearance.device));
+        let diagnostic = Diagnostic::warning("station_shared", "").value(format!("{:?}", row.appearance.device));
         let whose = format!("{} and {}", row.appearance.sip, first.appearance.sip);
-        let problem =
-            problem.allowed(format!("{whose} ({}) have one station; only one can be signed in", first.name()));
-        let problem = problem.remedy("give each a station of their own, if that is not meant");
-        warnings.push(row.locate(problem, Some("device")));
+        let diagnostic =
+            diagnostic.allowed(format!("{whose} ({}) have one station; only one can be signed in", first.name()));
+        let diagnostic = diagnostic.remedy("give each a station of their own, if that is not meant");
+        warnings.push(row.locate(diagnostic, Some("device")));
     }
     warnings
 }
 
 /// Warns of users whose phone system has no link, and of links whose system has no users. These are warnings,
 /// so that all other users are served.
-fn systems(config: &Config, user_list: &Directory, rows: &[Row]) -> Vec<Problem> {
-    let mut problems = Vec::new();
+fn systems(config: &Config, user_list: &Directory, rows: &[Row]) -> Vec<Diagnostic> {
+    let mut diagnostics = Vec::new();
     for row in rows {
-        let Some(problem) = unlinked_system(config, row.appearance.system.as_deref()) else { continue };
-        let allowed = format!("{}, so {} cannot sign in", problem.allowed, row.appearance.sip);
-        problems.push(row.locate(problem.allowed(allowed), Some("system")));
-        if problems.len() == PROBLEMS_MAX {
+        let Some(diagnostic) = unlinked_system(config, row.appearance.system.as_deref()) else { continue };
+        let allowed = format!("{}, so {} cannot sign in", diagnostic.allowed, row.appearance.sip);
+        diagnostics.push(row.locate(diagnostic.allowed(allowed), Some("system")));
+        if diagnostics.len() == DIAGNOSTICS_MAX {
             break;
         }
     }
 
     let linked: BTreeSet<Option<String>> = config.cti.iter().map(|link| config.system_of(link)).collect();
     if linked.len() <= 1 || user_list.is_empty() {
-        return problems;
+        return diagnostics;
     }
     let used = user_list.systems();
     for (n, link) in config.cti.iter().enumerate() {
         if used.contains(&config.system_of(link).as_deref()) {
             continue;
         }
-        let problem = Problem::warning("system_without_users", format!("cti[{n}].system"))
+        let diagnostic = Diagnostic::warning("system_without_users", format!("cti[{n}].system"))
             .value(format!("{:?}", link.system.as_deref().unwrap_or_default()))
             .allowed(format!("no user belongs to this phone system, so the link {} carries nothing", link.name))
             .remedy("write the same name into the column `system` of its users");
-        problems.push(problem);
+        diagnostics.push(diagnostic);
     }
-    problems
+    diagnostics
 }
 
 /// A warning if no link leads to the phone system that a user's entry names.
-pub(crate) fn unlinked_system(config: &Config, written: Option<&str>) -> Option<Problem> {
+pub(crate) fn unlinked_system(config: &Config, written: Option<&str>) -> Option<Diagnostic> {
     let system = config.system_named(written);
     if config.cti.is_empty() || system.is_none() || config.cti.iter().any(|link| config.system_of(link) == system) {
         return None;
@@ -191,21 +191,21 @@ pub(crate) fn unlinked_system(config: &Config, written: Option<&str>) -> Option<
     } else {
         format!("write a system that a link has: {}", names.join(", "))
     };
-    let problem = Problem::warning("system_unknown", "system").value(format!("{:?}", system.unwrap_or_default()));
-    Some(problem.allowed("no [[cti]] link leads to this phone system").remedy(hint))
+    let diagnostic = Diagnostic::warning("system_unknown", "system").value(format!("{:?}", system.unwrap_or_default()));
+    Some(diagnostic.allowed("no [[cti]] link leads to this phone system").remedy(hint))
 }
 
-/// Keeps at most [`PROBLEMS_MAX`] problems. The last one has the number of the others.
-pub(super) fn shortened(mut problems: Vec<Problem>) -> Vec<Problem> {
-    sort(&mut problems);
-    let more = problems.len().saturating_sub(PROBLEMS_MAX);
-    problems.truncate(PROBLEMS_MAX);
+/// Keeps at most [`DIAGNOSTICS_MAX`] diagnostics. The last one has the number of the others.
+pub(super) fn shortened(mut diagnostics: Vec<Diagnostic>) -> Vec<Diagnostic> {
+    sort(&mut diagnostics);
+    let more = diagnostics.len().saturating_sub(DIAGNOSTICS_MAX);
+    diagnostics.truncate(DIAGNOSTICS_MAX);
     if more > 0
-        && let Some(last) = problems.last_mut()
+        && let Some(last) = diagnostics.last_mut()
     {
         last.remedy.push_str(&format!(" (and {more} more problems; fix these first)"));
     }
-    problems
+    diagnostics
 }
 
 fn from_file(
@@ -214,14 +214,14 @@ fn from_file(
     rows_max: usize,
     room: Room,
     leavers: &mut Leavers,
-) -> (Vec<Row>, Vec<Problem>) {
+) -> (Vec<Row>, Vec<Diagnostic>) {
     let bytes_max = config.users.file_bytes_max;
     let decoding = Decoding::of_setting("users.file_encoding", config.users.file_encoding);
-    let read_table = |text: &str, file: &Arc<str>, rows_max: usize, problems_max: usize| {
-        csv::read(text, file, rows_max, problems_max, leavers)
+    let read_table = |text: &str, file: &Arc<str>, rows_max: usize, diagnostics_max: usize| {
+        csv::read(text, file, rows_max, diagnostics_max, leavers)
     };
     match content(path, KEY, bytes_max, rows_max, room) {
-        Ok(bytes) => from_bytes(path, bytes, decoding, bytes_max, rows_max, PROBLEMS_MAX + 1, read_table),
+        Ok(bytes) => from_bytes(path, bytes, decoding, bytes_max, rows_max, DIAGNOSTICS_MAX + 1, read_table),
         Err(faults) => (Vec::new(), faults),
     }
 }
@@ -233,7 +233,7 @@ pub(super) fn content(
     bytes_max: usize,
     rows_max: usize,
     room: Room,
-) -> Result<Vec<u8>, Vec<Problem>> {
+) -> Result<Vec<u8>, Vec<Diagnostic>> {
     // Err: opening it fails too, with the reason.
     let length = files::stamp(path).map_or(0, |(_, length)| length);
     if length > bytes_max as u64 {
@@ -255,12 +255,12 @@ pub(super) fn content(
     Ok(bytes)
 }
 
-pub(super) fn no_room(path: &Path, key: &str, reason: NoRoom) -> Vec<Problem> {
+pub(super) fn no_room(path: &Path, key: &str, reason: NoRoom) -> Vec<Diagnostic> {
     let hint = "raise the memory limit of each node and of the witness, or remove rows or columns";
     vec![fault_of_file(path, key, "memory", reason.to_string(), hint)]
 }
 
-fn too_long(path: &Path, key: &str, bytes_max: usize, how: &str) -> Problem {
+fn too_long(path: &Path, key: &str, bytes_max: usize, how: &str) -> Diagnostic {
     let allowed = format!("the file has more than file_bytes_max = {bytes_max} bytes{how}");
     fault_of_file(path, key, "too_long", allowed, "raise [users] file_bytes_max, or check that this is the right file")
 }
@@ -273,30 +273,30 @@ pub(super) fn text_of(
     decoding: Decoding,
     is_table: bool,
     bytes_max: usize,
-) -> Result<String, Vec<Problem>> {
+) -> Result<String, Vec<Diagnostic>> {
     let fault = match decode(bytes, decoding.stated) {
         Ok(text) if text.len() <= bytes_max => return Ok(text),
         Ok(_) => too_long(path, key, bytes_max, " in UTF-8"),
         Err(error @ NotText::Workbook) => fault_of_file(path, key, "csv_text", error.to_string(), SAVE_AS_UTF8),
         Err(error) => {
             let file = path.file_name().map(|name| name.to_string_lossy().into_owned());
-            Problem { file, ..decoding.fault(error, is_table) }
+            Diagnostic { file, ..decoding.fault(error, is_table) }
         }
     };
     Err(vec![fault])
 }
 
 /// Reads the rows of a users file. The end of its name selects the format. Stops after `rows_max` rows or
-/// `problems_max` problems. `read_table` gets the text, the file's name and these two limits.
+/// `diagnostics_max` diagnostics. `read_table` gets the text, the file's name and these two limits.
 pub(super) fn from_bytes(
     path: &Path,
     bytes: Vec<u8>,
     decoding: Decoding,
     bytes_max: usize,
     rows_max: usize,
-    problems_max: usize,
-    read_table: impl FnOnce(&str, &Arc<str>, usize, usize) -> (Vec<Row>, Vec<Problem>),
-) -> (Vec<Row>, Vec<Problem>) {
+    diagnostics_max: usize,
+    read_table: impl FnOnce(&str, &Arc<str>, usize, usize) -> (Vec<Row>, Vec<Diagnostic>),
+) -> (Vec<Row>, Vec<Diagnostic>) {
     let name: Arc<str> = path.file_name().unwrap_or_default().to_string_lossy().into();
     let extension = path.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
     let text = match text_of(path, KEY, bytes, decoding, extension != "toml", bytes_max) {
@@ -305,8 +305,8 @@ pub(super) fn from_bytes(
     };
     let wrong_kind = |allowed: &str, hint: &str| whole(path, "users_file_kind", allowed.to_owned(), hint);
     match extension.as_str() {
-        "csv" | "txt" | "tsv" => read_table(&text, &name, rows_max, problems_max),
-        "toml" => user_tables::read(&text, &name, rows_max, problems_max),
+        "csv" | "txt" | "tsv" => read_table(&text, &name, rows_max, diagnostics_max),
+        "toml" => user_tables::read(&text, &name, rows_max, diagnostics_max),
         _ if text.trim().is_empty() => {
             let (rows, faults) = wrong_kind("", "");
             (rows, faults.into_iter().map(empty_file).collect())
@@ -323,19 +323,19 @@ pub(super) fn from_bytes(
     }
 }
 
-pub(super) fn too_many_faults(path: &Path) -> Vec<Problem> {
+pub(super) fn too_many_faults(path: &Path) -> Vec<Diagnostic> {
     let allowed = format!("{FAULTS_MAX} rows or more are faulty, so none is used");
     whole(path, "too_many_faults", allowed, "check that this is a table of users").1
 }
 
 /// No rows, and a fault of the file as a whole.
-pub(super) fn whole(path: &Path, rule: &'static str, allowed: String, hint: &str) -> (Vec<Row>, Vec<Problem>) {
+pub(super) fn whole(path: &Path, rule: &'static str, allowed: String, hint: &str) -> (Vec<Row>, Vec<Diagnostic>) {
     (Vec::new(), vec![fault_of_file(path, KEY, rule, allowed, hint)])
 }
 
 /// A fault of a file as a whole. `key`: the setting that names it.
-pub(super) fn fault_of_file(path: &Path, key: &str, rule: &'static str, allowed: String, hint: &str) -> Problem {
-    Problem::fault(rule, key).value(path.display().to_string()).allowed(allowed).remedy(hint)
+pub(super) fn fault_of_file(path: &Path, key: &str, rule: &'static str, allowed: String, hint: &str) -> Diagnostic {
+    Diagnostic::fault(rule, key).value(path.display().to_string()).allowed(allowed).remedy(hint)
 }
 
 #[cfg(test)]
@@ -365,18 +365,18 @@ mod tests {
 
     fn users(name: &str, text: impl AsRef<[u8]>) -> Vec<Appearance> {
         let (_folder, config) = with_file(name, text);
-        let loaded = load(&config, &Lines::default()).unwrap_or_else(|problems| panic!("{problems:#?}"));
+        let loaded = load(&config, &Lines::default()).unwrap_or_else(|diagnostics| panic!("{diagnostics:#?}"));
         loaded.users.directory.iter().skip(1).map(Appearance::from).collect()
     }
 
-    /// `line:column key rule` of each problem.
-    fn problems(name: &str, text: impl AsRef<[u8]>) -> Vec<String> {
+    /// `line:column key rule` of each diagnostic.
+    fn diagnostics(name: &str, text: impl AsRef<[u8]>) -> Vec<String> {
         let (_folder, config) = with_file(name, text);
-        let problems =
-            load(&config, &Lines::default()).map(|loaded| loaded.warnings).unwrap_or_else(|problems| problems);
+        let diagnostics =
+            load(&config, &Lines::default()).map(|loaded| loaded.warnings).unwrap_or_else(|diagnostics| diagnostics);
         let place = |at: Option<usize>| at.map(|at| at.to_string()).unwrap_or_default();
-        let describe = |p: &Problem| format!("{}:{} {} {}", place(p.line), place(p.column), p.key, p.rule);
-        problems.iter().map(describe).collect()
+        let describe = |p: &Diagnostic| format!("{}:{} {} {}", place(p.line), place(p.column), p.key, p.rule);
+        diagnostics.iter().map(describe).collect()
     }
 
     #[test]
@@ -405,24 +405,24 @@ mod tests {
             "4:1 sip sip_address",
             "5: entry user_twice",
         ];
-        assert_eq!(problems("users.csv", &text), expected);
+        assert_eq!(diagnostics("users.csv", &text), expected);
         assert_eq!(users("users.csv", &text), []);
     }
 
     #[test]
     fn a_wrong_header_is_reported_instead_of_every_line() {
         assert_eq!(
-            problems("users.csv", "sip,lien,device,sip\na,b,c,d\n"),
+            diagnostics("users.csv", "sip,lien,device,sip\na,b,c,d\n"),
             ["1: header csv_header", "1:2 header csv_column", "1:4 header csv_column_twice"]
         );
-        assert_eq!(problems("users.csv", ""), ["1: header csv_header"]);
+        assert_eq!(diagnostics("users.csv", ""), ["1: header csv_header"]);
         assert_eq!(
-            problems("users.csv", "sip,line,device,licenced\n"),
+            diagnostics("users.csv", "sip,line,device,licenced\n"),
             ["1:4 header csv_column"],
             "not ignored: it is a slip"
         );
-        assert_eq!(problems("users.csv", "sip,line\n"), ["1: header csv_header"]);
-        assert_eq!(problems("users.csv", "sip:bob@contoso.com,tel:2,5102\n"), ["1: header csv_header"]);
+        assert_eq!(diagnostics("users.csv", "sip,line\n"), ["1: header csv_header"]);
+        assert_eq!(diagnostics("users.csv", "sip:bob@contoso.com,tel:2,5102\n"), ["1: header csv_header"]);
     }
 
     fn utf16(text: &str) -> Vec<u8> {
@@ -487,7 +487,7 @@ mod tests {
         let expected = [Appearance::new("sip:bob@contoso.com", "tel:+14255550102;ext=5102", "5102")];
         assert_eq!(users("users.csv", &text), expected);
         assert_eq!(
-            problems("users.csv", &text),
+            diagnostics("users.csv", &text),
             ["2: header device_from_line", "5: entry rows_disabled"],
             "a warning: the call manager may call phones otherwise"
         );
@@ -495,10 +495,10 @@ mod tests {
             "DN,msRTCSIP-Line,msRTCSIP-PrimaryUserAddress\nX,tel:+14255550102;ext=5102,sip:bob@contoso.com\n";
         assert_eq!(users("users.csv", directory), expected);
         let without = format!("{header}{}", row("dave", "True", "tel:+14255550105", "True"));
-        assert_eq!(problems("users.csv", without), ["2:5 line no_device"]);
+        assert_eq!(diagnostics("users.csv", without), ["2:5 line no_device"]);
         let without_user = format!("{header}{}", others.concat());
         assert_eq!(
-            problems("users.csv", without_user),
+            diagnostics("users.csv", without_user),
             ["1: entry no_user", "1: header device_from_line", "3: entry rows_disabled"]
         );
     }
@@ -512,7 +512,7 @@ mod tests {
         let changed = |line: usize| format!("{line}:3 device number_changed");
         let skipped = "3: entry rows_skipped".to_owned();
         let expected = [skipped, changed(3), changed(4), changed(5), "6:3 device no_value".to_owned(), changed(8)];
-        assert_eq!(problems("users.csv", &text), expected);
+        assert_eq!(diagnostics("users.csv", &text), expected);
         let (_folder, config) = with_file("users.csv", &text);
         let loaded = load(&config, &Lines::default()).expect("no fault");
         assert_eq!(
@@ -590,32 +590,32 @@ mod tests {
     fn a_row_that_could_be_read_in_two_ways_is_not_guessed() {
         // A Line URI without quotes, between semicolons.
         let cut = "sip;line;device;partition\nsip:bob@contoso.com;tel:+14255550102;ext=5102;5102\n";
-        assert_eq!(problems("users.csv", cut), ["2: line line_cut"]);
+        assert_eq!(diagnostics("users.csv", cut), ["2: line line_cut"]);
         let shifted = "sip,line,device,partition,licensed\nsip:bob@contoso.com,tel:2,5102,no\n";
-        assert_eq!(problems("users.csv", shifted), ["2: entry csv_fields"]);
+        assert_eq!(diagnostics("users.csv", shifted), ["2: entry csv_fields"]);
         // In which code page?
         assert_eq!(
-            problems("users.csv", b"sip,line,device\nsip:bob@contoso.com,tel:2,B\xfcro\n"),
+            diagnostics("users.csv", b"sip,line,device\nsip:bob@contoso.com,tel:2,B\xfcro\n"),
             ["2: users.file_encoding encoding"]
         );
         let open = "sip,line,device\n\"sip:bob@contoso.com,tel:2,5102\nx,tel:3,5103\n";
-        assert_eq!(problems("users.csv", open), ["2: entry csv_quote", "3:1 sip sip_address"]);
-        assert_eq!(problems("users.csv", b"PK\x03\x04\x14\0"), [": users.file csv_text"]);
+        assert_eq!(diagnostics("users.csv", open), ["2: entry csv_quote", "3:1 sip sip_address"]);
+        assert_eq!(diagnostics("users.csv", b"PK\x03\x04\x14\0"), [": users.file csv_text"]);
     }
 
     #[test]
     fn users_files_may_be_toml_and_nothing_else() {
         let user = "[[user]]\nsip = \"sip:bob@contoso.com\"\nline = \"tel:+14255550102\"\ndevice = \"5102\"\n";
         assert_eq!(users("users.toml", user), [Appearance::new("sip:bob@contoso.com", "tel:+14255550102", "5102")]);
-        assert_eq!(problems("users.toml", format!("{user}licenced = true\n")), ["5: user[0].licenced unknown_key"]);
-        assert!(problems("users.toml", user.replace("sip:bob", "bob")).is_empty(), "an address of record will do");
-        assert_eq!(problems("users.toml", user.replace("tel:", "")), ["3: user[0].line line_uri"]);
+        assert_eq!(diagnostics("users.toml", format!("{user}licenced = true\n")), ["5: user[0].licenced unknown_key"]);
+        assert!(diagnostics("users.toml", user.replace("sip:bob", "bob")).is_empty(), "an address of record will do");
+        assert_eq!(diagnostics("users.toml", user.replace("tel:", "")), ["3: user[0].line line_uri"]);
         assert_eq!(
             users("users.toml", user.replace("5102\"\n", " 5102 \"\n"))[0].device,
             "5102",
             "blanks around are cut"
         );
-        assert_eq!(problems("users.json", user), [": users.file users_file_kind"]);
+        assert_eq!(diagnostics("users.json", user), [": users.file users_file_kind"]);
     }
 
     #[test]
@@ -625,8 +625,8 @@ mod tests {
         let text = "sip,line,device\nsip:a@c.com,tel:1,1\nsip:b@c.com,tel:2,2\n";
         let (_folder, mut config) = with_file("users.csv", text);
         config.users.users_max = 2;
-        let problems = load(&config, &Lines::default()).expect_err("three users");
-        assert_eq!((problems[0].rule, problems[0].line), ("too_many_users", Some(3)));
+        let diagnostics = load(&config, &Lines::default()).expect_err("three users");
+        assert_eq!((diagnostics[0].rule, diagnostics[0].line), ("too_many_users", Some(3)));
         config.users.users_max = 3;
         assert!(load(&config, &Lines::default()).is_ok());
         config.users.file_bytes_max = text.len() - 1;
@@ -658,8 +658,8 @@ mod tests {
     #[test]
     fn a_spreadsheet_with_many_faults_is_reported_in_part() {
         let text = format!("sip,line,device\n{}", "x,y,z\n".repeat(5000));
-        let problems = problems("users.csv", text);
-        assert_eq!(problems.len(), PROBLEMS_MAX);
+        let diagnostics = diagnostics("users.csv", text);
+        assert_eq!(diagnostics.len(), DIAGNOSTICS_MAX);
     }
 
     proptest::proptest! {

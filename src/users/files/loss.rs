@@ -2,7 +2,7 @@
 //! intent, so the old list stays until the loss is confirmed: by a second read of Active Directory, or by an
 //! administrator for a file or an import.
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 
 /// A list with fewer people may shrink below half without confirmation.
 const PEOPLE_MIN: usize = 20;
@@ -32,9 +32,9 @@ impl Loss {
     }
 
     /// The fault of the file that the setting `key` names. `people`: what it lists, in the plural.
-    pub fn fault(self, key: &str, people: &str) -> Problem {
+    pub fn fault(self, key: &str, people: &str) -> Diagnostic {
         let Self { before, after } = self;
-        Problem::fault(USERS_LOST, key)
+        Diagnostic::fault(USERS_LOST, key)
             .allowed(format!("the file is held back, because it would leave {after} of {before} {people}"))
             .remedy("if an export has failed, repeat it; if the loss is meant, run `lyncpin users accept-loss`")
     }

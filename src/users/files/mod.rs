@@ -59,7 +59,7 @@ pub(crate) use import::import_rows;
 pub use import::{Import, ImportRules, ImportedRow, faults_of, import};
 pub(crate) use import_columns::ColumnChoice;
 pub(crate) use load::unlinked_system;
-pub use load::{Loaded, PROBLEMS_MAX, load, load_after};
+pub use load::{Loaded, DIAGNOSTICS_MAX, load, load_after};
 pub(crate) use loss::{Loss, USERS_LOST};
 pub use lyncpin_node::memory_limit::MemoryLimit;
 pub use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory};

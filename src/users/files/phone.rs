@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::dial_plan::{DialPlan, has_possible_length};
 use lyncpin_proto::machine::phone_book::uri_of_number;
 use lyncpin_proto::machine::tel::Tel;
@@ -68,7 +68,7 @@ impl<'p> PhoneColumn<'p> {
     }
 
     /// A warning if the phone would come from a business number that is neither whole nor an extension: `425-555-`.
-    pub fn unfinished_number(self, record: &Record, table: &Table<'_>) -> Option<Problem> {
+    pub fn unfinished_number(self, record: &Record, table: &Table<'_>) -> Option<Diagnostic> {
         let plan = self.plan().filter(|_| self.uses_number(record, table))?;
         let written = bare_number(work_number(record, table)?);
         let tel = tel_of_number(written, plan)?;
@@ -87,7 +87,7 @@ impl<'p> PhoneColumn<'p> {
         if is_usable && !written.ends_with('-') {
             return None;
         }
-        let warning = Problem::warning("number_unfinished", "device")
+        let warning = Diagnostic::warning("number_unfinished", "device")
             .value(format!("{written:?}"))
             .allowed("this is neither a whole number nor an extension")
             .remedy("enter the extension, or the number with its area code");
@@ -128,11 +128,11 @@ impl BusinessNumbers {
     }
 
     /// Takes out the rows that have only such a number, and returns a warning about them.
-    pub fn take_shared(mut self, rows: &mut Vec<Row>) -> Option<Problem> {
+    pub fn take_shared(mut self, rows: &mut Vec<Row>) -> Option<Diagnostic> {
         self.by_line.retain(|_, phone| self.people.get(phone) == Some(&None));
         let (first, _) = self.by_line.first_key_value()?;
         rows.retain(|row| row.line().is_none_or(|line| !self.by_line.contains_key(&line)));
-        let warning = Problem::warning("number_shared", "entry")
+        let warning = Diagnostic::warning("number_shared", "entry")
             .at(Some(*first))
             .value(counted(self.by_line.len(), "row"))
             .allowed("a business number that several people have is no phone, so its rows are left out; this is the first one")

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Lines, Problem, Severity, UserEntry};
+use lyncpin_proto::config::{Lines, Diagnostic, Severity, UserEntry};
 use lyncpin_proto::machine::directory::{Appearance, Fault, user_hash};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::Person;
@@ -15,7 +15,7 @@ use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros, is_error_valu
 use super::visible;
 use crate::identity::Description;
 
-/// The fields of an entry that a problem can name.
+/// The fields of an entry that a diagnostic can name.
 const FIELDS: [&str; 5] = ["sip", "line", "device", "partition", "system"];
 
 /// The place of an entry.
@@ -63,7 +63,7 @@ pub(super) struct Row {
     /// The file marks this person as disabled. The entry may be incomplete.
     pub is_disabled: bool,
     /// Why the row cannot be used, if its entry does not show that.
-    pub fault: Option<Box<Problem>>,
+    pub fault: Option<Box<Diagnostic>>,
     /// The cell of this row, counted from 1, in which the file ends without a line break.
     pub open_cell: Option<usize>,
     pub absent: Absent,
@@ -147,8 +147,8 @@ impl Row {
         }
     }
 
-    /// Fills in the problem's key, file, line and column. `field` is `None` for the entry as a whole.
-    pub fn locate(&self, problem: Problem, field: Option<&str>) -> Problem {
+    /// Fills in the diagnostic's key, file, line and column. `field` is `None` for the entry as a whole.
+    pub fn locate(&self, diagnostic: Diagnostic, field: Option<&str>) -> Diagnostic {
         match &self.place {
             Place::Table { file, index, lines } => {
                 let key = match field {
@@ -157,17 +157,17 @@ impl Row {
                 };
                 let at = FIELDS.iter().position(|name| Some(*name) == field).map_or(0, |at| at + 1);
                 let line = Some(lines[at] as usize).filter(|line| *line > 0);
-                Problem { file: file.as_deref().map(str::to_owned), line, key, ..problem }
+                Diagnostic { file: file.as_deref().map(str::to_owned), line, key, ..diagnostic }
             }
             Place::Line { file, line, columns } => {
                 let column = columns.iter().find(|(name, _)| Some(*name) == field).map(|(_, column)| *column);
                 let key = field.unwrap_or("entry").to_owned();
-                Problem { file: Some(file.to_string()), line: Some(*line), column, key, ..problem }
+                Diagnostic { file: Some(file.to_string()), line: Some(*line), column, key, ..diagnostic }
             }
         }
     }
 
-    /// `user[3]` or `users.csv line 17`, for the text of another entry's problem.
+    /// `user[3]` or `users.csv line 17`, for the text of another entry's diagnostic.
     pub fn name(&self) -> String {
         match &self.place {
             Place::Table { file, index, .. } => {
@@ -192,7 +192,7 @@ impl Row {
     }
 
     /// Describes a fault of this entry for the administrator. `first` is the entry that a duplicate repeats.
-    pub fn problem(&self, fault: &Fault, first: Option<&Row>) -> Problem {
+    pub fn diagnostic(&self, fault: &Fault, first: Option<&Row>) -> Diagnostic {
         const ENTER_LINE: &str = "enter the number as in Lync, such as tel:+14255550101;ext=5101";
         let (rule, allowed, hint) = match fault {
             Fault::Sip => {
@@ -233,31 +233,31 @@ impl Row {
             _ => (allowed, hint),
         };
 
-        let problem = Problem::fault(rule, "").allowed(allowed).remedy(hint);
-        let problem = match fault.field() {
-            Some(field) => problem.value(format!("{:?}", self.field(field))),
-            None => problem.value(format!("{} {} {}", self.field("sip"), self.field("line"), self.field("device"))),
+        let diagnostic = Diagnostic::fault(rule, "").allowed(allowed).remedy(hint);
+        let diagnostic = match fault.field() {
+            Some(field) => diagnostic.value(format!("{:?}", self.field(field))),
+            None => diagnostic.value(format!("{} {} {}", self.field("sip"), self.field("line"), self.field("device"))),
         };
-        self.locate(problem, fault.field())
+        self.locate(diagnostic, fault.field())
     }
 
     /// The faults of an entry that is new to the list. A line break counts here, although stored entries may have one.
-    pub fn faults(&self) -> Vec<Problem> {
+    pub fn faults(&self) -> Vec<Diagnostic> {
         let faults: Vec<Fault> = self.appearance.faults().collect();
-        let mut problems: Vec<Problem> = faults.iter().map(|fault| self.problem(fault, None)).collect();
+        let mut diagnostics: Vec<Diagnostic> = faults.iter().map(|fault| self.diagnostic(fault, None)).collect();
         for field in FIELDS {
             let is_reported = faults.iter().any(|fault| fault.field() == Some(field));
             if !is_reported {
-                problems.extend(self.control_character(field));
+                diagnostics.extend(self.control_character(field));
             }
         }
-        problems
+        diagnostics
     }
 
     /// Why this row of a file is skipped. It is only a warning if the row lacks nothing but a usable phone.
-    pub fn unusable(&self) -> Option<Problem> {
-        if let Some(problem) = self.fault.as_deref().cloned().or_else(|| self.damaged_device()) {
-            return Some(problem);
+    pub fn unusable(&self) -> Option<Diagnostic> {
+        if let Some(diagnostic) = self.fault.as_deref().cloned().or_else(|| self.damaged_device()) {
+            return Some(diagnostic);
         }
         let Appearance { line, device, .. } = &self.appearance;
         // A line that is made from the phone has no cell of its own.
@@ -267,7 +267,7 @@ impl Row {
         }
         let fault = self.faults().into_iter().next()?;
         let is_of_phone = fault.key.ends_with("line") || fault.key.ends_with("device");
-        Some(if is_of_phone { Problem { severity: Severity::Warning, ..fault } } else { fault })
+        Some(if is_of_phone { Diagnostic { severity: Severity::Warning, ..fault } } else { fault })
     }
 
     /// Leaves only the cells that can show whose row this is. A remark in the phone's cell often fills further ones.
@@ -283,26 +283,26 @@ impl Row {
         }
     }
 
-    fn control_character(&self, field: &str) -> Option<Problem> {
+    fn control_character(&self, field: &str) -> Option<Diagnostic> {
         let value = self.field(field);
         if !value.contains(char::is_control) {
             return None;
         }
-        let problem = Problem::fault("control_character", "").value(format!("{value:?}"));
-        let problem = problem.allowed("the text has a line break or another control character");
-        Some(self.locate(problem.remedy("write it in one line"), Some(field)))
+        let diagnostic = Diagnostic::fault("control_character", "").value(format!("{value:?}"));
+        let diagnostic = diagnostic.allowed("the text has a line break or another control character");
+        Some(self.locate(diagnostic.remedy("write it in one line"), Some(field)))
     }
 
     /// Warns if a program has damaged a value of a row that is used.
-    pub fn damage(&self) -> Option<Problem> {
-        if let Some(problem) = self.damaged_device().or_else(|| self.lost_zeros()).or_else(|| self.lost_letters()) {
-            return Some(problem);
+    pub fn damage(&self) -> Option<Diagnostic> {
+        if let Some(diagnostic) = self.damaged_device().or_else(|| self.lost_zeros()).or_else(|| self.lost_letters()) {
+            return Some(diagnostic);
         }
-        let problem = FIELDS.into_iter().find_map(|field| self.control_character(field))?;
-        Some(Problem { severity: Severity::Warning, ..problem })
+        let diagnostic = FIELDS.into_iter().find_map(|field| self.control_character(field))?;
+        Some(Diagnostic { severity: Severity::Warning, ..diagnostic })
     }
 
-    fn lost_letters(&self) -> Option<Problem> {
+    fn lost_letters(&self) -> Option<Diagnostic> {
         // After the host, `?` begins the headers of a SIP URI.
         let user = self.appearance.sip.split_inclusive('@').next().unwrap_or_default();
         let of_entry = [("sip", user), ("device", self.field("device")), ("partition", self.field("partition"))];
@@ -310,19 +310,19 @@ impl Row {
         let (field, text) = of_entry.into_iter().chain(of_person).find(|(_, text)| has_lost_letters(text))?;
 
         let value = if field == "sip" { self.field(field) } else { text };
-        let problem = Problem::warning("letters_lost", "").value(format!("{value:?}"));
-        let problem = problem.allowed("letters such as ö were lost, because the file was saved in the wrong encoding");
+        let diagnostic = Diagnostic::warning("letters_lost", "").value(format!("{value:?}"));
+        let diagnostic = diagnostic.allowed("letters such as ö were lost, because the file was saved in the wrong encoding");
         let hint = "export it again as UTF-8 (PowerShell: Export-Csv -Encoding UTF8; Excel: \"CSV UTF-8\")";
-        Some(self.locate(problem.remedy(hint), Some(field)))
+        Some(self.locate(diagnostic.remedy(hint), Some(field)))
     }
 
     /// Warns if the phone's name is what a spreadsheet makes of a number or of a failed formula.
-    fn damaged_device(&self) -> Option<Problem> {
+    fn damaged_device(&self) -> Option<Diagnostic> {
         let damage = Damage::find_in_device(&self.appearance.device)?;
         Some(self.device_warning(damage.rule(), damage.to_string(), damage.remedy()))
     }
 
-    fn lost_zeros(&self) -> Option<Problem> {
+    fn lost_zeros(&self) -> Option<Diagnostic> {
         let ext = Tel::parse(&self.appearance.line).ok()?.ext?;
         if !has_lost_zeros(&self.appearance.device, &ext) {
             return None;
@@ -332,8 +332,8 @@ impl Row {
         Some(self.device_warning("number_changed", allowed, hint))
     }
 
-    fn device_warning(&self, rule: &'static str, allowed: String, hint: &str) -> Problem {
-        let problem = Problem::warning(rule, "").value(format!("{:?}", self.appearance.device)).allowed(allowed);
-        self.locate(problem.remedy(hint), Some("device"))
+    fn device_warning(&self, rule: &'static str, allowed: String, hint: &str) -> Diagnostic {
+        let diagnostic = Diagnostic::warning(rule, "").value(format!("{:?}", self.appearance.device)).allowed(allowed);
+        self.locate(diagnostic.remedy(hint), Some("device"))
     }
 }

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_proto::config::{Problem, Severity};
+use lyncpin_proto::config::{Diagnostic, Severity};
 use lyncpin_proto::machine::directory::{Appearance, Directory, EntryFault, Fault, user_hash};
 use lyncpin_proto::text::plural::counted;
 
 use super::columns::{HAS_LEFT, LEFT_ON, MAIL};
 use super::file_users::FileUsers;
-use super::load::problem_of;
+use super::load::diagnostic_of;
 use super::records::Record;
 use super::row::{Place, REMARK_SIGNS, Row};
 use super::table::Table;
@@ -33,8 +33,8 @@ const BESIDE_TOTALS: &str = "grand sub number of all active employees people use
 pub(super) struct Skipped {
     pub rows: Vec<Row>,
     /// One for each row. It is a warning if only the phone is unusable, or if the row repeats another one.
-    pub reasons: Vec<Problem>,
-    pub cut_off: Option<Problem>,
+    pub reasons: Vec<Diagnostic>,
+    pub cut_off: Option<Diagnostic>,
 }
 
 impl Skipped {
@@ -45,7 +45,7 @@ impl Skipped {
             let is_at_end = row.open_cell.is_some_and(|cell| reason.column.is_none_or(|column| column == cell));
             // No part of a valid row reads as `TBD`, or lacks only the name.
             if is_at_end && !["device", "name"].contains(&reason.key.as_str()) {
-                let fault = Problem::fault(CUT_OFF, "").allowed("the file ends within a row, so people may be missing");
+                let fault = Diagnostic::fault(CUT_OFF, "").allowed("the file ends within a row, so people may be missing");
                 let remedy = "export it again; if it is complete, correct this row or end it with a line break";
                 skipped.cut_off = Some(row.locate(fault.remedy(remedy), None));
             }
@@ -66,7 +66,7 @@ impl Skipped {
         let mut repeated = BTreeSet::new();
         for entry in faults.iter().filter(|entry| !matches!(rows[entry.row].place, Place::Table { file: None, .. })) {
             if let Fault::Duplicate { .. } = entry.fault {
-                self.reasons.push(Problem { severity: Severity::Warning, ..problem_of(entry, rows) });
+                self.reasons.push(Diagnostic { severity: Severity::Warning, ..diagnostic_of(entry, rows) });
                 repeated.insert(entry.row);
             }
         }
@@ -75,17 +75,17 @@ impl Skipped {
         list_of(rows)
     }
 
-    /// The problems that name the rows, and a warning that counts them.
-    pub fn problems(&self) -> Vec<Problem> {
+    /// The diagnostics that name the rows, and a warning that counts them.
+    pub fn diagnostics(&self) -> Vec<Diagnostic> {
         let Some(first) = self.reasons.first() else { return Vec::new() };
-        let place = |reason: &Problem| format!("line {} ({})", reason.line.unwrap_or_default(), reason.key);
+        let place = |reason: &Diagnostic| format!("line {} ({})", reason.line.unwrap_or_default(), reason.key);
         let places = Vec::from_iter(self.reasons.iter().take(NAMED_MAX).map(place)).join(", ");
-        let count = Problem::warning(ROWS_SKIPPED, "entry")
+        let count = Diagnostic::warning(ROWS_SKIPPED, "entry")
             .value(counted(self.reasons.len(), "row"))
             .allowed(format!("rows that cannot be used are skipped, and their people stay unchanged: {places}"))
             .remedy("correct them; to take a phone away, empty its cell and replace the list");
-        let (faults, warnings): (Vec<_>, Vec<_>) = self.reasons.iter().cloned().partition(Problem::is_fault);
-        let count = Problem { file: first.file.clone(), line: first.line, ..count };
+        let (faults, warnings): (Vec<_>, Vec<_>) = self.reasons.iter().cloned().partition(Diagnostic::is_fault);
+        let count = Diagnostic { file: first.file.clone(), line: first.line, ..count };
         faults.into_iter().chain(warnings.into_iter().take(NAMED_MAX)).chain([count]).collect()
     }
 
@@ -153,8 +153,8 @@ pub(super) fn is_total(record: &Record, table: &Table<'_>, name: &str) -> bool {
 }
 
 /// Names the sums in these lines. They are no people, so they keep no entry and fail no import.
-pub(super) fn total_rows(lines: &[usize]) -> Option<Problem> {
-    let warning = Problem::warning("total_row", "entry")
+pub(super) fn total_rows(lines: &[usize]) -> Option<Diagnostic> {
+    let warning = Diagnostic::warning("total_row", "entry")
         .at(Some(*lines.first()?))
         .value(counted(lines.len(), "row"))
         .allowed("sums are skipped; this is the first one")
@@ -170,7 +170,7 @@ pub(super) fn mark_nameless(rows: &mut [Row]) {
         return;
     }
     for row in rows.iter_mut().filter(|row| row.fault.is_none() && is_nameless(row)) {
-        let warning = Problem::warning("no_name", "name")
+        let warning = Diagnostic::warning("no_name", "name")
             .allowed("this row has neither a name nor an address")
             .remedy("if it is a person or a room, enter a name");
         row.fault = Some(Box::new(row.locate(warning, Some("name"))));
@@ -198,12 +198,12 @@ pub(super) fn mark_words(rows: &mut [Row], previous: &dyn Fn() -> FileUsers) {
 
 /// A warning if `device` is a plain word, and would replace a phone whose name is none. `TBD` and `reception` look alike,
 /// so only this change shows a remark. `present`: the person's phones. `stated`: those in the person's rows.
-pub(crate) fn word_for_phone(device: &str, present: &[String], stated: &[String]) -> Option<Problem> {
+pub(crate) fn word_for_phone(device: &str, present: &[String], stated: &[String]) -> Option<Diagnostic> {
     let has = |phones: &[String], phone: &str| phones.iter().any(|other| other.eq_ignore_ascii_case(phone));
     if !is_word(device) || has(present, device) || present.iter().all(|phone| is_word(phone) || has(stated, phone)) {
         return None;
     }
-    let warning = Problem::warning("word_for_phone", "device")
+    let warning = Diagnostic::warning("word_for_phone", "device")
         .value(format!("{device:?}"))
         .allowed("a plain word or a remark does not replace a phone, so this row is skipped")
         .remedy("if it is a phone's name, list it once in a further row, beside the row with the present phone");

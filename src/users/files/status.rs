@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use lyncpin_node::clock::{now_ms, utc};
-use lyncpin_proto::config::{Problem, Severity};
+use lyncpin_proto::config::{Diagnostic, Severity};
 use lyncpin_proto::text::plural::listed;
 
 use super::boolean::parse_boolean;
@@ -86,11 +86,11 @@ pub(super) struct Statuses {
     unknown_count: usize,
     unknown_words: BTreeSet<String>,
     first_unknown_line: Option<usize>,
-    unread: Option<Problem>,
+    unread: Option<Diagnostic>,
     /// The rows that have no access only because of an unreadable date.
     unreadable_count: usize,
     /// The warning of the first uncertain date that matters.
-    uncertain: Option<Problem>,
+    uncertain: Option<Diagnostic>,
 }
 
 /// The present date in UTC, as `2026-05-10`.
@@ -179,26 +179,26 @@ impl Statuses {
     }
 
     /// The warnings, or the fault that the table has its own word for active people. That would lock all of them out.
-    pub fn finish(self) -> Result<Vec<Problem>, Box<Problem>> {
+    pub fn finish(self) -> Result<Vec<Diagnostic>, Box<Diagnostic>> {
         let words = listed(&Vec::from_iter(self.unknown_words));
         let locks_out = |count: usize| self.active_count == 0 && count > 1 && count * 2 > self.rows_count;
         if locks_out(self.unreadable_count)
             && let Some(warning) = self.uncertain
         {
-            let fault = Problem { severity: Severity::Fault, ..warning }
+            let fault = Diagnostic { severity: Severity::Fault, ..warning }
                 .allowed("this column states who has left, but most of its cells are no dates, and no row is active")
                 .remedy("write its dates as 2026-05-31; if it means something else, rename it or leave it out (--columns left_on=)");
             return Err(fault.into());
         }
         if locks_out(self.unknown_count) {
-            let fault = Problem::fault("status_unknown", "status")
+            let fault = Diagnostic::fault("status_unknown", "status")
                 .at(self.first_unknown_line)
                 .allowed(format!("no row has a known status for active people, and most have one of these: {words}"))
                 .remedy("write `Active` or `Left`; if the column means something else, rename it or leave it out (--columns enabled=)");
             return Err(fault.into());
         }
         let unknown = self.first_unknown_line.map(|line| {
-            Problem::warning("status_unknown", "status")
+            Diagnostic::warning("status_unknown", "status")
                 .at(Some(line))
                 .value(words)
                 .allowed("people with an unknown status have no access")
@@ -224,9 +224,9 @@ fn is_among(status: &str, words: &str) -> bool {
     !status.is_empty() && words.split(' ').any(|word| word == status)
 }
 
-fn uncertain_date(record: &Record, table: &Table<'_>, column: usize) -> Problem {
+fn uncertain_date(record: &Record, table: &Table<'_>, column: usize) -> Diagnostic {
     let heading = table.field(column).map_or("", |field| &table.header[field]);
-    let warning = Problem::warning("leaving_date", "left_on")
+    let warning = Diagnostic::warning("leaving_date", "left_on")
         .value(format!("{:?}", short(table.value(record, column))))
         .allowed(format!(
             "this is the first cell under {heading:?} that is no certain date; such a row needs an active status"
@@ -236,7 +236,7 @@ fn uncertain_date(record: &Record, table: &Table<'_>, column: usize) -> Problem 
 }
 
 /// Warns of a cell such as `Terminated` in a table without a known status column. A new leaver would keep access.
-fn unread_status(record: &Record, table: &Table<'_>) -> Option<Problem> {
+fn unread_status(record: &Record, table: &Table<'_>) -> Option<Diagnostic> {
     if WORD_COLUMNS.into_iter().any(|column| table.has(column)) {
         return None;
     }
@@ -244,7 +244,7 @@ fn unread_status(record: &Record, table: &Table<'_>) -> Option<Problem> {
     let is_state = |cell: &str| is_among(cell, LEFT) && !is_among(cell, "disabled");
     let is_read = |field: usize| (0..COLUMNS.len()).any(|column| table.field(column) == Some(field));
     let (_, cell) = record.fields.iter().enumerate().find(|(field, cell)| is_state(cell) && !is_read(*field))?;
-    let warning = Problem::warning("status_unread", "status")
+    let warning = Diagnostic::warning("status_unread", "status")
         .value(format!("{cell:?}"))
         .allowed("this column is not read, so it ends no access")
         .remedy("if it states who has left, call that column `Status`");

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 
 use super::records::{BadLine, FIELDS_MAX, Malformed, ROW_BYTES_MAX, Record, Records};
 
@@ -45,26 +45,26 @@ pub struct Table<'t> {
 
 impl<'t> Table<'t> {
     /// Finds the header, and with it the separator. An `Err` describes the row that is most like a header.
-    pub fn open(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Problem>> {
+    pub fn open(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Diagnostic>> {
         let table = Self::find(text, columns)?;
         let faults = table.faults(columns);
         if faults.is_empty() { Ok(table) } else { Err(faults) }
     }
 
     /// The table below the row that is most like a header, even if columns are missing or misspelt.
-    pub(super) fn find(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Problem>> {
+    pub(super) fn find(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Diagnostic>> {
         Self::find_by(text, columns, |_| 0)
     }
 
     /// Finds the table like [`Self::find`], for a header whose names may all be unknown. Of equal rows, that with most
     /// values counts.
-    pub(super) fn find_widest(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Problem>> {
+    pub(super) fn find_widest(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Diagnostic>> {
         Self::find_by(text, columns, |record| record.fields.iter().filter(|field| !field.is_empty()).count())
     }
 
-    fn find_by(text: &'t str, columns: &[Column], tie_break: fn(&Record) -> usize) -> Result<Self, Vec<Problem>> {
-        if let Some(problem) = too_many_lines(text) {
-            return Err(vec![problem]);
+    fn find_by(text: &'t str, columns: &[Column], tie_break: fn(&Record) -> usize) -> Result<Self, Vec<Diagnostic>> {
+        if let Some(diagnostic) = too_many_lines(text) {
+            return Err(vec![diagnostic]);
         }
 
         let end = text.floor_char_boundary(HEAD_BYTES_MAX);
@@ -80,8 +80,8 @@ impl<'t> Table<'t> {
             }
         }
         let Some((_, separator, line)) = best else {
-            let problem = no_header(columns, 1);
-            return Err(vec![if text.trim().is_empty() { empty_file(problem) } else { problem }]);
+            let diagnostic = no_header(columns, 1);
+            return Err(vec![if text.trim().is_empty() { empty_file(diagnostic) } else { diagnostic }]);
         };
 
         let mut records = Records::starting_at(text, separator, line);
@@ -89,7 +89,7 @@ impl<'t> Table<'t> {
             Some(Ok(header)) => {
                 Ok(Self { fields: names.fields(&header), header: header.fields, line, separator, records })
             }
-            Some(Err(bad)) => Err(vec![problem_of(bad)]),
+            Some(Err(bad)) => Err(vec![diagnostic_of(bad)]),
             None => Err(vec![no_header(columns, line)]),
         }
     }
@@ -99,7 +99,7 @@ impl<'t> Table<'t> {
         self.fields.iter().flatten().count()
     }
 
-    pub(super) fn faults(&self, columns: &[Column]) -> Vec<Problem> {
+    pub(super) fn faults(&self, columns: &[Column]) -> Vec<Diagnostic> {
         if self.known() == 0 {
             return vec![no_header(columns, self.line).value(format!("{:?}", self.header.join(" ")))];
         }
@@ -119,28 +119,28 @@ impl<'t> Table<'t> {
                 continue;
             }
             if columns.iter().any(|column| column.name == folded) && !seen.insert(folded.clone()) {
-                let problem = self.fault_of_name("csv_column_twice", n).allowed("each column is named once");
-                faults.push(problem.remedy("remove one of the two"));
+                let diagnostic = self.fault_of_name("csv_column_twice", n).allowed("each column is named once");
+                faults.push(diagnostic.remedy("remove one of the two"));
             } else if !known.ranks.contains_key(&folded)
                 && let Some(meant) = misspelt(&folded, &missing)
             {
-                let problem = self.fault_of_name("csv_column", n).allowed("there is no such column");
-                faults.push(problem.remedy(format!("did you mean `{meant}`?")));
+                let diagnostic = self.fault_of_name("csv_column", n).allowed("there is no such column");
+                faults.push(diagnostic.remedy(format!("did you mean `{meant}`?")));
             }
         }
 
         for column in missing.into_iter().filter(|column| column.is_required) {
-            let problem = Problem::fault("csv_header", "header").at(Some(self.line));
-            let problem = problem.allowed(format!("the column `{}` is missing", column.name));
-            faults.push(problem.remedy(format!("name it in this line; the columns are {}", names(columns))));
+            let diagnostic = Diagnostic::fault("csv_header", "header").at(Some(self.line));
+            let diagnostic = diagnostic.allowed(format!("the column `{}` is missing", column.name));
+            faults.push(diagnostic.remedy(format!("name it in this line; the columns are {}", names(columns))));
         }
         faults
     }
 
     /// A fault of the name in this field of the header.
-    fn fault_of_name(&self, rule: &'static str, field: usize) -> Problem {
-        let problem = Problem::fault(rule, "header").value(format!("{:?}", self.header[field]));
-        Problem { column: Some(field + 1), ..problem.at(Some(self.line)) }
+    fn fault_of_name(&self, rule: &'static str, field: usize) -> Diagnostic {
+        let diagnostic = Diagnostic::fault(rule, "header").value(format!("{:?}", self.header[field]));
+        Diagnostic { column: Some(field + 1), ..diagnostic.at(Some(self.line)) }
     }
 
     /// The field of a column, counted from 0.
@@ -194,9 +194,9 @@ impl<'t> Table<'t> {
         self.records.reread_line(self.header.len())
     }
 
-    /// The next row, or the problem of an unreadable line.
-    pub fn next_row(&mut self) -> Option<Result<Record, Problem>> {
-        Some(self.records.next()?.map_err(problem_of))
+    /// The next row, or the diagnostic of an unreadable line.
+    pub fn next_row(&mut self) -> Option<Result<Record, Diagnostic>> {
+        Some(self.records.next()?.map_err(diagnostic_of))
     }
 }
 
@@ -264,31 +264,31 @@ pub(crate) fn folded(name: &str) -> String {
     letters.filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-pub(super) fn problem_of(BadLine { line, reason }: BadLine) -> Problem {
-    let problem = match reason {
-        Malformed::OpenQuote => Problem::fault("csv_quote", "entry")
+pub(super) fn diagnostic_of(BadLine { line, reason }: BadLine) -> Diagnostic {
+    let diagnostic = match reason {
+        Malformed::OpenQuote => Diagnostic::fault("csv_quote", "entry")
             .allowed("a quote is opened here and never closed")
             .remedy("close it, or remove it"),
-        Malformed::TooLong => Problem::fault("csv_row_too_long", "entry")
+        Malformed::TooLong => Diagnostic::fault("csv_row_too_long", "entry")
             .allowed(format!("a row has at most {FIELDS_MAX} fields and {ROW_BYTES_MAX} bytes"))
             .remedy("check that this is the right file"),
     };
-    problem.at(Some(line))
+    diagnostic.at(Some(line))
 }
 
 /// Empty lines cost time, but no other limit counts them.
-pub(super) fn too_many_lines(text: &str) -> Option<Problem> {
+pub(super) fn too_many_lines(text: &str) -> Option<Diagnostic> {
     if memchr::memchr_iter(b'\n', text.as_bytes()).count() <= LINES_MAX {
         return None;
     }
-    let problem = Problem::fault("too_many_lines", "file")
+    let diagnostic = Diagnostic::fault("too_many_lines", "file")
         .allowed(format!("the file has more than {LINES_MAX} lines"))
         .remedy("remove the empty ones, or check that this is the right file");
-    Some(problem)
+    Some(diagnostic)
 }
 
-pub(super) fn empty_file(problem: Problem) -> Problem {
-    problem.allowed("the file is empty").remedy("save or export it again")
+pub(super) fn empty_file(diagnostic: Diagnostic) -> Diagnostic {
+    diagnostic.allowed("the file is empty").remedy("save or export it again")
 }
 
 /// Reads `sep=;`, with which a file declares its separator to Excel.
@@ -308,8 +308,8 @@ fn names(columns: &[Column]) -> String {
     columns.iter().filter(|column| !column.name.is_empty()).map(|column| column.name).collect::<Vec<_>>().join(",")
 }
 
-fn no_header(columns: &[Column], line: usize) -> Problem {
-    Problem::fault("csv_header", "header")
+fn no_header(columns: &[Column], line: usize) -> Diagnostic {
+    Diagnostic::fault("csv_header", "header")
         .at(Some(line))
         .allowed(format!("a line above the first user names the columns: {}", names(columns)))
         .remedy("add it; commas, semicolons or tabs separate the names")

@@ -15,16 +15,16 @@ fn plan() -> DialPlan {
     DialPlan::new(settings, Vec::new(), Vec::new())
 }
 
-/// `name|mail|device|partition` of each user, and then `line rule` of each problem of a row.
+/// `name|mail|device|partition` of each user, and then `line rule` of each diagnostic of a row.
 fn imported(text: impl AsRef<[u8]>, choice: &str) -> Vec<String> {
     let columns = &ColumnChoice::try_from(choice.to_owned()).unwrap();
     let rules = ImportRules { bytes_max: usize::MAX, users_max: 10, encoding: None, columns, plan: &plan() };
-    let (rows, problems, _) = import_rows("users.csv", text.as_ref().to_vec(), &rules);
+    let (rows, diagnostics, _) = import_rows("users.csv", text.as_ref().to_vec(), &rules);
     let users = rows.into_iter().map(|row| {
         let (person, entry) = (row.user.person, row.user.appearance);
         [person.name, person.mail, entry.device, entry.partition.unwrap_or_default()].join("|")
     });
-    users.chain(problems.iter().filter_map(|problem| Some(format!("{} {}", problem.line?, problem.rule)))).collect()
+    users.chain(diagnostics.iter().filter_map(|diagnostic| Some(format!("{} {}", diagnostic.line?, diagnostic.rule)))).collect()
 }
 
 /// Reads a table that a configuration names both as its users file and as its contacts file.
@@ -136,8 +136,8 @@ fn chosen_columns_replace_the_guess() {
 fn rows(text: &str, choice: &str) -> Vec<ImportedRow> {
     let columns = &ColumnChoice::try_from(choice.to_owned()).unwrap();
     let rules = ImportRules { bytes_max: usize::MAX, users_max: 10, encoding: None, columns, plan: &plan() };
-    let (rows, problems, _) = import_rows("users.csv", text.into(), &rules);
-    assert!(problems.iter().all(|problem| !problem.is_fault()), "{problems:?}");
+    let (rows, diagnostics, _) = import_rows("users.csv", text.into(), &rules);
+    assert!(diagnostics.iter().all(|diagnostic| !diagnostic.is_fault()), "{diagnostics:?}");
     rows
 }
 

@@ -1,6 +1,6 @@
 //! Finds telephone numbers, or their prefixes, in the columns of a contacts table that are not read.
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 
 use super::columns::COLUMNS;
 use super::records::Record;
@@ -44,11 +44,11 @@ impl UnreadColumns {
     }
 
     /// Warns of each column whose first number is in this row.
-    pub fn warnings(&mut self, record: &Record, table: &Table<'_>) -> Vec<Problem> {
+    pub fn warnings(&mut self, record: &Record, table: &Table<'_>) -> Vec<Diagnostic> {
         let has_number = |field: &mut usize| record.fields.get(*field).is_some_and(|cell| is_like_a_number(cell));
         let mut warnings = Vec::new();
         for field in self.others.extract_if(.., has_number) {
-            let warning = Problem::warning("contact_column", "header")
+            let warning = Diagnostic::warning("contact_column", "header")
                 .at(Some(record.line))
                 .value(format!("{:?}", table.header[field]))
                 .allowed("this column is not read, but seems to have numbers")

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lyncpin_proto::config::{Problem, examine_users};
+use lyncpin_proto::config::{Diagnostic, examine_users};
 
 use super::row::{Offset, Row};
 use super::table::{empty_file, too_many_lines};
@@ -12,36 +12,36 @@ const PART_BYTES: usize = 16 * 1024;
 /// Largest part. It limits one `[[user]]` table, and a list that is written as `user = [...]`.
 const PART_BYTES_MAX: usize = 256 * 1024;
 
-/// Returns the rows in order, or all faults. Stops after `rows_max` rows or `problems_max` problems.
-pub(super) fn read(text: &str, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
+/// Returns the rows in order, or all faults. Stops after `rows_max` rows or `diagnostics_max` diagnostics.
+pub(super) fn read(text: &str, file: &Arc<str>, rows_max: usize, diagnostics_max: usize) -> (Vec<Row>, Vec<Diagnostic>) {
     let mut rows = Vec::new();
-    let mut problems = Vec::from_iter(too_many_lines(text));
-    let mut rest = if problems.is_empty() { text } else { "" };
+    let mut diagnostics = Vec::from_iter(too_many_lines(text));
+    let mut rest = if diagnostics.is_empty() { text } else { "" };
     let mut offset = Offset::default();
-    while !rest.is_empty() && offset.tables < rows_max && problems.len() < problems_max {
+    while !rest.is_empty() && offset.tables < rows_max && diagnostics.len() < diagnostics_max {
         let (part, after) = match first_part(rest) {
             Ok(bytes) => rest.split_at(bytes),
             Err(TooLong { line }) => {
-                let problem = Problem::fault("toml_table_too_long", "user").at(Some(offset.lines + line));
-                let problem = problem.allowed(format!("a table or list has at most {PART_BYTES_MAX} bytes"));
-                problems.push(problem.remedy("write a [[user]] table for each user, or use a CSV file"));
+                let diagnostic = Diagnostic::fault("toml_table_too_long", "user").at(Some(offset.lines + line));
+                let diagnostic = diagnostic.allowed(format!("a table or list has at most {PART_BYTES_MAX} bytes"));
+                diagnostics.push(diagnostic.remedy("write a [[user]] table for each user, or use a CSV file"));
                 break;
             }
         };
         let (users, faults, lines) = examine_users(part);
-        problems.extend(faults.into_iter().map(|fault| moved(fault, offset)));
-        if problems.is_empty() {
+        diagnostics.extend(faults.into_iter().map(|fault| moved(fault, offset)));
+        if diagnostics.is_empty() {
             rows.extend(Row::from_tables(&users, Some(file), &lines, offset));
         }
         offset = Offset { tables: offset.tables + users.len(), lines: offset.lines + part.lines().count() };
         rest = after;
     }
     if text.trim().is_empty() {
-        problems.push(empty_file(Problem::warning("no_user", "user")));
+        diagnostics.push(empty_file(Diagnostic::warning("no_user", "user")));
     }
-    problems.truncate(problems_max);
-    problems.iter_mut().for_each(|problem| problem.file = Some(file.to_string()));
-    (if problems.is_empty() { rows } else { Vec::new() }, problems)
+    diagnostics.truncate(diagnostics_max);
+    diagnostics.iter_mut().for_each(|diagnostic| diagnostic.file = Some(file.to_string()));
+    (if diagnostics.is_empty() { rows } else { Vec::new() }, diagnostics)
 }
 
 /// The part exceeds its limit on this line, counted from 1.
@@ -68,26 +68,26 @@ fn first_part(text: &str) -> Result<usize, TooLong> {
     Ok(bytes)
 }
 
-/// A problem of a part, with its place in the whole file.
-fn moved(problem: Problem, offset: Offset) -> Problem {
-    let key = problem.key.strip_prefix("user[").and_then(|key| {
+/// A diagnostic of a part, with its place in the whole file.
+fn moved(diagnostic: Diagnostic, offset: Offset) -> Diagnostic {
+    let key = diagnostic.key.strip_prefix("user[").and_then(|key| {
         let (index, field) = key.split_once(']')?;
         Some(format!("user[{}]{field}", index.parse::<usize>().ok()? + offset.tables))
     });
-    let line = problem.line.map(|line| line + offset.lines);
-    Problem { key: key.unwrap_or(problem.key), line, ..problem }
+    let line = diagnostic.line.map(|line| line + offset.lines);
+    Diagnostic { key: key.unwrap_or(diagnostic.key), line, ..diagnostic }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// Line, key and rule of a problem.
+    /// Line, key and rule of a diagnostic.
     type Found = (Option<usize>, String, &'static str);
 
     fn read_text(text: String) -> (Vec<Row>, Vec<Found>) {
-        let (rows, problems) = read(&text, &"users.toml".into(), 10_000, 10);
-        (rows, problems.into_iter().map(|problem| (problem.line, problem.key, problem.rule)).collect())
+        let (rows, diagnostics) = read(&text, &"users.toml".into(), 10_000, 10);
+        (rows, diagnostics.into_iter().map(|diagnostic| (diagnostic.line, diagnostic.key, diagnostic.rule)).collect())
     }
 
     #[test]
@@ -95,17 +95,17 @@ mod tests {
         let user = |n: usize| format!("[[user]]\nsip = \"u{n}@contoso.com\"\nline = \"tel:{n}\"\ndevice = \"{n}\"\n");
         let users: String = (0..1_000).map(user).collect();
         assert!(users.len() > 3 * PART_BYTES);
-        let (rows, problems) = read_text("# [[user]] of last year\n".repeat(20_000) + &users);
-        assert_eq!((rows.len(), problems), (1_000, Vec::new()));
-        let located = rows[999].locate(Problem::fault("", ""), Some("device"));
+        let (rows, diagnostics) = read_text("# [[user]] of last year\n".repeat(20_000) + &users);
+        assert_eq!((rows.len(), diagnostics), (1_000, Vec::new()));
+        let located = rows[999].locate(Diagnostic::fault("", ""), Some("device"));
         assert_eq!((located.line, located.key.as_str()), (Some(24_000), "user[999].device"));
-        let (rows, problems) = read_text(users + "licenced = true\n");
-        assert_eq!((rows.len(), problems), (0, vec![(Some(4_001), "user[999].licenced".to_owned(), "unknown_key")]));
+        let (rows, diagnostics) = read_text(users + "licenced = true\n");
+        assert_eq!((rows.len(), diagnostics), (0, vec![(Some(4_001), "user[999].licenced".to_owned(), "unknown_key")]));
     }
 
     #[test]
     fn a_long_list_is_refused_unparsed() {
-        let (_, problems) = read_text(format!("\na = [{}]", "1,".repeat(PART_BYTES_MAX)));
-        assert_eq!(problems, [(Some(2), "user".to_owned(), "toml_table_too_long")]);
+        let (_, diagnostics) = read_text(format!("\na = [{}]", "1,".repeat(PART_BYTES_MAX)));
+        assert_eq!(diagnostics, [(Some(2), "user".to_owned(), "toml_table_too_long")]);
     }
 }

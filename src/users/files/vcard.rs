@@ -5,7 +5,7 @@ use std::iter::{Peekable, Zip};
 use std::ops::RangeFrom;
 use std::str::Lines;
 
-use lyncpin_proto::config::{Encoding, NotText, Problem, decode};
+use lyncpin_proto::config::{Encoding, NotText, Diagnostic, decode};
 
 use super::contacts::reader::{Entry, Number};
 use super::decoding::Decoding;
@@ -180,7 +180,7 @@ impl<'t> Cards<'t> {
 }
 
 impl Iterator for Cards<'_> {
-    type Item = Result<Entry, Problem>;
+    type Item = Result<Entry, Diagnostic>;
 
     fn next(&mut self) -> Option<Self::Item> {
         let line = std::iter::from_fn(|| self.next_property()).find(|property| property.name == "BEGIN")?.line;
@@ -201,7 +201,7 @@ impl Iterator for Cards<'_> {
                 _ => {}
             }
         }
-        let fault = Problem::fault("vcard_end", "entry").at(Some(line)).allowed("this card has no line END:VCARD");
+        let fault = Diagnostic::fault("vcard_end", "entry").at(Some(line)).allowed("this card has no line END:VCARD");
         Some(Err(fault.remedy("add it, or export the contacts again")))
     }
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use arc_swap::ArcSwap;
 use lyncpin_node::memory_limit::Room;
-use lyncpin_proto::config::{Config, LastGood, Lines, Problem};
+use lyncpin_proto::config::{Config, LastGood, Lines, Diagnostic};
 use lyncpin_proto::machine::directory::Directory;
 use parking_lot::Mutex;
 
@@ -30,11 +30,11 @@ pub enum Reload {
     Settling,
     Loaded {
         users: usize,
-        warnings: Vec<Problem>,
+        warnings: Vec<Diagnostic>,
     },
     /// The new file has faults, or loses most users. The present user list stays in use until the file is fixed.
     Kept {
-        problems: Vec<Problem>,
+        diagnostics: Vec<Diagnostic>,
     },
 }
 
@@ -79,9 +79,9 @@ pub struct DirectoryWatch {
     leavers: Mutex<Leavers>,
     digest: AtomicU64,
     /// Faults of the present file; empty if it is in use.
-    problems: ArcSwap<Vec<Problem>>,
+    diagnostics: ArcSwap<Vec<Diagnostic>>,
     /// The warning that names the skipped rows of the file in use.
-    skipped: Mutex<Option<Problem>>,
+    skipped: Mutex<Option<Diagnostic>>,
     copies: Option<LastGood>,
     config: Config,
     /// Locked while the file is read, so only the readers of the file use it.
@@ -94,7 +94,7 @@ pub struct DirectoryWatch {
 
 impl DirectoryWatch {
     /// Loads the user list for the first time. After an `Err` the gateway should not start.
-    pub fn open(config: &Config, lines: &Lines) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
+    pub fn open(config: &Config, lines: &Lines) -> Result<(Self, Vec<Diagnostic>), Vec<Diagnostic>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
         let copies = LastGood::of(config);
         let Loaded { users, leavers, warnings } =
@@ -103,25 +103,25 @@ impl DirectoryWatch {
     }
 
     /// Like `open`, for a node that has a copy of its last valid users. If the file has faults, the node
-    /// starts with that copy, returns the faults and keeps them in `problems`. An `Err` means that there is
+    /// starts with that copy, returns the faults and keeps them in `diagnostics`. An `Err` means that there is
     /// no copy either.
-    pub fn begin(config: &Config, lines: &Lines, copies: LastGood) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
+    pub fn begin(config: &Config, lines: &Lines, copies: LastGood) -> Result<(Self, Vec<Diagnostic>), Vec<Diagnostic>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
         let loaded = load_after(config, lines, &|| read_copy(&copies).unwrap_or_default(), read_leavers(&copies));
         let (users, leavers, mut reported) = match loaded {
             Ok(Loaded { users, leavers, warnings }) => (users, leavers, warnings),
-            Err(problems) => (read_copy(&copies).ok_or_else(|| problems.clone())?, read_leavers(&copies), problems),
+            Err(diagnostics) => (read_copy(&copies).ok_or_else(|| diagnostics.clone())?, read_leavers(&copies), diagnostics),
         };
         let watch = Self::new(config, seen, users, leavers, &reported);
-        let (watch, problem) = watch.keeping(copies);
-        reported.extend(problem);
+        let (watch, diagnostic) = watch.keeping(copies);
+        reported.extend(diagnostic);
         Ok((watch, reported))
     }
 
     /// Writes a copy of the users into this folder now and after each change. Returns a warning if that fails.
     ///
     /// If the file has lost most users of the copy, the copy is used instead, and the fault is returned.
-    pub fn keeping(mut self, copies: LastGood) -> (Self, Option<Problem>) {
+    pub fn keeping(mut self, copies: LastGood) -> (Self, Option<Diagnostic>) {
         let lost = self.loss_since(&copies);
         if lost.is_some() {
             self.leavers = Mutex::new(read_leavers(&copies));
@@ -133,17 +133,17 @@ impl DirectoryWatch {
             let fault = self.hold_back(&mut self.seen.lock(), loss);
             return (self, Some(fault));
         }
-        let problem = self.keep_copy().err().map(|reason| {
-            Problem::warning(NO_COPY, "node.data_dir")
+        let diagnostic = self.keep_copy().err().map(|reason| {
+            Diagnostic::warning(NO_COPY, "node.data_dir")
                 .value(format!("{:?}", self.config.node.data_dir.display().to_string()))
                 .allowed(format!("no copy of the users can be kept there for a start with a broken file: {reason}"))
                 .remedy("name a folder that the gateway can write to")
         });
-        (self, problem)
+        (self, diagnostic)
     }
 
     /// The fault for which a node with these copies holds the file back.
-    pub fn loss_fault(&self, copies: &LastGood) -> Option<Problem> {
+    pub fn loss_fault(&self, copies: &LastGood) -> Option<Diagnostic> {
         self.loss_since(copies).map(|(loss, _)| loss.fault(KEY, "users"))
     }
 
@@ -157,10 +157,10 @@ impl DirectoryWatch {
         Some((Loss::detect_in_users_file(copy.directory.len(), after)?, copy))
     }
 
-    fn hold_back(&self, seen: &mut Seen, loss: Loss) -> Problem {
+    fn hold_back(&self, seen: &mut Seen, loss: Loss) -> Diagnostic {
         let fault = loss.fault(KEY, "users");
         seen.held = Some(loss.after);
-        self.problems.store(Arc::new(vec![fault.clone()]));
+        self.diagnostics.store(Arc::new(vec![fault.clone()]));
         fault
     }
 
@@ -182,12 +182,12 @@ impl DirectoryWatch {
     }
 
     /// `reported`: the warnings of a file that is in use, or the faults of one that is not.
-    fn new(config: &Config, file: SeenFile, users: FileUsers, leavers: Leavers, reported: &[Problem]) -> Self {
+    fn new(config: &Config, file: SeenFile, users: FileUsers, leavers: Leavers, reported: &[Diagnostic]) -> Self {
         Self {
             digest: AtomicU64::new(copy::digest(users.directory.iter())),
             current: ArcSwap::from_pointee(users),
             leavers: Mutex::new(leavers),
-            problems: ArcSwap::from_pointee(reported.iter().filter(|problem| problem.is_fault()).cloned().collect()),
+            diagnostics: ArcSwap::from_pointee(reported.iter().filter(|diagnostic| diagnostic.is_fault()).cloned().collect()),
             skipped: Mutex::new(skipped_rows(reported)),
             copies: None,
             config: config.clone(),
@@ -199,7 +199,7 @@ impl DirectoryWatch {
 
     fn keep_copy(&self) -> io::Result<()> {
         match &self.copies {
-            Some(copies) if self.problems.load().is_empty() => {
+            Some(copies) if self.diagnostics.load().is_empty() => {
                 let leavers = self.leavers.lock().clone();
                 if leavers != read_leavers(copies) {
                     copies.keep(LEAVERS, &serde_json::to_vec(&leavers)?)?;
@@ -225,12 +225,12 @@ impl DirectoryWatch {
     }
 
     /// Faults of the present file while an older user list is in use; empty if there are none.
-    pub(crate) fn problems(&self) -> Arc<Vec<Problem>> {
-        self.problems.load_full()
+    pub(crate) fn diagnostics(&self) -> Arc<Vec<Diagnostic>> {
+        self.diagnostics.load_full()
     }
 
     /// The warning that names the skipped rows of the file in use.
-    pub(crate) fn skipped(&self) -> Option<Problem> {
+    pub(crate) fn skipped(&self) -> Option<Diagnostic> {
         self.skipped.lock().clone()
     }
 
@@ -278,12 +278,12 @@ impl DirectoryWatch {
         self.take(&mut seen, polled)
     }
 
-    fn load_next(&self) -> Result<Loaded, Vec<Problem>> {
+    fn load_next(&self) -> Result<Loaded, Vec<Diagnostic>> {
         let (room, leavers) = (Room::now().replacing(self.current().len()), self.leavers.lock().clone());
         load_within(&self.config, &Lines::default(), room, &|| self.users(), leavers)
     }
 
-    fn take(&self, seen: &mut Seen, polled: PollOutcome<Result<Loaded, Vec<Problem>>>) -> Reload {
+    fn take(&self, seen: &mut Seen, polled: PollOutcome<Result<Loaded, Vec<Diagnostic>>>) -> Reload {
         let loaded = match polled {
             PollOutcome::Unchanged => return Reload::Unchanged,
             PollOutcome::Settling => return Reload::Settling,
@@ -300,11 +300,11 @@ impl DirectoryWatch {
                 if let Some(loss) = loss
                     && digest != self.digest.load(Ordering::Relaxed)
                 {
-                    return Reload::Kept { problems: vec![self.hold_back(seen, loss)] };
+                    return Reload::Kept { diagnostics: vec![self.hold_back(seen, loss)] };
                 }
                 self.current.store(Arc::new(read));
                 *self.leavers.lock() = leavers;
-                self.problems.store(Arc::default());
+                self.diagnostics.store(Arc::default());
                 *self.skipped.lock() = skipped_rows(&warnings);
                 if self.digest.swap(digest, Ordering::Relaxed) != digest {
                     *self.replaced.lock() = Some(Instant::now());
@@ -314,9 +314,9 @@ impl DirectoryWatch {
                 }
                 Reload::Loaded { users, warnings }
             }
-            Err(problems) => {
-                self.problems.store(Arc::new(problems.clone()));
-                Reload::Kept { problems }
+            Err(diagnostics) => {
+                self.diagnostics.store(Arc::new(diagnostics.clone()));
+                Reload::Kept { diagnostics }
             }
         }
     }
@@ -330,7 +330,7 @@ fn read_leavers(copies: &LastGood) -> Leavers {
     copies.read(LEAVERS).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
 }
 
-fn skipped_rows(warnings: &[Problem]) -> Option<Problem> {
+fn skipped_rows(warnings: &[Diagnostic]) -> Option<Diagnostic> {
     warnings.iter().find(|warning| warning.rule == ROWS_SKIPPED).cloned()
 }
 
@@ -408,8 +408,8 @@ mod tests {
         let mut rig = Rig::new();
         rig.write(BROKEN);
         assert_eq!(rig.watch.look(), Reload::Settling);
-        let Reload::Kept { problems } = rig.watch.look() else { panic!("kept") };
-        assert_eq!((problems[0].rule, problems[0].line), ("sip_address", Some(2)));
+        let Reload::Kept { diagnostics } = rig.watch.look() else { panic!("kept") };
+        assert_eq!((diagnostics[0].rule, diagnostics[0].line), ("sip_address", Some(2)));
         assert_eq!((rig.watch.look(), rig.users()), (Reload::Unchanged, 1));
         fs::remove_file(&rig.path).expect("remove");
         assert_eq!(rig.watch.look(), Reload::Settling);
@@ -448,7 +448,7 @@ mod tests {
         assert_eq!(begin().expect_err("there is no copy yet")[0].rule, "sip_address");
         write(TWO);
         let (watch, reported) = begin().expect("good");
-        assert_eq!((reported, watch.problems().len()), (Vec::new(), 0));
+        assert_eq!((reported, watch.diagnostics().len()), (Vec::new(), 0));
         let good = watch.list();
 
         for broken in [Some(BROKEN), Some("sip,line,device\nx\n"), None] {
@@ -457,18 +457,18 @@ mod tests {
                 None => fs::remove_file(folder.path().join("users.csv")).expect("remove"),
             }
             let (watch, reported) = begin().expect("the last good users");
-            assert_eq!((watch.list(), &reported), (good, &*watch.problems()), "{broken:?}");
+            assert_eq!((watch.list(), &reported), (good, &*watch.diagnostics()), "{broken:?}");
             assert!(reported[0].is_fault() && watch.current().appearance("sip:carol@contoso.com", None).is_ok());
             write(ONE);
             assert!(matches!(watch.reload(), Reload::Loaded { users: 1, .. }), "a good file is taken again");
-            assert!(watch.problems().is_empty() && watch.list().is_new);
+            assert!(watch.diagnostics().is_empty() && watch.list().is_new);
             write(TWO);
             assert!(matches!(watch.reload(), Reload::Loaded { users: 2, .. }));
         }
         write(ONE);
         assert_eq!(watch.reload(), Reload::Loaded { users: 1, warnings: Vec::new() });
         write(BROKEN);
-        assert!(matches!(watch.reload(), Reload::Kept { .. }) && watch.problems()[0].line == Some(2));
+        assert!(matches!(watch.reload(), Reload::Kept { .. }) && watch.diagnostics()[0].line == Some(2));
         assert_eq!(begin().expect("a copy").0.list().count, 1, "what was taken while the node ran is the copy");
     }
 

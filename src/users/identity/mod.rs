@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use lyncpin_proto::machine::person_id::Address;
 
 pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake, WithoutRow, compare};
@@ -29,7 +29,7 @@ pub(crate) use self::view::first_names;
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};
 use crate::routes::import::{Plan, PresentList};
 
-pub type EntryChange<'a> = BoxFuture<'a, Result<Done, NotDone>>;
+pub type EntryChange<'a> = BoxFuture<'a, Result<Done, ApiError>>;
 
 /// The register of people, as the sources need it.
 pub trait PeopleRegister: Send + Sync {
@@ -37,10 +37,10 @@ pub trait PeopleRegister: Send + Sync {
     fn present_list(&self) -> PresentList;
 
     /// Compares the register with the sources, and notes the people who have just got an account or a call.
-    fn update(&self) -> BoxFuture<'_, Result<(), NotDone>>;
+    fn update(&self) -> BoxFuture<'_, Result<(), ApiError>>;
 
     /// Stores the rows of an import, and the questions about those that are held back.
-    fn import(&self, plan: Plan) -> BoxFuture<'_, Result<(), NotDone>>;
+    fn import(&self, plan: Plan) -> BoxFuture<'_, Result<(), ApiError>>;
 
     /// Carries out the change of one entered user, and updates that person. `removed`: the entry's id, if it is removed.
     fn change_entry<'a>(&'a self, removed: Option<&'a str>, change: EntryChange<'a>) -> EntryChange<'a>;
@@ -52,5 +52,5 @@ pub trait PeopleRegister: Send + Sync {
     fn account_names(&self, users: &BTreeSet<u64>) -> Vec<String>;
 
     /// Refuses a change of the list after which no local account could sign in as an administrator.
-    fn check_administrators(&self, sender: &Identity, loses_access: &dyn Fn(&Address) -> bool) -> Result<(), NotDone>;
+    fn check_administrators(&self, sender: &Identity, loses_access: &dyn Fn(&Address) -> bool) -> Result<(), ApiError>;
 }

@@ -8,7 +8,7 @@ use axum::extract::Request;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use http_body_util::BodyExt;
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_node::memory_limit::{NoRoom, Room};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::config::Users;
@@ -65,7 +65,7 @@ impl IntoResponse for NotReceived {
             Self::Busy | Self::Workbook(_) => StatusCode::CONFLICT,
             Self::Incomplete => StatusCode::REQUEST_TIMEOUT,
         };
-        problem(status, self.to_string())
+        error_response(status, self.to_string())
     }
 }
 

@@ -7,10 +7,10 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::{Backend, NotDone};
+use lyncpin_admin::backend::{Backend, ApiError};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::http::masking::{Search, is_hidden_id};
-use lyncpin_admin::http::response::{AuditTarget, Problem, problem};
+use lyncpin_admin::http::response::{AuditTarget, ErrorBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Failed;
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -125,14 +125,14 @@ async fn sources(State(state): Shared) -> Response {
     params(("id" = String, Path, example = "5f0c27d1a3b94e66")),
     responses(
         (status = 200, body = ListedUserView, description = "The entry."),
-        (status = 404, body = Problem, description = "There is none with this id."),
+        (status = 404, body = ErrorBody, description = "There is none with this id."),
     ),
 )]
 async fn show(State(state): Shared, Extension(by): Extension<Identity>, Path(id): Path<String>) -> Response {
     let is_guessed = by.role == Role::Viewer && is_hidden_id(&id);
     match once_in_use(&state, current(&state, id).await).await.filter(|_| !is_guessed) {
         Some(user) => Json(user).into_response(),
-        None => problem(StatusCode::NOT_FOUND, "there is no such user; it may have been removed"),
+        None => error_response(StatusCode::NOT_FOUND, "there is no such user; it may have been removed"),
     }
 }
 
@@ -256,7 +256,7 @@ async fn save(state: &AdminState, sender: &Identity, mut id: String, expected: u
             }
             (concerned, Json(SavedUser { id, done: done.done })).into_response()
         }
-        Err(reason) => not_done(state, id, reason).await,
+        Err(reason) => refusal_response(state, id, reason).await,
     }
 }
 
@@ -286,7 +286,7 @@ async fn remove(
     let (user, name) = before.map(|user| (user.appearance.sip, user.person.name)).unwrap_or_default();
     match removed {
         Ok(done) => (Extension(AuditTarget { user, name }), Json(SavedUser { id, done: done.done })).into_response(),
-        Err(reason) => not_done(&state, id, reason).await,
+        Err(reason) => refusal_response(&state, id, reason).await,
     }
 }
 
@@ -300,12 +300,12 @@ struct Conflict {
     current: Option<ListedUserView>,
 }
 
-async fn not_done(state: &AdminState, id: String, reason: NotDone) -> Response {
+async fn refusal_response(state: &AdminState, id: String, reason: ApiError) -> Response {
     match reason {
-        NotDone::Refused(error) => {
+        ApiError::Refused(error) => {
             (StatusCode::CONFLICT, Json(Conflict { error, current: current(state, id).await })).into_response()
         }
-        NotDone::Failed(reason) => problem(StatusCode::SERVICE_UNAVAILABLE, reason),
+        ApiError::Failed(reason) => error_response(StatusCode::SERVICE_UNAVAILABLE, reason),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Refuses a change of the user list by which the last administrator would remove or block her own person.
 
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::backend::ApiError;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::ListedUser;
 
@@ -14,7 +14,7 @@ pub(super) fn check_entry(
     sender: &Identity,
     before: Option<&ListedUser>,
     after: Option<&ListedUser>,
-) -> Result<(), NotDone> {
+) -> Result<(), ApiError> {
     let ends = match (before, after) {
         (Some(before), Some(after)) if Description::from(before).is_another_person_by_name(&after.into()) => {
             Some(before)

@@ -5,12 +5,12 @@ use std::sync::LazyLock;
 
 use lyncpin_presence::machine::rules::{self, Person};
 use lyncpin_presence::machine::{CentreStatus, LyncPresence};
-use lyncpin_proto::config::{self, Config, Lines, Problem};
+use lyncpin_proto::config::{self, Config, Lines, Diagnostic};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::tel::{DIGITS_MAX, TEXT_BYTES_MAX, Tel};
 use lyncpin_proto::machine::written_number::{Pin, WrittenNumber};
 use lyncpin_users::files::{self, workbook};
-use lyncpin_users::files::{PROBLEMS_MAX, Refusal};
+use lyncpin_users::files::{DIAGNOSTICS_MAX, Refusal};
 
 use super::lines;
 
@@ -24,12 +24,12 @@ static FOLDER: LazyLock<PathBuf> = LazyLock::new(|| {
 });
 
 /// Each problem has a valid line number and a text.
-fn are_reported(problems: &[Problem], text: &[u8]) {
+fn are_reported(diagnostics: &[Diagnostic], text: &[u8]) {
     let lines = text.iter().filter(|byte| matches!(byte, b'\n' | b'\r')).count() + 1;
-    assert!(problems.len() <= PROBLEMS_MAX);
-    for problem in problems {
-        assert!(problem.line.is_none_or(|line| (1..=lines).contains(&line)), "{problem:?} in {lines} lines");
-        assert!(!problem.to_string().is_empty());
+    assert!(diagnostics.len() <= DIAGNOSTICS_MAX);
+    for diagnostic in diagnostics {
+        assert!(diagnostic.line.is_none_or(|line| (1..=lines).contains(&line)), "{diagnostic:?} in {lines} lines");
+        assert!(!diagnostic.to_string().is_empty());
     }
 }
 
@@ -47,9 +47,9 @@ fn users(data: &[u8], name: &str) {
                 assert!(matches!(found, Ok(_) | Err(Refusal::UserAmbiguous)), "{one:?} is in the directory: {found:?}");
             }
         }
-        Err(problems) => {
-            assert!(!problems.is_empty(), "refused without a reason");
-            are_reported(&problems, data);
+        Err(diagnostics) => {
+            assert!(!diagnostics.is_empty(), "refused without a reason");
+            are_reported(&diagnostics, data);
         }
     }
 }
@@ -73,7 +73,7 @@ pub fn contacts(data: &[u8]) {
             are_reported(&loaded.warnings, data);
             assert!(loaded.people.iter().all(|(_, contact)| !contact.numbers.is_empty()));
         }
-        Err(problems) => are_reported(&problems, data),
+        Err(diagnostics) => are_reported(&diagnostics, data),
     }
 }
 
@@ -94,7 +94,7 @@ pub fn config(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let checked = config::examine(text);
     let lines = text.lines().count() + 1;
-    assert!(checked.problems.iter().all(|problem| problem.line.is_none_or(|line| (1..=lines).contains(&line))));
+    assert!(checked.diagnostics.iter().all(|diagnostic| diagnostic.line.is_none_or(|line| (1..=lines).contains(&line))));
 }
 
 /// The rules of presence: they are refused with a reason, or give an answer for each person.
@@ -117,9 +117,9 @@ pub fn presence_rules(data: &[u8]) {
                 );
             }
         }
-        Err(problems) => {
-            assert!(problems.iter().any(Problem::is_fault), "refused without a fault");
-            are_reported(&problems, data);
+        Err(diagnostics) => {
+            assert!(diagnostics.iter().any(Diagnostic::is_fault), "refused without a fault");
+            are_reported(&diagnostics, data);
         }
     }
 }
@@ -142,7 +142,7 @@ pub fn dial_rules(data: &[u8]) {
                 assert!(translated.iter().flatten().all(|translated| translated.number.len() <= longest));
             }
         }
-        Err(problems) => are_reported(&problems, data),
+        Err(diagnostics) => are_reported(&diagnostics, data),
     }
 }
 

@@ -94,8 +94,8 @@ impl Lab {
 
     pub fn config(&self, changes: &str) -> Config {
         let checked = config::examine(&self.settings(changes));
-        let faults = checked.problems.iter().filter(|problem| problem.key.starts_with("active_directory"));
-        assert_eq!(faults.filter(|problem| problem.is_fault()).count(), 0, "{:?}", checked.problems);
+        let faults = checked.diagnostics.iter().filter(|diagnostic| diagnostic.key.starts_with("active_directory"));
+        assert_eq!(faults.filter(|diagnostic| diagnostic.is_fault()).count(), 0, "{:?}", checked.diagnostics);
         checked.config
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use lyncpin::cli::serve::Serve;
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin_admin::{Backend, Done, NodeCommand, NotDone};
+use lyncpin_admin::{Backend, Done, NodeCommand, ApiError};
 use lyncpin_lab::embedded;
 use lyncpin_lab::pbx::PbxLab;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
@@ -136,7 +136,7 @@ impl Rig {
     }
 
     /// As `lyncpin ctl reload`.
-    pub async fn reload(&self) -> Result<Done, NotDone> {
+    pub async fn reload(&self) -> Result<Done, ApiError> {
         self.gateway.backend().execute(NodeCommand::Reload).await
     }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::{
-    AdminServer, AlertSource, Backend, CallView, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone,
+    AdminServer, AlertSource, Backend, CallView, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError,
     NotReady, Refusal, RefusalView, ServiceView, SessionView, TakeoverView,
 };
 use lyncpin_node::store::{Change, Claims, Command, MemoryStore, Records, Reply};
@@ -75,10 +75,10 @@ impl Backend for Set {
     fn figures(&self) -> Figures {
         Figures::default()
     }
-    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, ApiError> {
         if kind == TypeId::of::<Records>() { Ok(self.records.clone()) } else { Err(Refusal::ServesNoUsers.into()) }
     }
-    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, ApiError>> {
         Box::pin(async move { Ok(Done::new(command.name())) })
     }
 }

@@ -31,7 +31,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use lyncpin::gateway::api::API;
 use lyncpin_admin::{
-    AdminServer, AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady,
+    AdminServer, AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError, NotReady,
     Refusal, RefusalView, SessionView, hash_of,
 };
 use lyncpin_proto::config::Admin;
@@ -98,13 +98,13 @@ impl Backend for Counting {
     fn figures(&self) -> Figures {
         Figures::default()
     }
-    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, ApiError> {
         if kind == TypeId::of::<Users>() {
             self.users.look();
         }
         Err(Refusal::ServesNoUsers.into())
     }
-    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, ApiError>> {
         self.executed.fetch_add(1, Ordering::SeqCst);
         Box::pin(async move { Ok(Done::new(command.name())) })
     }

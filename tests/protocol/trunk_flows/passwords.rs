@@ -32,9 +32,9 @@ fn an_account_has_a_user_and_one_password() {
         ("user = 'g\"w'\npassword_file = \"secret\"", &["form"]),
         ("password = \"hunter2\"", &["secret_in_file"]),
     ] {
-        let problems = config::examine(&format!("{CONFIG}{keys}\n")).problems;
-        let of_peer = problems.iter().filter(|problem| problem.key.starts_with("trunk.peers[2]"));
-        assert_eq!(of_peer.map(|problem| problem.rule).collect::<Vec<_>>(), expected, "{keys}");
+        let diagnostics = config::examine(&format!("{CONFIG}{keys}\n")).diagnostics;
+        let of_peer = diagnostics.iter().filter(|diagnostic| diagnostic.key.starts_with("trunk.peers[2]"));
+        assert_eq!(of_peer.map(|diagnostic| diagnostic.rule).collect::<Vec<_>>(), expected, "{keys}");
     }
 }
 

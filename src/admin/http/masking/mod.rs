@@ -17,7 +17,7 @@ use serde_json::Value;
 
 pub use self::search::Search;
 use self::text::{masked_message, masked_text};
-use super::response::problem;
+use super::response::error_response;
 
 /// Members that are a number or a device named after one, or a list of them. All their digits count as one number.
 const NUMBERS: &[&str] = &["line", "device", "number", "extension", "numbers", "with"];
@@ -55,7 +55,7 @@ pub(crate) async fn masked_answer(answer: Response) -> Response {
     if !is_json {
         return Response::from_parts(head, body);
     }
-    let failed = || problem(StatusCode::INTERNAL_SERVER_ERROR, "the numbers in the answer could not be masked");
+    let failed = || error_response(StatusCode::INTERNAL_SERVER_ERROR, "the numbers in the answer could not be masked");
     // The answer is in memory already. A long one must not delay health checks.
     let Ok(json) = to_bytes(body, usize::MAX).await else { return failed() };
     match spawn_blocking(move || masked_json(&json)).await {

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use lyncpin_presence as presence;
-use lyncpin_proto::config::{Checked, Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
+use lyncpin_proto::config::{Checked, Config, LastGood, NO_NAME, Diagnostic, Severity, load, reference, sort};
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::active_directory::{attribute_faults, filter_fault};
 use lyncpin_users::files::{DirectoryWatch, contacts, dial_plan, unknown_groups, unstated_prefix};
@@ -39,8 +39,8 @@ pub struct Report {
     /// Number of links and users, if there is no fault.
     pub links: Option<usize>,
     pub users: Option<usize>,
-    pub problems: Vec<Problem>,
-    /// The defaults in effect that a site may want to turn off. They are no problems.
+    pub problems: Vec<Diagnostic>,
+    /// The defaults in effect that a site may want to turn off. They are no diagnostics.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
 }
@@ -63,10 +63,10 @@ impl CheckConfig {
 }
 
 /// Names a node's file whose meaning has changed with the default. The running node does not warn, because it is safe.
-fn unstated_without_quorum(Checked { config, lines, .. }: &Checked) -> Option<Problem> {
+fn unstated_without_quorum(Checked { config, lines, .. }: &Checked) -> Option<Diagnostic> {
     const KEY: &str = "cluster.without_quorum";
     (config.cluster.voter.len() > 1 && !config.is_witness() && !lines.has(KEY)).then(|| {
-        Problem::warning("unstated_without_quorum", KEY)
+        Diagnostic::warning("unstated_without_quorum", KEY)
             .allowed("without this key, a node that has no quorum serves alone; the previous release stopped")
             .remedy(
                 "state \"serve_alone\", or \"stop\" if the pair must never split; see docs/operate/serving-alone.md",
@@ -87,14 +87,14 @@ impl Report {
         let of_access = if checked.has_faults() { Vec::new() } else { access::check(&checked.config, &checked.lines) };
         let notes = costly_defaults::notes(&checked);
         let changed_default = unstated_without_quorum(&checked);
-        let (Self { file, links, users, mut problems, .. }, config, users_file) = Self::from_checked(path, checked);
-        problems.extend(changed_default);
-        problems.extend(of_access);
-        for problem in problems.iter_mut().filter(|problem| problem.rule == NO_NAME) {
-            problem.severity = Severity::Fault;
+        let (Self { file, links, users, problems: mut diagnostics, .. }, config, users_file) = Self::from_checked(path, checked);
+        diagnostics.extend(changed_default);
+        diagnostics.extend(of_access);
+        for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.rule == NO_NAME) {
+            diagnostic.severity = Severity::Fault;
         }
-        problems.extend(users_file.and_then(|users_file| users_file.loss_fault(&LastGood::of(&config))));
-        let report = Self::new(file, problems);
+        diagnostics.extend(users_file.and_then(|users_file| users_file.loss_fault(&LastGood::of(&config))));
+        let report = Self::new(file, diagnostics);
         if report.is_good() { Self { links, users, notes, ..report } } else { report }
     }
 
@@ -106,16 +106,16 @@ impl Report {
 
     /// Builds the report like `read`, for a file that has been loaded.
     pub(super) fn from_checked(path: &Path, checked: Checked) -> (Self, Config, Option<DirectoryWatch>) {
-        let mut problems = checked.problems;
+        let mut diagnostics = checked.diagnostics;
         let mut users_file = None;
-        if problems.iter().all(|problem| !matches!(problem.rule, "unreadable" | "syntax" | "too_long")) {
+        if diagnostics.iter().all(|diagnostic| !matches!(diagnostic.rule, "unreadable" | "syntax" | "too_long")) {
             let mut of_files = named_files::check(&checked.config);
             // A key that is missing names no file.
-            of_files.retain(|of_file| !problems.iter().any(|one| one.rule == "missing" && one.key == of_file.key));
-            problems.extend(of_files);
+            of_files.retain(|of_file| !diagnostics.iter().any(|one| one.rule == "missing" && one.key == of_file.key));
+            diagnostics.extend(of_files);
             // Do not report a fault of a `[[user]]` table a second time as a fault of the users.
             let is_reported = |key: &str| {
-                problems.iter().any(|reported| reported.is_fault() && reported.file.is_none() && reported.key == key)
+                diagnostics.iter().any(|reported| reported.is_fault() && reported.file.is_none() && reported.key == key)
             };
             let more = match DirectoryWatch::open(&checked.config, &checked.lines) {
                 Ok((read, warnings)) => {
@@ -125,32 +125,32 @@ impl Report {
                 Err(faults) => faults,
             };
             let more: Vec<_> =
-                more.into_iter().filter(|problem| problem.file.is_some() || !is_reported(&problem.key)).collect();
-            problems.extend(more);
+                more.into_iter().filter(|diagnostic| diagnostic.file.is_some() || !is_reported(&diagnostic.key)).collect();
+            diagnostics.extend(more);
             match dial_plan(&checked.config) {
                 Ok(plan) => {
-                    problems.extend(unstated_prefix(&checked.config));
-                    problems.extend(unknown_groups(&checked.config, &plan));
-                    problems.extend(contacts(&checked.config, &plan).map_or_else(|faults| faults, |read| read.warnings))
+                    diagnostics.extend(unstated_prefix(&checked.config));
+                    diagnostics.extend(unknown_groups(&checked.config, &plan));
+                    diagnostics.extend(contacts(&checked.config, &plan).map_or_else(|faults| faults, |read| read.warnings))
                 }
-                Err(faults) => problems.extend(faults),
+                Err(faults) => diagnostics.extend(faults),
             }
             let is_name_checked =
-                checked.config.is_witness() || problems.iter().any(|one| one.key == "sip.fqdn" && one.is_fault());
+                checked.config.is_witness() || diagnostics.iter().any(|one| one.key == "sip.fqdn" && one.is_fault());
             if !is_name_checked {
-                problems.extend(checked.config.sip.unreachable_name());
+                diagnostics.extend(checked.config.sip.unreachable_name());
             }
-            problems.extend(filter_fault(&checked.config));
-            problems.extend(attribute_faults(&checked.config));
-            problems.extend(presence::check(&checked.config.presence));
+            diagnostics.extend(filter_fault(&checked.config));
+            diagnostics.extend(attribute_faults(&checked.config));
+            diagnostics.extend(presence::check(&checked.config.presence));
             let users = users_file.as_ref().map(|users| users.current());
             let pools = &checked.config.presence.pools;
-            problems.extend(users.and_then(|users| presence::domains_without_pool(&users, pools)));
-            for problem in problems.iter_mut().filter(|problem| problem.file.is_none()) {
-                problem.line = problem.line.or_else(|| checked.lines.of(&problem.key));
+            diagnostics.extend(users.and_then(|users| presence::domains_without_pool(&users, pools)));
+            for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.file.is_none()) {
+                diagnostic.line = diagnostic.line.or_else(|| checked.lines.of(&diagnostic.key));
             }
         }
-        let mut report = Self::new(path.display().to_string(), problems);
+        let mut report = Self::new(path.display().to_string(), diagnostics);
         if report.is_good() {
             report.links = Some(checked.config.cti.len());
             report.users = users_file.as_ref().map(|users_file| users_file.current().len());
@@ -158,11 +158,11 @@ impl Report {
         (report, checked.config, users_file)
     }
 
-    pub(crate) fn new(file: impl Into<String>, mut problems: Vec<Problem>) -> Self {
-        sort(&mut problems);
-        let faults = problems.iter().filter(|problem| problem.is_fault()).count();
-        let warnings = problems.len() - faults;
-        Self { file: file.into(), faults, warnings, links: None, users: None, problems, notes: Vec::new() }
+    pub(crate) fn new(file: impl Into<String>, mut diagnostics: Vec<Diagnostic>) -> Self {
+        sort(&mut diagnostics);
+        let faults = diagnostics.iter().filter(|diagnostic| diagnostic.is_fault()).count();
+        let warnings = diagnostics.len() - faults;
+        Self { file: file.into(), faults, warnings, links: None, users: None, problems: diagnostics, notes: Vec::new() }
     }
 
     pub(crate) fn is_good(&self) -> bool {
@@ -186,8 +186,8 @@ impl std::fmt::Display for Report {
             0 => writeln!(f)?,
             warnings => writeln!(f, ", {}", counted(warnings, "warning"))?,
         }
-        for problem in &self.problems {
-            writeln!(f, "\n{problem}")?;
+        for diagnostic in &self.problems {
+            writeln!(f, "\n{diagnostic}")?;
         }
         for note in &self.notes {
             writeln!(f, "\nnote: {note}")?;

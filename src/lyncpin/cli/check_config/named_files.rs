@@ -12,7 +12,7 @@ use lyncpin_node::clock::seconds_until;
 use lyncpin_node::store;
 use lyncpin_node::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
 use lyncpin_proto::alert::EXPIRES_SOON_S;
-use lyncpin_proto::config::{Config, Cti, ListenAddress, MailSecurity, Problem, SecretError, SecretSource, files};
+use lyncpin_proto::config::{Config, Cti, ListenAddress, MailSecurity, Diagnostic, SecretError, SecretSource, files};
 use rustix::fs::{Access, access};
 
 use super::super::serve::chain;
@@ -20,36 +20,36 @@ use crate::gateway;
 
 /// A missing file is a fault. A file that this user cannot read is a warning, because the service may run as
 /// another user.
-pub(super) fn check(config: &Config) -> Vec<Problem> {
-    let mut problems = certificates(config);
-    problems.extend(link_certificates(config));
-    problems.extend(authorities(
+pub(super) fn check(config: &Config) -> Vec<Diagnostic> {
+    let mut diagnostics = certificates(config);
+    diagnostics.extend(link_certificates(config));
+    diagnostics.extend(authorities(
         "active_directory.authorities",
         config.active_directory.authorities.as_deref(),
         "domain",
     ));
-    problems.extend(authorities("mail.authorities", config.mail.authorities.as_deref(), "mail server"));
-    problems.extend(pool_certificates(config));
-    problems.extend(trunk_certificates(config));
-    problems.extend(authorities("teams.authorities", config.teams.authorities.as_deref(), "proxy"));
-    problems.extend(crate::cli::check_teams::certificate_problem(config));
+    diagnostics.extend(authorities("mail.authorities", config.mail.authorities.as_deref(), "mail server"));
+    diagnostics.extend(pool_certificates(config));
+    diagnostics.extend(trunk_certificates(config));
+    diagnostics.extend(authorities("teams.authorities", config.teams.authorities.as_deref(), "proxy"));
+    diagnostics.extend(crate::cli::check_teams::certificate_diagnostic(config));
     for (n, receiver) in config.webhooks.receivers.iter().enumerate() {
         let key = format!("webhooks.receivers[{n}].authorities");
-        problems.extend(authorities(&key, receiver.authorities.as_deref(), "receiver"));
+        diagnostics.extend(authorities(&key, receiver.authorities.as_deref(), "receiver"));
     }
-    problems.extend(authorities("mail.proxy_authorities", config.mail.proxy_authorities.as_deref(), "proxy"));
+    diagnostics.extend(authorities("mail.proxy_authorities", config.mail.proxy_authorities.as_deref(), "proxy"));
     if config.sign_on.issuer.is_some() {
-        problems.extend(authorities("sign_on.authorities", config.sign_on.authorities.as_deref(), "provider"));
+        diagnostics.extend(authorities("sign_on.authorities", config.sign_on.authorities.as_deref(), "provider"));
     }
-    problems.extend(machine_authorities(config));
-    problems.extend(client_purpose(config));
-    problems.extend(secrets(config));
-    problems.extend(accounts(config));
-    problems.extend(data_dir(config));
-    if !problems.iter().any(Problem::is_fault) {
-        problems.extend(addresses(config));
+    diagnostics.extend(machine_authorities(config));
+    diagnostics.extend(client_purpose(config));
+    diagnostics.extend(secrets(config));
+    diagnostics.extend(accounts(config));
+    diagnostics.extend(data_dir(config));
+    if !diagnostics.iter().any(Diagnostic::is_fault) {
+        diagnostics.extend(addresses(config));
     }
-    problems
+    diagnostics
 }
 
 /// Certificate, key and authorities of one purpose, with their configuration keys.
@@ -60,7 +60,7 @@ struct Certificates<'c> {
     name: Option<String>,
 }
 
-fn certificates(config: &Config) -> Vec<Problem> {
+fn certificates(config: &Config) -> Vec<Diagnostic> {
     let sip = &config.sip.tls;
     let voter = &config.cluster.tls;
     let admin = &config.admin;
@@ -86,19 +86,19 @@ fn certificates(config: &Config) -> Vec<Problem> {
         paths: [&page.cert, &page.key, &page.cert],
         name: None,
     };
-    let mut problems = of_sip.problems(|_| Ok(gateway::check_certificates(config)?));
-    problems.extend(of_voter.problems(|files| {
+    let mut diagnostics = of_sip.diagnostics(|_| Ok(gateway::check_certificates(config)?));
+    diagnostics.extend(of_voter.diagnostics(|files| {
         // The voters' own loader does not explain a wrong file format, so check the format first.
         files.check()?;
         Ok(store::cluster_node::certificates::check(&config.cluster)?)
     }));
-    problems.extend(of_admin.problems(|_| Ok(admin::check_certificate(admin)?)));
-    problems.extend(of_page.problems(|_| Ok(admin::check_certificate(&page)?)));
-    problems
+    diagnostics.extend(of_admin.diagnostics(|_| Ok(admin::check_certificate(admin)?)));
+    diagnostics.extend(of_page.diagnostics(|_| Ok(admin::check_certificate(&page)?)));
+    diagnostics
 }
 
 impl Certificates<'_> {
-    fn problems(&self, load: impl FnOnce(&TlsFiles) -> Result<(), Box<dyn Error>>) -> Vec<Problem> {
+    fn diagnostics(&self, load: impl FnOnce(&TlsFiles) -> Result<(), Box<dyn Error>>) -> Vec<Diagnostic> {
         let mut unread = Vec::new();
         for (key, path) in self.keys.into_iter().zip(self.paths) {
             if !key.is_empty()
@@ -120,34 +120,34 @@ impl Certificates<'_> {
         }
     }
 
-    fn unusable(&self, error: &(dyn Error + 'static), files: &TlsFiles) -> Problem {
+    fn unusable(&self, error: &(dyn Error + 'static), files: &TlsFiles) -> Diagnostic {
         let tls_failure = tls_error(error);
         let path = tls_failure.and_then(TlsError::path);
         let at = self.paths.iter().position(|candidate| path.is_some() && candidate.as_deref() == path);
         // An error without a file concerns certificate and key together.
-        let problem = Problem::fault("certificate_unusable", self.keys[at.unwrap_or(1)]);
-        let problem = problem.value(format!("{:?}", path.unwrap_or(&files.key).display().to_string()));
+        let diagnostic = Diagnostic::fault("certificate_unusable", self.keys[at.unwrap_or(1)]);
+        let diagnostic = diagnostic.value(format!("{:?}", path.unwrap_or(&files.key).display().to_string()));
         let hint = tls_failure.map_or("see docs/operate/certificates.md".to_owned(), |error| error.remedy(files));
-        problem.allowed(tls_failure.map_or_else(|| chain(error), TlsError::to_string)).remedy(hint)
+        diagnostic.allowed(tls_failure.map_or_else(|| chain(error), TlsError::to_string)).remedy(hint)
     }
 
     /// Checks expiry and names of a certificate that can be loaded.
-    fn facts(&self, path: &Path) -> Vec<Problem> {
+    fn facts(&self, path: &Path) -> Vec<Diagnostic> {
         let Ok(facts) = CertificateFacts::of_file(path) else { return Vec::new() };
-        let warning = |rule| Problem::warning(rule, self.keys[0]).value(format!("{:?}", path.display().to_string()));
+        let warning = |rule| Diagnostic::warning(rule, self.keys[0]).value(format!("{:?}", path.display().to_string()));
         let left_s = seconds_until(facts.not_after_unix_s);
-        let mut problems = Vec::new();
+        let mut diagnostics = Vec::new();
         if left_s < EXPIRES_SOON_S {
             let when =
                 if left_s < 0 { "has expired".to_owned() } else { format!("expires in {} days", left_s / 86_400) };
-            problems.push(warning("certificate_expires").allowed(format!("the certificate {when}")).remedy("renew it"));
+            diagnostics.push(warning("certificate_expires").allowed(format!("the certificate {when}")).remedy("renew it"));
         }
         if let Some(name) = self.name.as_ref().filter(|name| !is_named(&facts.names, name)) {
             let names = if facts.names.is_empty() { "no DNS name".to_owned() } else { facts.names.join(", ") };
-            let problem = warning("certificate_name").allowed(format!("it has {names}, and peers expect {name}"));
-            problems.push(problem.remedy(format!("ask for one with the DNS name {name} in its subjectAltName")));
+            let diagnostic = warning("certificate_name").allowed(format!("it has {names}, and peers expect {name}"));
+            diagnostics.push(diagnostic.remedy(format!("ask for one with the DNS name {name} in its subjectAltName")));
         }
-        problems
+        diagnostics
     }
 }
 
@@ -163,7 +163,7 @@ fn is_named(names: &[String], name: &str) -> bool {
 }
 
 /// Checks the TLS files of CTI links.
-fn link_certificates(config: &Config) -> Vec<Problem> {
+fn link_certificates(config: &Config) -> Vec<Diagnostic> {
     let check = |(n, link): (usize, &Cti)| match gateway::link_tls(link) {
         Err(TlsError::Read { path, source }) => Some(unreadable(format!("cti[{n}].tls_ca"), &path, source.kind())),
         Err(error) => {
@@ -171,8 +171,8 @@ fn link_certificates(config: &Config) -> Vec<Problem> {
                 TlsError::Form { path, form } => form.remedy(path),
                 _ => "check that tls_ca, tls_cert and tls_key name PEM files that belong together".to_owned(),
             };
-            let problem = Problem::fault("certificate", format!("cti[{n}].tls_ca")).allowed(error.to_string());
-            Some(problem.remedy(hint))
+            let diagnostic = Diagnostic::fault("certificate", format!("cti[{n}].tls_ca")).allowed(error.to_string());
+            Some(diagnostic.remedy(hint))
         }
         Ok(_) => None,
     };
@@ -180,20 +180,20 @@ fn link_certificates(config: &Config) -> Vec<Problem> {
 }
 
 /// Checks the authorities for a server that the node connects to.
-fn authorities(key: &str, path: Option<&Path>, whose: &str) -> Option<Problem> {
+fn authorities(key: &str, path: Option<&Path>, whose: &str) -> Option<Diagnostic> {
     let path = path?;
     match library_tls(Some(path)).err()? {
         TlsError::Read { path, source } => Some(unreadable(key.to_owned(), &path, source.kind())),
         error => {
-            let problem = Problem::fault("certificate", key).value(format!("{:?}", path.display().to_string()));
+            let diagnostic = Diagnostic::fault("certificate", key).value(format!("{:?}", path.display().to_string()));
             let hint = format!("name a PEM file with the certificate of the {whose}'s authority");
-            Some(problem.allowed(chain(&error)).remedy(hint))
+            Some(diagnostic.allowed(chain(&error)).remedy(hint))
         }
     }
 }
 
 /// Checks that this machine trusts any authority, for each section that relies on that.
-fn machine_authorities(config: &Config) -> Vec<Problem> {
+fn machine_authorities(config: &Config) -> Vec<Diagnostic> {
     let Config { active_directory: domain, mail, teams, webhooks, .. } = config;
     let has_mail_tls = mail.server.is_some() && mail.security != MailSecurity::Plain;
     let mut users = vec![
@@ -209,37 +209,37 @@ fn machine_authorities(config: &Config) -> Vec<Problem> {
         return Vec::new();
     }
     let fault = |(key, ..): (String, _, _)| {
-        let problem = Problem::fault("no_authorities", key).allowed("this machine trusts no authority");
-        problem.remedy("install the package ca-certificates, or name a PEM file here")
+        let diagnostic = Diagnostic::fault("no_authorities", key).allowed("this machine trusts no authority");
+        diagnostic.remedy("install the package ca-certificates, or name a PEM file here")
     };
     users.into_iter().map(fault).collect()
 }
 
 /// Checks that the SIP certificate may authenticate a client, if presence uses it for that.
-fn client_purpose(config: &Config) -> Option<Problem> {
+fn client_purpose(config: &Config) -> Option<Diagnostic> {
     if !config.presence.uses_sip_certificate() {
         return None;
     }
     let facts = CertificateFacts::of_file(config.sip.tls.cert.as_deref()?).ok()?;
     let alert = gateway::client_purpose_alert(&facts)?;
-    Some(Problem::warning("certificate_purpose", "sip.tls.cert").allowed(alert.message).remedy(alert.remedy))
+    Some(Diagnostic::warning("certificate_purpose", "sip.tls.cert").allowed(alert.message).remedy(alert.remedy))
 }
 
 /// Checks the certificates that Lync pools have of their own.
-fn pool_certificates(config: &Config) -> Vec<Problem> {
-    let problem = |(at, error): (usize, gateway::StartError)| {
-        let problem = Problem::fault("certificate_unusable", format!("presence.pools[{at}].cert"));
-        problem.allowed(chain(&error)).remedy("check that cert, key and ca name PEM files that belong together")
+fn pool_certificates(config: &Config) -> Vec<Diagnostic> {
+    let diagnostic = |(at, error): (usize, gateway::StartError)| {
+        let diagnostic = Diagnostic::fault("certificate_unusable", format!("presence.pools[{at}].cert"));
+        diagnostic.allowed(chain(&error)).remedy("check that cert, key and ca name PEM files that belong together")
     };
-    lyncpin_presence::feature::check_pool_certificates(config).into_iter().map(problem).collect()
+    lyncpin_presence::feature::check_pool_certificates(config).into_iter().map(diagnostic).collect()
 }
 
 /// Checks the certificates of the trunk, if it has its own.
-fn trunk_certificates(config: &Config) -> Option<Problem> {
+fn trunk_certificates(config: &Config) -> Option<Diagnostic> {
     let error = lyncpin_trunk::feature::check_trunk_certificates(config).err()?;
     config.trunk.cert.as_ref()?;
-    let problem = Problem::fault("certificate_unusable", "trunk.cert").allowed(chain(&error));
-    Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))
+    let diagnostic = Diagnostic::fault("certificate_unusable", "trunk.cert").allowed(chain(&error));
+    Some(diagnostic.remedy("check that cert, key and ca name PEM files that belong together"))
 }
 
 /// The source of each secret, by its key without `_file` or `_env`.
@@ -283,56 +283,56 @@ fn is_signing_key(name: &str) -> bool {
     name.starts_with("webhooks.") && (name.ends_with(".password") || name.ends_with(".second_password"))
 }
 
-fn secrets(config: &Config) -> Vec<Problem> {
-    let mut problems = Vec::new();
+fn secrets(config: &Config) -> Vec<Diagnostic> {
+    let mut diagnostics = Vec::new();
     for (name, source) in secret_sources(config) {
         let Some(source) = source else { continue };
         let key = match source {
             SecretSource::File(_) => format!("{name}_file"),
             SecretSource::Environment(_) => format!("{name}_env"),
         };
-        problems.extend(match source.load() {
+        diagnostics.extend(match source.load() {
             Ok(secret) if is_signing_key(&name) => SigningKey::from_secret(&secret).err().map(|error| {
-                let problem = Problem::fault("secret_unfit", key).allowed(error.to_string());
-                problem.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
+                let diagnostic = Diagnostic::fault("secret_unfit", key).allowed(error.to_string());
+                diagnostic.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
             }),
             Ok(secret) if secret.reveal().trim() != secret.reveal() => Some(
-                Problem::warning("secret_blank", key)
+                Diagnostic::warning("secret_blank", key)
                     .allowed("the secret begins or ends with a blank; `echo secret > file` on Windows leaves one")
                     .remedy("remove it, unless it is meant"),
             ),
             Ok(secret) if name == "admin.secret" => admin::check_secret(secret).err().map(|error| {
-                let problem = Problem::fault("secret_unfit", key).allowed(chain(&error));
-                problem.remedy("make a hash with `lyncpin ctl hash`")
+                let diagnostic = Diagnostic::fault("secret_unfit", key).allowed(chain(&error));
+                diagnostic.remedy("make a hash with `lyncpin ctl hash`")
             }),
             Ok(_) => None,
             Err(SecretError::File { path, source }) => Some(unreadable(key, &path, source.kind())),
             Err(SecretError::Environment { name }) => Some(
-                Problem::warning("secret_unset", key)
+                Diagnostic::warning("secret_unset", key)
                     .value(format!("{name:?}"))
                     .allowed("the environment variable is not set here")
                     .remedy("set it where Lyncpin runs"),
             ),
             Err(wrong) => Some(
-                Problem::fault("secret_unfit", key)
+                Diagnostic::fault("secret_unfit", key)
                     .allowed(wrong.to_string())
                     .remedy("write the secret into the first line"),
             ),
         });
     }
-    problems
+    diagnostics
 }
 
 /// Checks the files with the accounts of a contact centre's users.
-fn accounts(config: &Config) -> Vec<Problem> {
+fn accounts(config: &Config) -> Vec<Diagnostic> {
     let check = |(n, link): (usize, &Cti)| {
         let path = link.accounts_file.as_ref()?;
         let key = format!("cti[{n}].accounts_file");
         match Accounts::new(path.clone(), link.accounts_encoding).check().err()? {
             AccountsError::File(error) => Some(unreadable(key, path, error.kind())),
             error => {
-                let problem = Problem::fault("accounts_unusable", key).allowed(error.to_string());
-                Some(problem.remedy("correct that file; docs/phone-systems/genesys.md has an example"))
+                let diagnostic = Diagnostic::fault("accounts_unusable", key).allowed(error.to_string());
+                Some(diagnostic.remedy("correct that file; docs/phone-systems/genesys.md has an example"))
             }
         }
     };
@@ -340,28 +340,28 @@ fn accounts(config: &Config) -> Vec<Problem> {
 }
 
 /// Checks the folder in which a node of a pair stores its records. The first start creates it.
-fn data_dir(config: &Config) -> Option<Problem> {
+fn data_dir(config: &Config) -> Option<Diagnostic> {
     let folder = &config.node.data_dir;
     if config.cluster.voter.is_empty() {
         return None;
     }
     let there = folder.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."));
-    let problem = |problem: Problem| problem.value(format!("{:?}", folder.display().to_string()));
+    let diagnostic = |diagnostic: Diagnostic| diagnostic.value(format!("{:?}", folder.display().to_string()));
     if !there.is_dir() {
-        let fault = Problem::fault("data_dir", "node.data_dir").allowed(format!("{} is no folder", there.display()));
-        return Some(problem(fault).remedy("name a folder on a local disk"));
+        let fault = Diagnostic::fault("data_dir", "node.data_dir").allowed(format!("{} is no folder", there.display()));
+        return Some(diagnostic(fault).remedy("name a folder on a local disk"));
     }
     access(there, Access::WRITE_OK | Access::EXEC_OK).err().map(|error| {
         let error = std::io::Error::from(error);
-        let warning = Problem::warning("data_dir", "node.data_dir");
+        let warning = Diagnostic::warning("data_dir", "node.data_dir");
         let warning = warning.allowed(format!("this user cannot write to {}: {error}", there.display()));
-        problem(warning).remedy("give Lyncpin's user this permission")
+        diagnostic(warning).remedy("give Lyncpin's user this permission")
     })
 }
 
 /// Warns of listen addresses that do not belong to this machine. The check binds a UDP socket to any free
 /// port, so the configured port stays free.
-fn addresses(config: &Config) -> Vec<Problem> {
+fn addresses(config: &Config) -> Vec<Diagnostic> {
     let listeners = |key: &'static str, listen: &[ListenAddress]| {
         let named = listen.iter().enumerate().map(move |(n, address)| (format!("{key}[{n}]"), address.host.clone()));
         named.collect::<Vec<_>>()
@@ -377,25 +377,25 @@ fn addresses(config: &Config) -> Vec<Problem> {
     let elsewhere = all.into_iter().filter_map(|(key, host)| {
         let address: IpAddr = host.parse().ok()?;
         let error = UdpSocket::bind((address, 0)).err()?;
-        let problem = Problem::warning("not_this_machine", key).value(format!("{host:?}"));
-        let problem = problem.allowed(format!("this machine cannot listen there: {error}"));
-        Some(problem.remedy("right if the configuration is for another machine; else name an address of this one"))
+        let diagnostic = Diagnostic::warning("not_this_machine", key).value(format!("{host:?}"));
+        let diagnostic = diagnostic.allowed(format!("this machine cannot listen there: {error}"));
+        Some(diagnostic.remedy("right if the configuration is for another machine; else name an address of this one"))
     });
     elsewhere.collect()
 }
 
-pub(crate) fn unreadable(key: String, path: &Path, kind: ErrorKind) -> Problem {
+pub(crate) fn unreadable(key: String, path: &Path, kind: ErrorKind) -> Diagnostic {
     let value = format!("{:?}", path.display().to_string());
     match kind {
-        ErrorKind::NotFound => Problem::fault("unreadable", key)
+        ErrorKind::NotFound => Diagnostic::fault("unreadable", key)
             .value(value)
             .allowed("there is no such file")
             .remedy("check the path; one that is not absolute starts at the configuration's folder"),
-        ErrorKind::TimedOut => Problem::fault("unreadable", key)
+        ErrorKind::TimedOut => Diagnostic::fault("unreadable", key)
             .value(value)
             .allowed("the file does not answer")
             .remedy("check its disk or file server"),
-        kind => Problem::warning("unreadable", key)
+        kind => Diagnostic::warning("unreadable", key)
             .value(value)
             .allowed(format!("this user cannot read the file: {kind}"))
             .remedy("give Lyncpin's user this permission"),

@@ -47,7 +47,7 @@ pub(super) const UNREADABLE: [&str; 3] = ["unreadable", "syntax", "too_long"];
 impl CheckDirectory {
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
         let checked = load(&self.file);
-        let mut faults: Vec<_> = checked.problems.into_iter().filter(|problem| problem.is_fault()).collect();
+        let mut faults: Vec<_> = checked.diagnostics.into_iter().filter(|problem| problem.is_fault()).collect();
         if let Some(fault) = filter_fault(&checked.config) {
             let line = checked.lines.of(&fault.key);
             faults.push(fault.at(line));

@@ -100,9 +100,9 @@ impl Call {
         if let Some(path) = &config_file {
             let checked = load(path);
             if node.config.is_some()
-                && let Some(problem) = checked.problems.iter().find(|problem| UNREADABLE.contains(&problem.rule))
+                && let Some(diagnostic) = checked.diagnostics.iter().find(|diagnostic| UNREADABLE.contains(&diagnostic.rule))
             {
-                return Err(Failed::Reason(format!("{}: {}", path.display(), problem.allowed)));
+                return Err(Failed::Reason(format!("{}: {}", path.display(), diagnostic.allowed)));
             }
             secret = checked.config.admin.secret().or(checked.config.own_token_file().map(SecretSource::File));
             let admin = checked.config.admin;

@@ -198,7 +198,7 @@ impl Machine {
 /// starts another version. Files that have a last good copy prevent no start.
 fn start_fault(config_file: &Path) -> Option<String> {
     let checked = load(config_file);
-    if let Some(fault) = checked.problems.iter().find(|problem| problem.is_fault()) {
+    if let Some(fault) = checked.diagnostics.iter().find(|problem| problem.is_fault()) {
         return Some(format!("{}: {}; run `lyncpin check-config`", fault.key, fault.allowed));
     }
     checked.config.unlisted_voters().err().map(|error| error.to_string())

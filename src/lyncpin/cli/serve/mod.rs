@@ -13,7 +13,7 @@ use lyncpin_lab::embedded;
 use lyncpin_lab::pbx::PbxLab;
 use lyncpin_node::transport::{RESERVE_MAX, raise_limit, take_inherited_sockets};
 use lyncpin_proto::config::site::Merged;
-use lyncpin_proto::config::{Checked, Config, LastGood, Lines, Problem, load};
+use lyncpin_proto::config::{Checked, Config, LastGood, Lines, Diagnostic, load};
 use lyncpin_site::settings::NodeSettings;
 use lyncpin_users::files::{DirectoryWatch, NO_COPY};
 use tracing::{error, info, warn};
@@ -51,7 +51,7 @@ pub struct Prepared {
     pub config: Config,
     pub directory: Arc<DirectoryWatch>,
     /// Warnings, and faults with which the node can start. They are logged as soon as logging has started.
-    pub problems: Vec<Problem>,
+    pub diagnostics: Vec<Diagnostic>,
 }
 
 impl Serve {
@@ -80,8 +80,8 @@ impl Serve {
         let mut exit_deadline = None;
         gateway::block_on(async {
             let signals = Signals::listen()?;
-            for problem in &prepared.problems {
-                report_problem(problem);
+            for diagnostic in &prepared.diagnostics {
+                log_diagnostic(diagnostic);
             }
             let files = raise_limit();
             if !is_demo && files < flows_max as u64 + RESERVE_MAX {
@@ -147,8 +147,8 @@ impl Serve {
         let Some(path) = &self.config else {
             let config = demo_config();
             return match DirectoryWatch::open(&config, &Lines::default()) {
-                Ok((users_file, problems)) => Ok(Prepared { config, directory: Arc::new(users_file), problems }),
-                Err(problems) => Err(Report::new("the built-in configuration", problems)),
+                Ok((users_file, diagnostics)) => Ok(Prepared { config, directory: Arc::new(users_file), diagnostics }),
+                Err(diagnostics) => Err(Report::new("the built-in configuration", diagnostics)),
             };
         };
         read_named_files(path, &load(path))
@@ -163,8 +163,8 @@ fn read_named_files(path: &Path, checked: &Checked) -> Result<Prepared, Report> 
     match Report::from_checked(path, checked.clone()) {
         (report, config, Some(users_file)) if report.is_good() => {
             let (users_file, more) = users_file.keeping(LastGood::of(&config));
-            let problems = report.problems.into_iter().chain(more).collect();
-            Ok(Prepared { config, directory: Arc::new(users_file), problems })
+            let diagnostics = report.problems.into_iter().chain(more).collect();
+            Ok(Prepared { config, directory: Arc::new(users_file), diagnostics })
         }
         (report, ..) => work_around(checked, report),
     }
@@ -180,18 +180,18 @@ fn work_around(checked: &Checked, report: Report) -> Result<Prepared, Report> {
     let Ok((users_file, reported)) = DirectoryWatch::begin(&checked.config, &checked.lines, copies) else {
         return Err(report);
     };
-    // The report already contains all other problems.
-    let more = reported.into_iter().filter(|problem| problem.rule == NO_COPY);
-    let problems = report.problems.into_iter().chain(more).collect();
-    Ok(Prepared { config: checked.config.clone(), directory: Arc::new(users_file), problems })
+    // The report already contains all other diagnostics.
+    let more = reported.into_iter().filter(|diagnostic| diagnostic.rule == NO_COPY);
+    let diagnostics = report.problems.into_iter().chain(more).collect();
+    Ok(Prepared { config: checked.config.clone(), directory: Arc::new(users_file), diagnostics })
 }
 
-/// Logs a problem with which the node starts nevertheless.
-pub(super) fn report_problem(problem: &Problem) {
-    if problem.is_fault() {
-        error!("starting with the last good copy; fix the file, it is read again while the node runs: {problem}");
+/// Logs a diagnostic with which the node starts nevertheless.
+pub(super) fn log_diagnostic(diagnostic: &Diagnostic) {
+    if diagnostic.is_fault() {
+        error!("starting with the last good copy; fix the file, it is read again while the node runs: {diagnostic}");
     } else {
-        warn!("{problem}");
+        warn!("{diagnostic}");
     }
 }
 
@@ -264,7 +264,7 @@ mod tests {
         let path = folder.path().join("lyncpin.toml");
         std::fs::write(&path, "[users]\nfile = \"absent.csv\"\n").expect("write");
         let report = Serve { config: Some(path), ..Serve::default() }.prepare().expect_err("wrong");
-        let rules: Vec<_> = report.problems.iter().map(|problem| problem.rule).collect();
+        let rules: Vec<_> = report.problems.iter().map(|diagnostic| diagnostic.rule).collect();
         assert_eq!(rules, ["no_link", "unreadable"]);
     }
 
@@ -277,18 +277,18 @@ mod tests {
         std::fs::write(file("password"), "secret").expect("write");
         std::fs::write(file("users.csv"), "sip,line,device\nsip:bob@contoso.com,tel:2,5102\n").expect("write");
         let prepare = || Serve { config: Some(file("lyncpin.toml")), ..Serve::default() }.prepare();
-        let rules = |problems: &[Problem]| {
-            problems.iter().filter(|problem| problem.is_fault()).map(|problem| problem.rule).collect::<Vec<_>>()
+        let rules = |diagnostics: &[Diagnostic]| {
+            diagnostics.iter().filter(|diagnostic| diagnostic.is_fault()).map(|diagnostic| diagnostic.rule).collect::<Vec<_>>()
         };
 
         let prepared = prepare().expect("good");
-        assert_eq!(rules(&prepared.problems), [""; 0]);
+        assert_eq!(rules(&prepared.diagnostics), [""; 0]);
         std::fs::remove_file(file("password")).expect("remove");
         assert_eq!(rules(&prepare().expect_err("it has never served").problems), ["unreadable"]);
         prepared.directory.copies().expect("they are kept").serves().expect("written");
         std::fs::write(file("users.csv"), "sip,line,device\nx\n").expect("write");
         let prepared = prepare().expect("it has served");
-        assert_eq!(rules(&prepared.problems), ["unreadable", "csv_fields"], "both are reported");
+        assert_eq!(rules(&prepared.diagnostics), ["unreadable", "csv_fields"], "both are reported");
         assert!(prepared.directory.current().appearance("sip:bob@contoso.com", None).is_ok());
         std::fs::write(file("lyncpin.toml"), format!("{text}reload = 1\n")).expect("write");
         assert!(rules(&prepare().expect_err("the configuration itself").problems).contains(&"unknown_key"));

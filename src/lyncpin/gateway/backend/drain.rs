@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use lyncpin_admin::stop::{self, Stop};
 use lyncpin_admin::{
-    Backend, ClusterView, Done, DrainEndedView, DrainedView, NodeCommand, NotDone, Refusal, SeenNode, ServiceView,
+    Backend, ClusterView, Done, DrainEndedView, DrainedView, NodeCommand, ApiError, Refusal, SeenNode, ServiceView,
 };
 use lyncpin_node::actor::failover::handover;
 use lyncpin_node::actor::failover::switchover::{HandedOver, Obstacle, Switchover};
@@ -97,7 +97,7 @@ pub(in crate::gateway) fn set_drained(node: &Node, is_drained: bool) {
 
 impl NodeBackend {
     /// Hands the users over because the process is being stopped. This cannot be cancelled.
-    pub(crate) async fn leave(&self) -> Result<Done, NotDone> {
+    pub(crate) async fn leave(&self) -> Result<Done, ApiError> {
         self.drain_state.is_stopping.store(true, Ordering::Relaxed);
         let _lock = self.drain_state.in_progress.lock().await;
         self.drain(|| true).await
@@ -124,7 +124,7 @@ impl NodeBackend {
     }
 
     /// Executes an administrator's command for the users of this node.
-    pub(super) async fn move_users(&self, command: NodeCommand) -> Result<Done, NotDone> {
+    pub(super) async fn move_users(&self, command: NodeCommand) -> Result<Done, ApiError> {
         if matches!(command, NodeCommand::Undrain) && !self.drain_state.is_stopping() {
             // This ends a drain in progress and cancels those that wait.
             self.drain_state.undrains.fetch_add(1, Ordering::Relaxed);
@@ -179,21 +179,21 @@ impl NodeBackend {
 
     /// Returns the node that can take this one's users, like [`Self::successor`]. If the users must stay, the trunk's
     /// calls move all the same: they need no CTI link.
-    async fn successor_or_move_calls(&self, pair: &ClusterNode) -> Result<String, NotDone> {
+    async fn successor_or_move_calls(&self, pair: &ClusterNode) -> Result<String, ApiError> {
         let reason = match self.successor(pair).await {
             Ok(successor) => return Ok(successor),
             Err(reason) => reason,
         };
-        let Some(trunk) = &self.features.trunk else { return Err(NotDone::refused(reason)) };
+        let Some(trunk) = &self.features.trunk else { return Err(ApiError::refused(reason)) };
         let Some(successor) = successor_for_calls(&cluster_view(pair, self.node()).await, &self.name) else {
-            return Err(NotDone::refused(reason));
+            return Err(ApiError::refused(reason));
         };
 
         if self.drain_state.is_stopping() {
             // New calls go to the other node, too.
             self.node.is_draining.store(true, Ordering::Relaxed);
         }
-        Err(NotDone::refused(match trunk.hand_over(&successor).await {
+        Err(ApiError::refused(match trunk.hand_over(&successor).await {
             0 => Unfinished::OnlyCallsMoved { reason, successor },
             stayed => Unfinished::CallsStayed { reason, stayed },
         }))
@@ -276,7 +276,7 @@ impl NodeBackend {
     }
 
     /// `is_wanted`: false if the drain was cancelled meanwhile.
-    async fn drain(&self, is_wanted: impl Fn() -> bool) -> Result<Done, NotDone> {
+    async fn drain(&self, is_wanted: impl Fn() -> bool) -> Result<Done, ApiError> {
         let node = &self.node;
         let name = &self.name;
         let Some(pair) = &node.pair else {
@@ -293,16 +293,16 @@ impl NodeBackend {
             _ => None,
         };
         if !is_wanted() {
-            return Err(NotDone::refused(Unfinished::Cancelled { moved: 0 }));
+            return Err(ApiError::refused(Unfinished::Cancelled { moved: 0 }));
         }
         if yielded.as_ref().is_some_and(|yielded| !yielded.has_moved()) && !self.drain_state.is_stopping() {
-            return Err(NotDone::refused(Unfinished::AddressStays { successor }));
+            return Err(ApiError::refused(Unfinished::AddressStays { successor }));
         }
 
         node.is_draining.store(true, Ordering::Relaxed);
         let (all, obstacle) = self.hand_over(pair, &successor, &is_wanted).await;
         if !is_wanted() {
-            return Err(NotDone::refused(Unfinished::Cancelled { moved: all.moved }));
+            return Err(ApiError::refused(Unfinished::Cancelled { moved: all.moved }));
         }
         // Only now, because a load balancer closes the connections of a node that fails its health check.
         node.is_red.store(true, Ordering::Relaxed);

@@ -30,7 +30,7 @@ use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, NotReady, Refusal,
+    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError, NotReady, Refusal,
     RefusalView, ServiceView, SessionView,
 };
 use lyncpin_node::actor::node::Node;
@@ -144,7 +144,7 @@ impl NodeBackend {
         self.features.settings.next_settings().await
     }
 
-    fn pair(&self) -> Result<&ClusterNode, NotDone> {
+    fn pair(&self) -> Result<&ClusterNode, ApiError> {
         Ok(self.node.pair.as_ref().ok_or(Refusal::NoPair)?)
     }
 }
@@ -233,7 +233,7 @@ impl Backend for NodeBackend {
         self.node.pair.as_ref().map(|pair| pair.cluster().0)
     }
 
-    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, ApiError> {
         match kind {
             _ if kind == TypeId::of::<PublishedStatus>() => Ok(self.status.clone()),
             _ if kind == TypeId::of::<Node>() => Ok(self.node.clone()),
@@ -260,7 +260,7 @@ impl Backend for NodeBackend {
         }
     }
 
-    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, ApiError>> {
         match command {
             NodeCommand::Reload => Box::pin(self.reload()),
             _ => Box::pin(self.move_users(command)),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::Failure;
 use lyncpin_admin::feature::peers::{AdminRequest, request_one};
-use lyncpin_admin::{Author, Backend, Done, NodeCommand, NotDone, Refusal};
+use lyncpin_admin::{Author, Backend, Done, NodeCommand, ApiError, Refusal};
 use lyncpin_node::actor::peers::{EncodedReply, FeatureService, encode_reply};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::logging::AUDIT;
@@ -67,11 +67,11 @@ pub(super) async fn execute_at(
     node: &str,
     command: NodeCommand,
     author: Author,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     if !pair.other_data_nodes().iter().any(|name| name == node) {
         return Err(Refusal::NoSuchNode { node: node.to_string() }.into());
     }
-    let done: Result<Result<Done, NotDone>, _> =
+    let done: Result<Result<Done, ApiError>, _> =
         request_one(pair, node, &AdminRequest::Execute { command, author }).await;
     done.unwrap_or_else(|error| Err(Failure::Unsettled(error.into()).into()))
 }
@@ -84,7 +84,7 @@ impl NodeBackend {
         command: NodeCommand,
         author: Author,
         through: &str,
-    ) -> Result<Done, NotDone> {
+    ) -> Result<Done, ApiError> {
         let Author { name: operator, proof } = author;
         let description = command.name();
         info!(target: AUDIT, operator, proof, through, what = description, "audit: an operator begins to change something");

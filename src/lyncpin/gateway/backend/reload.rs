@@ -2,7 +2,7 @@
 //! passwords again, and presence ends its pauses.
 
 use lyncpin_admin::Failure;
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use lyncpin_node::actor::node::link_status::LinkCheck;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::alert::AlertKind;
@@ -11,7 +11,7 @@ use super::NodeBackend;
 use crate::gateway::file_checks::require_answers;
 
 impl NodeBackend {
-    pub(super) async fn reload(&self) -> Result<Done, NotDone> {
+    pub(super) async fn reload(&self) -> Result<Done, ApiError> {
         for link in self.node.links.iter() {
             link.check_soon(LinkCheck::RetryPasswords);
         }
@@ -26,7 +26,7 @@ impl NodeBackend {
         self.features.people.settle().await;
         certificates?;
         // A file that hangs has only given its last content.
-        require_answers().map_err(NotDone::failed)?;
+        require_answers().map_err(ApiError::failed)?;
 
         let files = if files.is_empty() { String::new() } else { files.join(", ") + " and " };
         let newer = users.list.newer_file();
@@ -35,14 +35,14 @@ impl NodeBackend {
         Ok(Done::new(done + ". Other changes to the configuration file need a restart"))
     }
 
-    async fn reload_certificates(&self) -> Result<(), NotDone> {
+    async fn reload_certificates(&self) -> Result<(), ApiError> {
         let engines = self.engines.clone();
         let pair = self.node.pair.clone();
         let reloading = spawn_blocking(move || {
             let of_engines: Result<Vec<_>, _> = engines.iter().map(|engine| engine.reload()).collect();
             (of_engines, pair.map_or(Ok(()), |pair| pair.reload_certificates()))
         });
-        let (of_engines, between_voters) = reloading.await.map_err(NotDone::failed)?;
+        let (of_engines, between_voters) = reloading.await.map_err(ApiError::failed)?;
         between_voters.map_err(Failure::VoterCertificates)?;
         self.certificates.cluster_reloaded();
         self.alerts.reported.set(AlertKind::VoterCertificate, None);

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::{BoxFuture, join_all};
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::{
-    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView,
+    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError, RefusalView,
     ServiceView, SessionView,
 };
 use lyncpin_admin::{Failure, MissingVoters, NotReady};
@@ -84,9 +84,9 @@ impl StartingBackend {
         }
     }
 
-    fn not_yet<T>(&self) -> Result<T, NotDone> {
+    fn not_yet<T>(&self) -> Result<T, ApiError> {
         Err(match self.waits.borrow().clone() {
-            reason @ NotReady::Replaced => NotDone::failed(reason),
+            reason @ NotReady::Replaced => ApiError::failed(reason),
             reason => Failure::NotStarted(reason).into(),
         })
     }
@@ -126,7 +126,7 @@ impl Backend for StartingBackend {
         Some(self.cluster_name.clone())
     }
 
-    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, ApiError> {
         match self.pair.get().map(ReadTokens::from_voter) {
             // Monitoring must see a node that waits for a quorum. An empty store may still receive the tokens.
             Some(tokens) if kind == TypeId::of::<ReadTokens>() && !tokens.is_empty() => Ok(Arc::new(tokens)),
@@ -142,7 +142,7 @@ impl Backend for StartingBackend {
         Vec::new()
     }
 
-    fn execute(&self, _: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+    fn execute(&self, _: NodeCommand) -> BoxFuture<'_, Result<Done, ApiError>> {
         Box::pin(async { self.not_yet() })
     }
 }

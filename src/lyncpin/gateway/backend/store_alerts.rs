@@ -6,32 +6,32 @@ use std::time::Duration;
 
 use lyncpin_cluster::timers::Timers;
 use lyncpin_node::disk_space::require_space;
-use lyncpin_node::store::cluster_node::health::StoreProblem;
+use lyncpin_node::store::cluster_node::health::StoreFault;
 use lyncpin_proto::alert::{Alert, AlertKind, Labels};
 use lyncpin_proto::text::plural::listed;
 
 /// One alert for each machine's own problem, and one for each kind of lost packets.
-pub(super) fn store_alerts(problems: &[StoreProblem], witness: Option<&str>) -> Vec<Alert> {
+pub(super) fn store_alerts(faults: &[StoreFault], witness: Option<&str>) -> Vec<Alert> {
     let is_witness = |name: &str| Some(name) == witness;
     let cannot_store = |spares_nodes| if spares_nodes { AlertKind::WitnessCannotStore } else { AlertKind::CannotStore };
     let mut alerts = Vec::new();
     let mut lossy = Vec::new();
     let mut cuts = Vec::new();
     let mut farthest = None;
-    for problem in problems {
-        let (name, reason, remedy) = match problem {
-            StoreProblem::DiskHangs(name) => (name, "its disk hangs", "check the disk of its data folder: `iostat -x`"),
-            StoreProblem::DiskFails(name) => (name, "its disk fails or is full", "check `df` and `dmesg` there"),
-            StoreProblem::Stalled(name) => (name, "they wait for seconds", "check the disks, and the network to it"),
-            StoreProblem::LargePacketsLost { from, to } => {
+    for peer_fault in faults {
+        let (name, reason, remedy) = match peer_fault {
+            StoreFault::DiskHangs(name) => (name, "its disk hangs", "check the disk of its data folder: `iostat -x`"),
+            StoreFault::DiskFails(name) => (name, "its disk fails or is full", "check `df` and `dmesg` there"),
+            StoreFault::Stalled(name) => (name, "they wait for seconds", "check the disks, and the network to it"),
+            StoreFault::LargePacketsLost { from, to } => {
                 lossy.push([from, to]);
                 continue;
             }
-            StoreProblem::AllPacketsLost { from, to } => {
+            StoreFault::AllPacketsLost { from, to } => {
                 cuts.push([from, to]);
                 continue;
             }
-            StoreProblem::TooFar { from, to, round_trip } => {
+            StoreFault::TooFar { from, to, round_trip } => {
                 farthest = farthest.max(Some((*round_trip, from, to)));
                 continue;
             }
@@ -98,20 +98,20 @@ pub(super) fn shortened_lists(budget_mib: usize) -> Alert {
 mod tests {
     use super::*;
 
-    fn worded(problems: &[StoreProblem]) -> Vec<String> {
-        let alerts = store_alerts(problems, Some("node3"));
+    fn worded(faults: &[StoreFault]) -> Vec<String> {
+        let alerts = store_alerts(faults, Some("node3"));
         alerts.iter().map(|alert| format!("{}: {}", alert.id, alert.message)).collect()
     }
 
     #[test]
     fn two_machines_without_a_connection_are_named() {
-        let apart = StoreProblem::AllPacketsLost { from: "node2".into(), to: "node3".into() };
+        let apart = StoreFault::AllPacketsLost { from: "node2".into(), to: "node3".into() };
         assert_eq!(worded(&[apart]), ["voters_apart: there is no connection from node2 to node3"]);
     }
 
     #[test]
     fn the_longest_round_trip_is_named_with_the_setting() {
-        let far = |ms| StoreProblem::TooFar {
+        let far = |ms| StoreFault::TooFar {
             from: "node2".into(),
             to: "node3".into(),
             round_trip: Duration::from_millis(ms),
@@ -130,16 +130,16 @@ mod tests {
 
     #[test]
     fn a_problem_of_the_witness_alone_has_another_name() {
-        let lost = |from: &str, to: &str| StoreProblem::LargePacketsLost { from: from.into(), to: to.into() };
+        let lost = |from: &str, to: &str| StoreFault::LargePacketsLost { from: from.into(), to: to.into() };
         assert_eq!(
-            worded(&[lost("node1", "node2"), lost("node1", "node3"), StoreProblem::DiskHangs("node3".into())]),
+            worded(&[lost("node1", "node2"), lost("node1", "node3"), StoreFault::DiskHangs("node3".into())]),
             [
                 "witness_cannot_store: node3 cannot store changes: its disk hangs",
                 "cannot_store: large packets are lost from node1 to node2 and from node1 to node3"
             ]
         );
         assert_eq!(
-            worded(&[StoreProblem::DiskFails("node2".into()), lost("node3", "node1")]),
+            worded(&[StoreFault::DiskFails("node2".into()), lost("node3", "node1")]),
             [
                 "cannot_store: node2 cannot store changes: its disk fails or is full",
                 "witness_cannot_store: large packets are lost from node3 to node1"

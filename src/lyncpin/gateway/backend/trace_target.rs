@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lyncpin_admin::{Backend, NotDone, Refusal};
+use lyncpin_admin::{Backend, ApiError, Refusal};
 use lyncpin_node::actor::record;
 use lyncpin_node::store::Loaded;
 use lyncpin_node::trace::{Filter, Tracing, LineKind};
@@ -14,7 +14,7 @@ use super::session_summary::{SessionSummary, session_summaries};
 use crate::gateway::routes::trace::TraceRequest;
 
 /// Traces the messages of one user until the result is dropped. Reads every record, so call it as a scan.
-pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result<Tracing, NotDone> {
+pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result<Tracing, ApiError> {
     let Some(NodeBackend { node, name, features, .. }) = NodeBackend::of(backend) else {
         return Err(Refusal::TracesNoUser { who: request.who }.into());
     };
@@ -42,7 +42,7 @@ pub(super) fn follow(backend: &dyn Backend, mut request: TraceRequest) -> Result
         ends_in_s: request.for_s,
     };
     let tracing = node.tap.begin(whom, begun, request.shows_numbers, Duration::from_secs(request.for_s));
-    tracing.map_err(NotDone::failed)
+    tracing.map_err(ApiError::failed)
 }
 
 /// A full SIP address is traced even if it is not in the user list: the trace then shows why the user is refused.

@@ -3,7 +3,7 @@
 use lyncpin_admin::NotReady;
 use lyncpin_cluster::wire::OUTDATED_REMEDY;
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::store::cluster_node::reverts::PeerProblem;
+use lyncpin_node::store::cluster_node::reverts::PeerFault;
 use lyncpin_node::store::peers::Peers;
 use lyncpin_proto::alert::{Alert, AlertKind};
 
@@ -30,7 +30,7 @@ fn reverts(pair: &ClusterNode, witness: Option<&str>) -> Vec<Alert> {
     if pair.is_replaced() {
         return vec![Alert::new(AlertKind::Replaced.of(own), NotReady::Replaced.to_string(), SWITCH_OFF)];
     }
-    let mut alerts = Vec::from_iter(pair.peer_problems().iter().map(|problem| peer_alert(problem, &own, witness)));
+    let mut alerts = Vec::from_iter(pair.peer_faults().iter().map(|fault| peer_alert(fault, &own, witness)));
     // With a quorum, such a machine joins again by itself.
     for name in pair.emptied_voters().iter().filter(|_| !pair.may_act()) {
         alerts.push(Alert::naming(AlertKind::LostData.of(name), witness, |labels| {
@@ -58,14 +58,14 @@ fn reverts(pair: &ClusterNode, witness: Option<&str>) -> Vec<Alert> {
     alerts
 }
 
-fn peer_alert(problem: &PeerProblem, own: &str, witness: Option<&str>) -> Alert {
-    match problem {
-        PeerProblem::Older(voter) => Alert::naming(AlertKind::OlderData.of(&voter.name), witness, |labels| {
+fn peer_alert(fault: &PeerFault, own: &str, witness: Option<&str>) -> Alert {
+    match fault {
+        PeerFault::Older(voter) => Alert::naming(AlertKind::OlderData.of(&voter.name), witness, |labels| {
             let remedy =
                 format!("it joins again by itself; stop no other machine until then. If it does not, see {GUIDE}");
             [format!("{} has older data than it had", labels.of(&voter.name)), remedy]
         }),
-        PeerProblem::Rival(voter) => {
+        PeerFault::Rival(voter) => {
             let rivals = [own.min(voter.name.as_str()), own.max(voter.name.as_str())];
             let alert = Alert::naming(AlertKind::OtherData.of(&voter.name), witness, |labels| {
                 let [one, other] = rivals.map(|name| labels.of(name));
@@ -78,7 +78,7 @@ fn peer_alert(problem: &PeerProblem, own: &str, witness: Option<&str>) -> Alert 
             });
             alert.concerning(rivals)
         }
-        PeerProblem::Returned(voter) => {
+        PeerFault::Returned(voter) => {
             Alert::naming(AlertKind::ReplacedIsRunning.of(&voter.name), witness, |labels| {
                 let (name, address) = (labels.without_article(&voter.name), &voter.address);
                 [

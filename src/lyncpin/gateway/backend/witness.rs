@@ -10,7 +10,7 @@ use lyncpin_admin::backend::refusal::Refusal;
 use lyncpin_admin::feature::certificates::Certificates;
 use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
-    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, NotDone, RefusalView,
+    AlertSource, Backend, ClusterView, Done, Figures, LinkView, NodeCommand, NodeView, ApiError, RefusalView,
     SessionView,
 };
 use lyncpin_admin::{Failure, NotReady};
@@ -109,14 +109,14 @@ impl WitnessBackend {
         }
     }
 
-    async fn reload(&self) -> Result<Done, NotDone> {
+    async fn reload(&self) -> Result<Done, ApiError> {
         let pair = self.pair.clone();
         let reloading = spawn_blocking(move || pair.reload_certificates());
-        let reloaded = reloading.await.map_err(NotDone::failed)?;
+        let reloaded = reloading.await.map_err(ApiError::failed)?;
         reloaded.map_err(Failure::VoterCertificates)?;
         self.certificates.cluster_reloaded();
         self.alerts.reported.set(AlertKind::VoterCertificate, None);
-        require_answers().map_err(NotDone::failed)?;
+        require_answers().map_err(ApiError::failed)?;
         Ok(Done::new("the certificates are reloaded. Other changes to the configuration file need a restart"))
     }
 }
@@ -163,7 +163,7 @@ impl Backend for WitnessBackend {
         Vec::new()
     }
 
-    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, ApiError> {
         match kind {
             _ if kind == TypeId::of::<PublishedStatus>() => Ok(self.status.clone()),
             _ if kind == TypeId::of::<StopTurn>() => Ok(self.turn.clone()),
@@ -177,7 +177,7 @@ impl Backend for WitnessBackend {
         Figures { certificates: self.certificates.expiries(), ..Figures::default() }
     }
 
-    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+    fn execute(&self, command: NodeCommand) -> BoxFuture<'_, Result<Done, ApiError>> {
         match command {
             NodeCommand::Reload => Box::pin(self.reload()),
             _ => Box::pin(async { Err(Refusal::WitnessServesNoUsers.into()) }),

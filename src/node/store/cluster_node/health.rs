@@ -9,7 +9,7 @@ use super::ClusterNode;
 
 /// Why changes are not stored, although heartbeats may arrive.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum StoreProblem {
+pub enum StoreFault {
     DiskHangs(String),
     DiskFails(String),
     Stalled(String),
@@ -38,28 +38,28 @@ impl ClusterNode {
 
     /// The store problems of all voters. Their reports are small, so they also arrive if the answers to status requests
     /// do not.
-    pub fn store_problems(&self) -> Vec<StoreProblem> {
+    pub fn store_faults(&self) -> Vec<StoreFault> {
         let voters = self.0.node.voters();
         let name = |id: &u64| voters.get(id).map(|voter| voter.name.clone());
-        let mut problems = Vec::new();
+        let mut faults = Vec::new();
         for (id, report) in self.0.node.replica().health_reports() {
             let Some(from) = name(&id) else { continue };
-            problems.extend(report.obstacle.map(|obstacle| match obstacle {
-                Obstacle::DiskHangs => StoreProblem::DiskHangs(from.clone()),
-                Obstacle::DiskFails => StoreProblem::DiskFails(from.clone()),
-                Obstacle::Stalled => StoreProblem::Stalled(from.clone()),
+            faults.extend(report.obstacle.map(|obstacle| match obstacle {
+                Obstacle::DiskHangs => StoreFault::DiskHangs(from.clone()),
+                Obstacle::DiskFails => StoreFault::DiskFails(from.clone()),
+                Obstacle::Stalled => StoreFault::Stalled(from.clone()),
             }));
             let unreached = report.unreached.iter().filter_map(name);
-            problems.extend(unreached.map(|to| StoreProblem::LargePacketsLost { from: from.clone(), to }));
+            faults.extend(unreached.map(|to| StoreFault::LargePacketsLost { from: from.clone(), to }));
             let silent = report.silent.iter().filter_map(name);
-            problems.extend(silent.map(|to| StoreProblem::AllPacketsLost { from: from.clone(), to }));
+            faults.extend(silent.map(|to| StoreFault::AllPacketsLost { from: from.clone(), to }));
             let distant = report.distant.iter().filter_map(|(id, round_trip)| Some((name(id)?, *round_trip)));
-            problems.extend(distant.map(|(to, round_trip)| StoreProblem::TooFar {
+            faults.extend(distant.map(|(to, round_trip)| StoreFault::TooFar {
                 from: from.clone(),
                 to,
                 round_trip,
             }));
         }
-        problems
+        faults
     }
 }

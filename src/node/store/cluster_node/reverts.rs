@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use lyncpin_cluster::standings::ExclusionReason;
-pub use lyncpin_cluster::standings::PeerProblem;
+pub use lyncpin_cluster::standings::PeerFault;
 
 use super::ClusterNode;
 
@@ -13,8 +13,8 @@ impl ClusterNode {
         self.0.node.replica().exclusion_reason() == Some(ExclusionReason::Replaced)
     }
 
-    pub fn peer_problems(&self) -> Vec<PeerProblem> {
-        self.0.node.replica().peer_problems()
+    pub fn peer_faults(&self) -> Vec<PeerFault> {
+        self.0.node.replica().peer_faults()
     }
 
     /// The names of the voters that have lost their data, and have not joined again.

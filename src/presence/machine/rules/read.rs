@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::csta::tree::{Element, Tree};
 use lyncpin_proto::machine::centre::UserType;
 
@@ -11,8 +11,8 @@ use super::{Condition, Configuration, Mapping, Profile, Rules, Scope, UserState}
 
 /// Largest file of rules.
 pub const RULES_BYTES_MAX: usize = 1024 * 1024;
-/// Problems that are reported. The rest of the file is still read.
-const PROBLEMS_MAX: usize = 100;
+/// Diagnostics that are reported. The rest of the file is still read.
+const DIAGNOSTICS_MAX: usize = 100;
 /// Highest availability.
 const AVAILABILITY_MAX: u32 = 65_535;
 
@@ -51,7 +51,7 @@ const MAPPING: [&str; 5] =
     ["icStatus", "direction", "lyncPresenceFromIc", "lyncPresenceToIcStart", "lyncPresenceToIcEnd"];
 
 /// The rules with warnings, or every fault and warning of the text.
-pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
+pub fn read(text: &str) -> Result<(Rules, Vec<Diagnostic>), Vec<Diagnostic>> {
     // The text is decoded already, whatever encoding it declares.
     let declaration = text.trim_start_matches('\u{feff}');
     let body = match declaration.strip_prefix("<?xml ") {
@@ -64,29 +64,29 @@ pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
         Err(error) => {
             let at = error.at().map(|at| text.len() - body.len() + at);
             let rule = error.rule();
-            let problem = Problem::fault("syntax", "").at(at.map(|at| reader.line_at(at)));
-            return Err(vec![problem.allowed(format!("this is not valid XML: {rule}")).remedy("correct the line")]);
+            let diagnostic = Diagnostic::fault("syntax", "").at(at.map(|at| reader.line_at(at)));
+            return Err(vec![diagnostic.allowed(format!("this is not valid XML: {rule}")).remedy("correct the line")]);
         }
     };
     let rules = reader.rules(tree.root());
     match rules {
-        Some(rules) if !reader.problems.iter().any(Problem::is_fault) => Ok((rules, reader.problems)),
-        _ => Err(reader.problems),
+        Some(rules) if !reader.diagnostics.iter().any(Diagnostic::is_fault) => Ok((rules, reader.diagnostics)),
+        _ => Err(reader.diagnostics),
     }
 }
 
-/// Reads the rules, and collects each problem with its line number.
+/// Reads the rules, and collects each diagnostic with its line number.
 struct Reader<'t> {
     text: &'t str,
     line_starts: Vec<usize>,
-    problems: Vec<Problem>,
+    diagnostics: Vec<Diagnostic>,
 }
 
-/// A method that returns `None` for an unusable value has reported the problem.
+/// A method that returns `None` for an unusable value has reported the diagnostic.
 impl<'t> Reader<'t> {
     fn new(text: &'t str) -> Self {
         let line_starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
-        Self { text, line_starts, problems: Vec::new() }
+        Self { text, line_starts, diagnostics: Vec::new() }
     }
 
     fn line_at(&self, at: usize) -> usize {
@@ -98,18 +98,18 @@ impl<'t> Reader<'t> {
         self.line_at((element.name().as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize))
     }
 
-    fn report(&mut self, element: Element<'_, '_>, problem: Problem) {
-        if self.problems.len() < PROBLEMS_MAX {
+    fn report(&mut self, element: Element<'_, '_>, diagnostic: Diagnostic) {
+        if self.diagnostics.len() < DIAGNOSTICS_MAX {
             let line = self.line(element);
-            self.problems.push(problem.at(Some(line)));
+            self.diagnostics.push(diagnostic.at(Some(line)));
         }
     }
 
     fn rules(&mut self, root: Element<'_, '_>) -> Option<Rules> {
         // The file may be the configuration of a whole .NET program. Its other sections are not ours.
         let Some(profiles) = find(root, "profiles") else {
-            let problem = Problem::fault("missing", "profiles").allowed("the file has no <profiles>");
-            self.report(root, problem.remedy("check that it is the file of the presence service"));
+            let diagnostic = Diagnostic::fault("missing", "profiles").allowed("the file has no <profiles>");
+            self.report(root, diagnostic.remedy("check that it is the file of the presence service"));
             return None;
         };
         let mut rules = Rules::default();
@@ -124,9 +124,9 @@ impl<'t> Reader<'t> {
             for name in names {
                 let first = *first_at.entry(name.clone()).or_insert(line);
                 if first != line {
-                    let problem = Problem::fault("profile_twice", "profile").value(&name);
-                    let problem = problem.allowed(format!("the profile in line {first} has it, too"));
-                    self.report(element, problem.remedy("leave it in one of the two"));
+                    let diagnostic = Diagnostic::fault("profile_twice", "profile").value(&name);
+                    let diagnostic = diagnostic.allowed(format!("the profile in line {first} has it, too"));
+                    self.report(element, diagnostic.remedy("leave it in one of the two"));
                 }
             }
             rules.profiles.push(profile);
@@ -139,9 +139,9 @@ impl<'t> Reader<'t> {
         let (allowed, others): (Vec<_>, Vec<_>) =
             element.children().partition(|child| child.name().eq_ignore_ascii_case(name));
         for other in others {
-            let problem = Problem::warning("unknown_element", other.name());
-            let problem = problem.allowed(format!("only <{name}> has an effect in <{}>", element.name()));
-            self.report(other, problem.remedy("correct its name, or remove it"));
+            let diagnostic = Diagnostic::warning("unknown_element", other.name());
+            let diagnostic = diagnostic.allowed(format!("only <{name}> has an effect in <{}>", element.name()));
+            self.report(other, diagnostic.remedy("correct its name, or remove it"));
         }
         allowed
     }
@@ -157,21 +157,21 @@ impl<'t> Reader<'t> {
         for child in element.children() {
             let name = child.name();
             let parent = element.name();
-            let problem = if !is_among(name, allowed) {
+            let diagnostic = if !is_among(name, allowed) {
                 let hint = match similar_name(name, allowed) {
                     Some(similar) => format!("did you mean <{similar}>?"),
                     None => "correct its name, or remove it".to_owned(),
                 };
-                Problem::warning("unknown_element", name)
+                Diagnostic::warning("unknown_element", name)
                     .allowed(format!("it has no effect in <{parent}>"))
                     .remedy(hint)
             } else if !seen.insert(name.to_ascii_lowercase()) {
-                let problem = Problem::warning("element_twice", name).remedy("join the two");
-                problem.allowed(format!("only the first one has an effect in <{parent}>"))
+                let diagnostic = Diagnostic::warning("element_twice", name).remedy("join the two");
+                diagnostic.allowed(format!("only the first one has an effect in <{parent}>"))
             } else {
                 continue;
             };
-            self.report(child, problem);
+            self.report(child, diagnostic);
         }
     }
 
@@ -180,20 +180,20 @@ impl<'t> Reader<'t> {
         // Attributes with a prefix, and the namespace, belong to XML itself.
         for name in element.attribute_names().iter().filter(|name| *name != "xmlns" && !name.contains(':')) {
             let key = format!("{}.{name}", element.name());
-            let problem = if !is_among(name, allowed) {
+            let diagnostic = if !is_among(name, allowed) {
                 let hint = match similar_name(name, allowed) {
                     Some(similar) => format!("did you mean {similar}?"),
                     None => "remove it".to_owned(),
                 };
-                Problem::warning("unknown_attribute", key).allowed("it has no effect").remedy(hint)
+                Diagnostic::warning("unknown_attribute", key).allowed("it has no effect").remedy(hint)
             } else if !seen.insert(name.to_ascii_lowercase()) {
-                Problem::warning("attribute_twice", key)
+                Diagnostic::warning("attribute_twice", key)
                     .allowed("only the first one has an effect")
                     .remedy("remove one")
             } else {
                 continue;
             };
-            self.report(element, problem);
+            self.report(element, diagnostic);
         }
     }
 
@@ -214,9 +214,9 @@ impl<'t> Reader<'t> {
             let first = *first_at.entry(configuration.order).or_insert(line);
             if first != line {
                 let order = configuration.order.to_string();
-                let problem = Problem::warning("order_twice", "augmentationConfiguration.order").value(order);
-                let problem = problem.allowed(format!("if both apply, the one in line {first} counts"));
-                self.report(one, problem.remedy("give each one an order of its own"));
+                let diagnostic = Diagnostic::warning("order_twice", "augmentationConfiguration.order").value(order);
+                let diagnostic = diagnostic.allowed(format!("if both apply, the one in line {first} counts"));
+                self.report(one, diagnostic.remedy("give each one an order of its own"));
             }
             configurations.push(configuration);
         }
@@ -234,8 +234,8 @@ impl<'t> Reader<'t> {
             }
         }
         if users.is_empty() {
-            let problem = Problem::warning("no_users", "users").allowed("a custom profile applies to its <users> only");
-            self.report(element, problem.remedy("name them, or remove the profile"));
+            let diagnostic = Diagnostic::warning("no_users", "users").allowed("a custom profile applies to its <users> only");
+            self.report(element, diagnostic.remedy("name them, or remove the profile"));
         }
         users
     }
@@ -265,8 +265,8 @@ impl<'t> Reader<'t> {
             let mapping = self.mapping(one, to_lync.unwrap_or(true), to_centre.unwrap_or(true));
             mappings.extend(mapping.map(|mapping| (one, mapping)));
         }
-        for (at, problem) in overlap_warnings(&mappings.iter().map(|(_, mapping)| mapping).collect::<Vec<_>>()) {
-            self.report(mappings[at].0, problem);
+        for (at, diagnostic) in overlap_warnings(&mappings.iter().map(|(_, mapping)| mapping).collect::<Vec<_>>()) {
+            self.report(mappings[at].0, diagnostic);
         }
         let mappings = mappings.into_iter().map(|(_, mapping)| mapping).collect();
         to_lync.and(to_centre)?;
@@ -279,8 +279,8 @@ impl<'t> Reader<'t> {
         let list = self.child(element, "qualifications")?;
         let qualifications = self.children(list, "qualification");
         if qualifications.is_empty() {
-            let problem = Problem::fault("missing", "qualification").allowed("a condition without one is never true");
-            self.report(element, problem.remedy("add one, or remove the condition"));
+            let diagnostic = Diagnostic::fault("missing", "qualification").allowed("a condition without one is never true");
+            self.report(element, diagnostic.remedy("add one, or remove the condition"));
         }
         let each = qualifications.into_iter();
         Some(if is_state {
@@ -340,9 +340,9 @@ impl<'t> Reader<'t> {
         if let Some(range) = &range
             && range.is_empty()
         {
-            let problem = Problem::fault("range", "lyncPresenceToIcEnd").value(range.end().to_string());
-            let problem = problem.allowed(format!("the range begins at {}", range.start()));
-            self.report(element, problem.remedy("write a number that is not below it"));
+            let diagnostic = Diagnostic::fault("range", "lyncPresenceToIcEnd").value(range.end().to_string());
+            let diagnostic = diagnostic.allowed(format!("the range begins at {}", range.start()));
+            self.report(element, diagnostic.remedy("write a number that is not below it"));
             return None;
         }
         Some(Mapping {
@@ -370,8 +370,8 @@ impl<'t> Reader<'t> {
     }
 
     fn missing(&mut self, element: Element<'_, '_>, name: &str) {
-        let problem = Problem::fault("missing", format!("{}.{name}", element.name()));
-        self.report(element, problem.allowed("it must be given").remedy(format!("add {name} to <{}>", element.name())));
+        let diagnostic = Diagnostic::fault("missing", format!("{}.{name}", element.name()));
+        self.report(element, diagnostic.allowed("it must be given").remedy(format!("add {name} to <{}>", element.name())));
     }
 
     fn required(&mut self, element: Element<'_, '_>, name: &'static str) -> Option<String> {
@@ -414,8 +414,8 @@ impl<'t> Reader<'t> {
     }
 
     fn wrong(&mut self, element: Element<'_, '_>, name: &str, text: &str, allowed: &str) {
-        let problem = Problem::fault("form", format!("{}.{name}", element.name())).value(format!("{text:?}"));
-        self.report(element, problem.allowed(format!("allowed is {allowed}")).remedy("write such a value"));
+        let diagnostic = Diagnostic::fault("form", format!("{}.{name}", element.name())).value(format!("{text:?}"));
+        self.report(element, diagnostic.allowed(format!("allowed is {allowed}")).remedy("write such a value"));
     }
 }
 

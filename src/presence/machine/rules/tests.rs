@@ -46,22 +46,22 @@ fn rcc(map: &str) -> Rules {
 #[track_caller]
 fn good(text: &str) -> Rules {
     match read(text) {
-        Ok((rules, problems)) if problems.is_empty() => rules,
+        Ok((rules, diagnostics)) if diagnostics.is_empty() => rules,
         other => panic!("{other:?}"),
     }
 }
 
-/// Line and rule of each problem, and whether the file is refused.
-fn problems(text: &str) -> (Vec<(usize, &'static str)>, bool) {
-    let (problems, is_refused) = match read(text) {
+/// Line and rule of each diagnostic, and whether the file is refused.
+fn diagnostics(text: &str) -> (Vec<(usize, &'static str)>, bool) {
+    let (diagnostics, is_refused) = match read(text) {
         Ok((_, warnings)) => (warnings, false),
-        Err(problems) => (problems, true),
+        Err(diagnostics) => (diagnostics, true),
     };
-    let describe = |problem: lyncpin_proto::config::Problem| {
-        assert!(!problem.allowed.is_empty() && !problem.remedy.is_empty(), "{problem}");
-        (problem.line.expect("a line"), problem.rule)
+    let describe = |diagnostic: lyncpin_proto::config::Diagnostic| {
+        assert!(!diagnostic.allowed.is_empty() && !diagnostic.remedy.is_empty(), "{diagnostic}");
+        (diagnostic.line.expect("a line"), diagnostic.rule)
     };
-    (problems.into_iter().map(describe).collect(), is_refused)
+    (diagnostics.into_iter().map(describe).collect(), is_refused)
 }
 
 fn alice() -> Person {
@@ -84,7 +84,7 @@ fn set<'r>(rules: &'r Rules, person: &Person, availability: u32) -> Option<&'r s
 
 #[test]
 fn the_built_in_rules_have_no_warnings_and_cover_every_type() {
-    assert_eq!(problems(BUILT_IN), (vec![], false));
+    assert_eq!(diagnostics(BUILT_IN), (vec![], false));
     let rules = Rules::built_in();
     for kind in [UserType::EnterpriseVoice, UserType::Rcc, UserType::ImOnly] {
         let person = Person { kind, state: UserState::LoggedInToClient, ..alice() };
@@ -130,7 +130,7 @@ fn of_the_configurations_that_apply_the_lowest_order_counts() {
 fn of_the_same_order_the_first_one_counts_with_a_warning() {
     let two = configuration(1, "", &available(3_001)) + "\n" + &configuration(1, "", &available(3_002));
     let text = file(&profile(RCC, &two));
-    assert_eq!(problems(&text), (vec![(11, "order_twice")], false));
+    assert_eq!(diagnostics(&text), (vec![(11, "order_twice")], false));
     assert_eq!(shown(&read(&text).unwrap().0, &alice(), "Available"), Some(3_001));
 }
 
@@ -231,7 +231,7 @@ fn overlapping_ranges_get_a_warning_and_the_first_one_counts() {
         mapping("On Holiday", 15_500, (15_000, 17_999), "OneWayToLync"),
     ];
     let text = file(&profile(RCC, &configuration(1, "", &map.join("\n"))));
-    assert_eq!(problems(&text), (vec![(9, "overlap")], false));
+    assert_eq!(diagnostics(&text), (vec![(9, "overlap")], false));
     assert_eq!(set(&read(&text).unwrap().0, &alice(), 15_500), Some("Away from desk"));
 }
 
@@ -239,7 +239,7 @@ fn overlapping_ranges_get_a_warning_and_the_first_one_counts() {
 fn a_presence_that_maps_to_another_status_gets_a_warning() {
     let map = [mapping("Busy", 3_500, (6_000, 8_999), "TwoWay"), mapping("busy", 6_500, (0, 0), "OneWayToLync")];
     let text = file(&profile(RCC, &configuration(1, "", &map.join("\n"))));
-    assert_eq!(problems(&text), (vec![(8, "ping_pong"), (9, "status_twice")], false));
+    assert_eq!(diagnostics(&text), (vec![(8, "ping_pong"), (9, "status_twice")], false));
 }
 
 #[test]
@@ -253,11 +253,11 @@ fn every_fault_is_reported_with_its_line_and_refuses_the_file() {
     let text = file(&profile(RCC, &configuration(1, "", &map.join("\n"))));
     let missing = [(10, "missing"); 3];
     let expected = [&[(8, "range"), (9, "form")], &missing[..], &[(11, "missing"), (11, "form")]].concat();
-    assert_eq!(problems(&text), (expected, true));
+    assert_eq!(diagnostics(&text), (expected, true));
 
     let with = |from: &str, to: &str| {
         let one = configuration(1, &condition("UserState", &["LoggedOut"]), &available(3_500));
-        problems(&file(&profile(RCC, &one)).replacen(from, to, 1))
+        diagnostics(&file(&profile(RCC, &one)).replacen(from, to, 1))
     };
     for (from, to, line, rule) in [
         ("\"Global\"", "\"User\"", 3, "form"),
@@ -273,7 +273,7 @@ fn every_fault_is_reported_with_its_line_and_refuses_the_file() {
     ] {
         assert_eq!(with(from, to), (vec![(line, rule)], true), "{from} → {to}");
     }
-    assert_eq!(problems("<configuration/>"), (vec![(1, "missing")], true));
+    assert_eq!(diagnostics("<configuration/>"), (vec![(1, "missing")], true));
 }
 
 #[test]
@@ -283,17 +283,17 @@ fn a_person_or_type_with_two_profiles_refuses_the_file() {
         profile(of, &configuration(1, "", "")).replacen(">\n", &format!("><users><user>{user}</user></users>\n"), 1)
     };
     let twice = file(&(custom("alice") + "\n" + &custom("Alice")));
-    assert_eq!(problems(&twice), (vec![(13, "profile_twice")], true));
+    assert_eq!(diagnostics(&twice), (vec![(13, "profile_twice")], true));
     let global = profile(RCC, &configuration(1, "", ""));
-    assert_eq!(problems(&file(&(global.clone() + "\n" + &global))), (vec![(13, "profile_twice")], true));
+    assert_eq!(diagnostics(&file(&(global.clone() + "\n" + &global))), (vec![(13, "profile_twice")], true));
 }
 
 #[test]
 fn a_misspelt_element_is_a_warning() {
     let text = file(&profile(RCC, &configuration(1, "", "<presenceMaping/>")));
-    assert_eq!(problems(&text), (vec![(8, "unknown_element")], false));
+    assert_eq!(diagnostics(&text), (vec![(8, "unknown_element")], false));
     let without_users = profile("scope=\"Custom\" qualifier=\"x\"", &configuration(1, "", ""));
-    assert_eq!(problems(&file(&without_users)), (vec![(3, "no_users")], false));
+    assert_eq!(diagnostics(&file(&without_users)), (vec![(3, "no_users")], false));
 }
 
 #[test]
@@ -311,6 +311,6 @@ fn every_unknown_attribute_is_a_warning() {
     let text = file(&profile(RCC, &one));
     for (before, line) in [("scope=", 3), ("order=", 5), ("value=", 6), ("icStatus=", 8)] {
         let text = text.replace(before, &format!("colour=\"red\" {before}"));
-        assert_eq!(problems(&text), (vec![(line, "unknown_attribute")], false), "{before}");
+        assert_eq!(diagnostics(&text), (vec![(line, "unknown_attribute")], false), "{before}");
     }
 }

@@ -5,8 +5,8 @@ use std::path::Path;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::problem::{Problem, sort};
-use super::reader::{Input, Key, Lines, PROBLEMS_MAX, Setting};
+use super::problem::{Diagnostic, sort};
+use super::reader::{Input, Key, Lines, DIAGNOSTICS_MAX, Setting};
 use super::section::UsersFile;
 use super::text::{SAVE_AS_UTF8, UNREADABLE, decode_settings};
 use super::{Config, UserEntry, cross};
@@ -14,62 +14,62 @@ use super::{Config, UserEntry, cross};
 /// Largest configuration file. Many users belong in a users file.
 pub const CONFIG_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// A configuration and its problems. If one of them is a fault, the configuration must not be used.
+/// A configuration and its diagnostics. If one of them is a fault, the configuration must not be used.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Checked {
     pub config: Config,
     /// Sorted by place.
-    pub problems: Vec<Problem>,
+    pub diagnostics: Vec<Diagnostic>,
     /// Lines of the keys, for further checks.
     pub lines: Lines,
 }
 
 impl Checked {
     pub fn has_faults(&self) -> bool {
-        self.problems.iter().any(Problem::is_fault)
+        self.diagnostics.iter().any(Diagnostic::is_fault)
     }
 }
 
 /// The configuration, or every fault and warning at once.
-pub fn check(text: &str) -> Result<Config, Vec<Problem>> {
+pub fn check(text: &str) -> Result<Config, Vec<Diagnostic>> {
     let checked = examine(text);
-    if checked.has_faults() { Err(checked.problems) } else { Ok(checked.config) }
+    if checked.has_faults() { Err(checked.diagnostics) } else { Ok(checked.config) }
 }
 
 /// Like [`check`], also with warnings and line numbers.
 pub fn examine(text: &str) -> Checked {
     let text = text.trim_prefix('\u{feff}');
     if text.len() > CONFIG_BYTES_MAX {
-        let problem = Problem::fault("too_long", "").value(format!("{} bytes", text.len()));
-        let problem = problem.allowed(format!("a configuration has at most {CONFIG_BYTES_MAX} bytes"));
-        let problem = problem.remedy("put the users into a file of their own and name it in [users] file");
-        return Checked { config: Config::default(), problems: vec![problem], lines: Lines::default() };
+        let diagnostic = Diagnostic::fault("too_long", "").value(format!("{} bytes", text.len()));
+        let diagnostic = diagnostic.allowed(format!("a configuration has at most {CONFIG_BYTES_MAX} bytes"));
+        let diagnostic = diagnostic.remedy("put the users into a file of their own and name it in [users] file");
+        return Checked { config: Config::default(), diagnostics: vec![diagnostic], lines: Lines::default() };
     }
-    let (mut config, mut problems, lines) = read::<Config>(text);
-    if problems.iter().all(|problem| problem.rule != "syntax") {
-        problems.extend(cross::check(&config, &lines, &problems));
+    let (mut config, mut diagnostics, lines) = read::<Config>(text);
+    if diagnostics.iter().all(|diagnostic| diagnostic.rule != "syntax") {
+        diagnostics.extend(cross::check(&config, &lines, &diagnostics));
     }
     super::proxy::inherit(&mut config);
-    sort(&mut problems);
-    Checked { config, problems, lines }
+    sort(&mut diagnostics);
+    Checked { config, diagnostics, lines }
 }
 
-/// The `[[user]]` tables of a users file, with their problems and lines.
-pub fn examine_users(text: &str) -> (Vec<UserEntry>, Vec<Problem>, Lines) {
-    let (file, problems, lines) = read::<UsersFile>(text);
-    (file.user, problems, lines)
+/// The `[[user]]` tables of a users file, with their diagnostics and lines.
+pub fn examine_users(text: &str) -> (Vec<UserEntry>, Vec<Diagnostic>, Lines) {
+    let (file, diagnostics, lines) = read::<UsersFile>(text);
+    (file.user, diagnostics, lines)
 }
 
-fn read<T: Setting + Default>(text: &str) -> (T, Vec<Problem>, Lines) {
+fn read<T: Setting + Default>(text: &str) -> (T, Vec<Diagnostic>, Lines) {
     // Text that is copied from a web page has no-break spaces, which TOML does not accept as spaces.
     let text = &text.replace('\u{a0}', " ");
     let key_paths = T::keys("").into_iter().filter(|key| !key.is_table).map(|key| key.path).collect();
     let input = Input::new(text, key_paths);
     let (mut document, errors) = DeTable::parse_recoverable(text);
-    for error in errors.iter().take(PROBLEMS_MAX) {
+    for error in errors.iter().take(DIAGNOSTICS_MAX) {
         let span = error.span().unwrap_or_default();
-        let problem = Problem::fault("syntax", "").at(Some(input.line(&span)));
-        let problem = Problem { column: Some(input.column(&span)), ..problem };
+        let diagnostic = Diagnostic::fault("syntax", "").at(Some(input.line(&span)));
+        let diagnostic = Diagnostic { column: Some(input.column(&span)), ..diagnostic };
         let line = text.lines().nth(input.line(&span) - 1).unwrap_or_default();
         let mistake = if line.contains(UNREADABLE) {
             Some(("this line is not valid UTF-8", SAVE_AS_UTF8))
@@ -77,8 +77,8 @@ fn read<T: Setting + Default>(text: &str) -> (T, Vec<Problem>, Lines) {
             probable_mistake(line)
         };
         input.report(match mistake {
-            Some((allowed, hint)) => problem.allowed(allowed).remedy(hint),
-            None => problem
+            Some((allowed, hint)) => diagnostic.allowed(allowed).remedy(hint),
+            None => diagnostic
                 .allowed(format!("this is not valid TOML: {}", error.message()))
                 .remedy("correct the line; see toml.io"),
         });
@@ -88,9 +88,9 @@ fn read<T: Setting + Default>(text: &str) -> (T, Vec<Problem>, Lines) {
     let span = document.span();
     let document = Spanned::new(span, DeValue::Table(document.into_inner()));
     let found = T::read(&input, &document, "", "a table").unwrap_or_default();
-    let (mut problems, lines) = input.finish();
-    drop_follow_on_problems(&mut problems);
-    (found, problems, lines)
+    let (mut diagnostics, lines) = input.finish();
+    drop_follow_on_diagnostics(&mut diagnostics);
+    (found, diagnostics, lines)
 }
 
 /// Converts the old forms of a file to the present ones. A key that moves keeps its line.
@@ -121,17 +121,17 @@ fn migration(file: &mut DeTable<'_>) {
     }
 }
 
-/// After a syntax error, other problems may be wrong. Keys that the parser skipped are not missing, a misread line has a
+/// After a syntax error, other diagnostics may be wrong. Keys that the parser skipped are not missing, a misread line has a
 /// wrong value, and keys after an invalid table header belong to another table.
-fn drop_follow_on_problems(problems: &mut Vec<Problem>) {
+fn drop_follow_on_diagnostics(diagnostics: &mut Vec<Diagnostic>) {
     let broken: Vec<_> =
-        problems.iter().filter(|problem| problem.rule == "syntax").map(|problem| problem.line).collect();
+        diagnostics.iter().filter(|diagnostic| diagnostic.rule == "syntax").map(|diagnostic| diagnostic.line).collect();
     let Some(first) = broken.iter().min() else { return };
-    problems.retain(|problem| match problem.rule {
+    diagnostics.retain(|diagnostic| match diagnostic.rule {
         "syntax" => true,
         "missing" => false,
-        "unknown_key" => problem.line < *first,
-        _ => !broken.contains(&problem.line),
+        "unknown_key" => diagnostic.line < *first,
+        _ => !broken.contains(&diagnostic.line),
     });
 }
 
@@ -151,7 +151,7 @@ fn probable_mistake(line: &str) -> Option<(&'static str, &'static str)> {
 }
 
 /// Reads a file, together with the node's copy of the stored settings. Relative paths start at the file's folder. A file
-/// that cannot be read is reported as a problem.
+/// that cannot be read is reported as a diagnostic.
 pub fn load(path: &Path) -> Checked {
     super::site::Merged::load(path).into_checked()
 }
@@ -159,8 +159,8 @@ pub fn load(path: &Path) -> Checked {
 /// Reads a file alone. Also returns its text, if that is within the limit.
 pub(super) fn load_file(path: &Path) -> (Checked, Option<String>) {
     let unreadable = |reason: String, hint: &str| {
-        let problems = vec![Problem::fault("unreadable", path.display().to_string()).allowed(reason).remedy(hint)];
-        (Checked { config: Config::default(), problems, lines: Lines::default() }, None)
+        let diagnostics = vec![Diagnostic::fault("unreadable", path.display().to_string()).allowed(reason).remedy(hint)];
+        (Checked { config: Config::default(), diagnostics, lines: Lines::default() }, None)
     };
     let bytes = match read_bounded(path, CONFIG_BYTES_MAX) {
         Ok(bytes) => bytes,

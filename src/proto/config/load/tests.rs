@@ -19,10 +19,10 @@ device = "5101"
 licensed = true
 "#;
 
-/// `key rule` of each problem, one a line.
+/// `key rule` of each diagnostic, one a line.
 fn found(text: &str) -> String {
-    let problems = examine(text).problems;
-    problems.iter().map(|problem| format!("{} {}\n", problem.key, problem.rule)).collect()
+    let diagnostics = examine(text).diagnostics;
+    diagnostics.iter().map(|diagnostic| format!("{} {}\n", diagnostic.key, diagnostic.rule)).collect()
 }
 
 fn with(more: &str) -> String {
@@ -70,7 +70,7 @@ fn the_reference_names_every_key_and_its_defaults_are_taken() {
     };
     let mut text: String = reference.split("#[[").next().unwrap_or_default().lines().map(as_default).collect();
     text.push_str("[[cti]]\nname = \"cm1\"\naddress = \"csta://127.0.0.1:8800\"\n");
-    let config = check(&text).unwrap_or_else(|problems| panic!("{problems:#?}\n{text}"));
+    let config = check(&text).unwrap_or_else(|diagnostics| panic!("{diagnostics:#?}\n{text}"));
     assert_eq!(config.sip, crate::config::Sip::default());
 }
 
@@ -78,7 +78,7 @@ fn the_reference_names_every_key_and_its_defaults_are_taken() {
 fn unknown_keys_are_faults_that_name_the_nearest_one() {
     let checked =
         examine(&format!("{SAMPLE}\n[sipp]\nfqdn = \"a\"\n[log]\nlevl = \"info\"\nkeepalive_s = 5\nzzz = 1\n"));
-    let reported: Vec<_> = checked.problems.iter().map(|p| (p.key.as_str(), p.line, p.remedy.as_str())).collect();
+    let reported: Vec<_> = checked.diagnostics.iter().map(|p| (p.key.as_str(), p.line, p.remedy.as_str())).collect();
     assert_eq!(
         reported,
         [
@@ -93,8 +93,8 @@ fn unknown_keys_are_faults_that_name_the_nearest_one() {
 #[test]
 fn secrets_in_the_file_are_refused_and_not_repeated() {
     let checked = examine(&SAMPLE.replace("name = \"cm1\"", "name = \"cm1\"\npassword = \"hunter2\""));
-    assert_eq!(checked.problems.len(), 1);
-    assert_eq!(checked.problems[0].rule, "secret_in_file");
+    assert_eq!(checked.diagnostics.len(), 1);
+    assert_eq!(checked.diagnostics[0].rule, "secret_in_file");
     assert!(!format!("{checked:?}").contains("hunter2"));
 }
 
@@ -102,7 +102,7 @@ fn secrets_in_the_file_are_refused_and_not_repeated() {
 fn a_misspelt_key_does_not_reveal_its_password() {
     for line in ["adress = 'dmcc://cti:hunter2@aes'", "pasword = 'hunter2'", "Password = 'hunter2'"] {
         let checked = examine(&SAMPLE.replace("name = \"cm1\"", &format!("name = \"cm1\"\n{line}")));
-        assert_eq!(checked.problems.len(), 1, "{line}");
+        assert_eq!(checked.diagnostics.len(), 1, "{line}");
         assert!(!format!("{checked:?}").contains("hunter2"), "{line}");
     }
 }
@@ -127,10 +127,10 @@ fn a_ninth_link_is_refused_by_its_name() {
     let eight: String = (2..=8).map(link).collect();
     assert_eq!(with(&eight), "");
     let checked = examine(&format!("{SAMPLE}\n{eight}{}", link(9)));
-    assert_eq!(checked.problems.len(), 1);
-    assert_eq!(checked.problems[0].key, "cti[8].name");
-    assert_eq!(checked.problems[0].value.as_deref(), Some("\"cm9\""));
-    assert!(checked.problems[0].line.is_some());
+    assert_eq!(checked.diagnostics.len(), 1);
+    assert_eq!(checked.diagnostics[0].key, "cti[8].name");
+    assert_eq!(checked.diagnostics[0].value.as_deref(), Some("\"cm9\""));
+    assert!(checked.diagnostics[0].line.is_some());
 }
 
 #[test]
@@ -201,7 +201,7 @@ fn listeners_and_peers_must_fit_together() {
 #[test]
 fn a_line_that_is_no_toml_is_reported_and_the_rest_is_still_checked() {
     let checked = examine("[sip]\nfqdn = \nkeepalive_s = 1200\n[log]\nlevel = \"loud\"\n");
-    let reported: Vec<_> = checked.problems.iter().map(|p| (p.key.as_str(), p.line, p.rule)).collect();
+    let reported: Vec<_> = checked.diagnostics.iter().map(|p| (p.key.as_str(), p.line, p.rule)).collect();
     assert_eq!(
         reported,
         [("", Some(2), "syntax"), ("sip.keepalive_s", Some(3), "range"), ("log.level", Some(5), "form"),]
@@ -217,7 +217,7 @@ fn encodings_and_line_ends_are_accepted_or_reported() {
         load(&path)
     };
     let plain = load_bytes(SAMPLE.as_bytes());
-    assert_eq!(plain.problems, []);
+    assert_eq!(plain.diagnostics, []);
     let windows = SAMPLE.replace('\n', "\r\n");
     let utf16: Vec<u8> = format!("\u{feff}{windows}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let remark = [b"# B\xfcro\r\n".as_slice(), windows.as_bytes()].concat();
@@ -226,11 +226,11 @@ fn encodings_and_line_ends_are_accepted_or_reported() {
     for bytes in [&utf16, &utf16[2..], &remark, &in_code_page, copied.as_bytes(), SAMPLE.replace('\n', "\r").as_bytes()]
     {
         let checked = load_bytes(bytes);
-        assert_eq!((&checked.config, &checked.problems), (&plain.config, &Vec::new()), "{bytes:x?}");
+        assert_eq!((&checked.config, &checked.diagnostics), (&plain.config, &Vec::new()), "{bytes:x?}");
     }
     let reported = |bytes: &[u8]| {
-        let problem = load_bytes(bytes).problems.swap_remove(0);
-        (problem.line, problem.rule, problem.remedy)
+        let diagnostic = load_bytes(bytes).diagnostics.swap_remove(0);
+        (diagnostic.line, diagnostic.rule, diagnostic.remedy)
     };
     let name = SAMPLE.find("cm1").expect("a link");
     let guess = [&SAMPLE.as_bytes()[..name], b"B\xfcro", &SAMPLE.as_bytes()[name + 3..]].concat();
@@ -253,7 +253,7 @@ fn encodings_and_line_ends_are_accepted_or_reported() {
 fn warnings_alone_do_not_refuse_a_file() {
     let text = SAMPLE.replace("[\"127.0.0.1\"]", "[\"0.0.0.0/0\"]");
     assert!(check(&text).is_ok());
-    assert_eq!(examine(&text).problems[0].severity, Severity::Warning);
+    assert_eq!(examine(&text).diagnostics[0].severity, Severity::Warning);
 }
 
 #[test]
@@ -281,12 +281,12 @@ fn relative_paths_start_at_the_folder_of_the_file() {
     );
     std::fs::write(&path, text).expect("write");
     let checked = load(&path);
-    assert_eq!(checked.problems, []);
+    assert_eq!(checked.diagnostics, []);
     assert_eq!(checked.config.users.file, Some(folder.path().join("users.csv")));
     assert_eq!(checked.config.users.contacts_file, Some(folder.path().join("suppliers.csv")));
     assert_eq!(checked.config.active_directory.attribute_file, Some(folder.path().join("attributes.txt")));
     assert_eq!(checked.config.node.data_dir, folder.path().join("data"));
-    assert_eq!(load(&folder.path().join("absent.toml")).problems[0].rule, "unreadable");
+    assert_eq!(load(&folder.path().join("absent.toml")).diagnostics[0].rule, "unreadable");
 }
 
 proptest::proptest! {
@@ -348,8 +348,8 @@ fn the_last_pace_below_a_voter_counts_and_keeps_its_line() {
     let with_last = |pace| examine(&format!("[cluster]\npace = \"default\"\n{}{}", voter(1, "lan"), voter(2, pace)));
     assert_eq!(with_last("wan").config.cluster.pace.keyword(), "wan");
 
-    let problems = with_last("slow").problems;
-    let of_pace = problems.iter().filter(|problem| problem.key.contains("pace"));
-    assert_eq!(Vec::from_iter(of_pace.map(|problem| (&*problem.key, problem.line))), [("cluster.pace", Some(10))]);
+    let diagnostics = with_last("slow").diagnostics;
+    let of_pace = diagnostics.iter().filter(|diagnostic| diagnostic.key.contains("pace"));
+    assert_eq!(Vec::from_iter(of_pace.map(|diagnostic| (&*diagnostic.key, diagnostic.line))), [("cluster.pace", Some(10))]);
     assert_eq!(with_last("wan").lines.of("cluster.pace"), Some(10));
 }

@@ -13,7 +13,7 @@ use super::sections::{MACHINE_KEYS, Sections, Values, set, value_at, values, vis
 use super::version::{Version, stored_name};
 use crate::config::field::Kind;
 use crate::config::load::{CONFIG_BYTES_MAX, read_bounded};
-use crate::config::{Checked, Config, Problem, SecretSource, examine};
+use crate::config::{Checked, Config, Diagnostic, SecretSource, examine};
 
 /// The paths of stored files are valid until this is dropped.
 pub struct Merged {
@@ -34,8 +34,8 @@ impl Merged {
         let file = Arc::new(ConfigFile::read(path));
         let copy = file.settings_folder().current().map_err(|error| error.to_string());
         let mut merged = Self::of(file.clone(), copy.clone().unwrap_or_default());
-        let no_key = merged.checked.problems.iter().find(|problem| problem.rule == "no_key");
-        let failure = copy.err().or(no_key.map(|problem| problem.allowed.clone()));
+        let no_key = merged.checked.diagnostics.iter().find(|diagnostic| diagnostic.rule == "no_key");
+        let failure = copy.err().or(no_key.map(|diagnostic| diagnostic.allowed.clone()));
         if failure.is_some() {
             merged = Self::of(file.clone(), Version::default());
         }
@@ -45,8 +45,8 @@ impl Merged {
             merged.site = Sections::from_iter([("sip".to_owned(), json!({ "listen": ["tcp://127.0.0.1:0"] }))]);
             merged.checked = checked(&file, merged.site.clone());
         }
-        merged.checked.problems.extend(failure.map(|reason| {
-            Problem::warning("settings_copy", "node.data_dir")
+        merged.checked.diagnostics.extend(failure.map(|reason| {
+            Diagnostic::warning("settings_copy", "node.data_dir")
                 .allowed(format!("this node's copy of the stored settings cannot be used: {reason}"))
                 .remedy("start the node; it reads the settings from the store, and their key from the other node")
         }));
@@ -62,8 +62,8 @@ impl Merged {
         fit_to_machine(&mut stored, &file);
         let site = file.over(stored);
         let mut checked = checked(&file, site.clone());
-        checked.problems.retain(|problem| faults.iter().all(|fault| fault.key != problem.key));
-        checked.problems.extend(faults);
+        checked.diagnostics.retain(|diagnostic| faults.iter().all(|fault| fault.key != diagnostic.key));
+        checked.diagnostics.extend(faults);
         Self { file, version, checked, site, files }
     }
 
@@ -78,20 +78,20 @@ impl Merged {
     }
 
     /// Moves a problem inside a stored file to the key that names the file.
-    pub fn at_its_key(&self, mut problem: Problem) -> Problem {
+    pub fn at_its_key(&self, mut diagnostic: Diagnostic) -> Diagnostic {
         for (key, file) in &self.files {
             let path = file.path();
-            if problem.file.take_if(|file| *file == path).is_some() {
-                let line = problem.line.take().map(|line| format!("line {line}: ")).unwrap_or_default();
-                (problem.key, problem.allowed) = (key.clone(), line + &problem.allowed);
+            if diagnostic.file.take_if(|file| *file == path).is_some() {
+                let line = diagnostic.line.take().map(|line| format!("line {line}: ")).unwrap_or_default();
+                (diagnostic.key, diagnostic.allowed) = (key.clone(), line + &diagnostic.allowed);
             }
-            if problem.key == *key {
-                problem.value = None;
-                problem.allowed = problem.allowed.replace(&path, "the file");
-                problem.remedy = problem.remedy.replace(&path, "FILE");
+            if diagnostic.key == *key {
+                diagnostic.value = None;
+                diagnostic.allowed = diagnostic.allowed.replace(&path, "the file");
+                diagnostic.remedy = diagnostic.remedy.replace(&path, "FILE");
             }
         }
-        problem
+        diagnostic
     }
 
     /// The keys that must be the same on every node. Reads the files that they name.
@@ -120,24 +120,24 @@ impl Merged {
 fn checked(file: &ConfigFile, mut sections: Sections) -> Checked {
     sections.extend(file.machine.clone().unwrap_or_default());
     set(&mut sections, "node.stored_settings", Some(true.into()));
-    let Checked { mut config, mut problems, .. } = match toml::to_string(&sections) {
+    let Checked { mut config, mut diagnostics, .. } = match toml::to_string(&sections) {
         Ok(text) => examine(&text),
         Err(error) => {
-            let fault = Problem::fault("type", "").allowed(format!("a value cannot be written as TOML: {error}"));
-            return Checked { problems: vec![fault.remedy("remove it")], ..file.checked.clone() };
+            let fault = Diagnostic::fault("type", "").allowed(format!("a value cannot be written as TOML: {error}"));
+            return Checked { diagnostics: vec![fault.remedy("remove it")], ..file.checked.clone() };
         }
     };
     config.rebase(file.parent());
     config.node.stored_settings = file.checked.config.node.stored_settings;
     let lines = file.checked.lines.clone();
-    problems.iter_mut().for_each(|problem| (problem.line, problem.column) = (lines.of(&problem.key), None));
-    problems.extend(file.checked.problems.iter().filter(|problem| problem.rule == "encoding").cloned());
-    Checked { config, problems, lines }
+    diagnostics.iter_mut().for_each(|diagnostic| (diagnostic.line, diagnostic.column) = (lines.of(&diagnostic.key), None));
+    diagnostics.extend(file.checked.diagnostics.iter().filter(|diagnostic| diagnostic.rule == "encoding").cloned());
+    Checked { config, diagnostics, lines }
 }
 
 /// Replaces the names of stored files by paths. Other paths and environment variables are faults: with them, the admin
 /// page could send any secret of the machine to a server of its choice.
-fn open_files(sections: &mut Sections, version: &Version, file: &ConfigFile) -> (Files, Vec<Problem>) {
+fn open_files(sections: &mut Sections, version: &Version, file: &ConfigFile) -> (Files, Vec<Diagnostic>) {
     let folder = file.settings_folder();
     let (keys, mut files, mut faults) = (folder.keys(), Files::new(), Vec::new());
     visit(sections, &mut |key, field, value| {
@@ -147,7 +147,7 @@ fn open_files(sections: &mut Sections, version: &Version, file: &ConfigFile) -> 
         let named = std::mem::replace(value, "/dev/null".into());
         let stored = stored_name(&named).filter(|_| field.is_file()).and_then(|name| version.files.get_key_value(name));
         let Some((name, sealed)) = stored else {
-            let fault = Problem::fault("not_stored", key).allowed("stored settings can only use stored files");
+            let fault = Diagnostic::fault("not_stored", key).allowed("stored settings can only use stored files");
             return faults.push(fault.remedy("upload the file, or enter the password"));
         };
         match keys.open(name, sealed).map(MemoryFile::of) {
@@ -156,10 +156,10 @@ fn open_files(sections: &mut Sections, version: &Version, file: &ConfigFile) -> 
                 files.push((key.to_owned(), file));
             }
             Some(Err(error)) => faults.push(
-                Problem::fault("no_memory", key).allowed(format!("it cannot be opened: {error}")).remedy("try again"),
+                Diagnostic::fault("no_memory", key).allowed(format!("it cannot be opened: {error}")).remedy("try again"),
             ),
             None => faults.push(
-                Problem::fault("no_key", key)
+                Diagnostic::fault("no_key", key)
                     .allowed(format!("it is encrypted with {}.key, which this node does not have", sealed.key))
                     .remedy(format!("copy that file into {}, or enter the value again", folder.keys_path().display())),
             ),

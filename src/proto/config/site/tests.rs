@@ -21,7 +21,7 @@ fn merged(text: &str, stored: Value) -> (Merged, TempDir) {
 }
 
 fn rules(merged: &Merged) -> Vec<(&str, &str)> {
-    merged.checked.problems.iter().map(|problem| (problem.rule, problem.key.as_str())).collect()
+    merged.checked.diagnostics.iter().map(|diagnostic| (diagnostic.rule, diagnostic.key.as_str())).collect()
 }
 
 fn link_with(key: &str, value: Value) -> Value {

@@ -12,7 +12,7 @@ use super::folder::SettingsFolder;
 use super::key_ring::Key;
 use super::key_ring::Sealed;
 use super::sections::{KeyChange, Sections, changes, values, visit};
-use crate::config::Problem;
+use crate::config::Diagnostic;
 use crate::config::field::Kind;
 
 /// A key that names a file has this value, followed by a name in [`Version::files`].
@@ -37,7 +37,7 @@ pub struct Version {
 
 impl Version {
     /// Moves the content of `{"text": ...}` and `{"base64": ...}` into the files. Returns the faults.
-    pub fn seal_uploads(&mut self, folder: &SettingsFolder) -> Vec<Problem> {
+    pub fn seal_uploads(&mut self, folder: &SettingsFolder) -> Vec<Diagnostic> {
         let mut faults = Vec::new();
         visit(&mut self.sections, &mut |key, field, value| {
             let Some(content) = uploaded(value).filter(|_| field.is_file()) else { return };
@@ -47,7 +47,7 @@ impl Version {
                     self.files.entry(name).or_insert(sealed);
                 }
                 Err(error) => faults.push(
-                    Problem::fault("no_key", key)
+                    Diagnostic::fault("no_key", key)
                         .allowed(format!("it cannot be encrypted: {error}"))
                         .remedy("let the service write to [node] data_dir"),
                 ),

@@ -29,20 +29,20 @@ const IN_FLIGHT_MS: u64 = 1_000;
 #[derive(Clone, Debug, PartialEq)]
 enum Resolution {
     Done(Outcome),
-    NotDone,
+    NotExecuted,
     /// The state looks the same either way.
     Undecided,
 }
 
 impl Resolution {
     fn done_if(is_done: bool, outcome: Outcome) -> Self {
-        if is_done { Self::Done(outcome) } else { Self::NotDone }
+        if is_done { Self::Done(outcome) } else { Self::NotExecuted }
     }
 
     fn label(&self) -> &'static str {
         match self {
             Self::Done(_) => "done",
-            Self::NotDone => "not done",
+            Self::NotExecuted => "not done",
             Self::Undecided => "cannot tell",
         }
     }
@@ -170,18 +170,18 @@ impl Session {
                 continue;
             }
             let mut resolution = self.resolution_of(&pending, snapshot);
-            if resolution == Resolution::NotDone && self.may_be_in_flight(cx, &mut pending) {
+            if resolution == Resolution::NotExecuted && self.may_be_in_flight(cx, &mut pending) {
                 self.asked.push(pending);
                 continue;
             }
-            if resolution == Resolution::NotDone && self.pbx.at_former_link.contains(&pending.ask) {
+            if resolution == Resolution::NotExecuted && self.pbx.at_former_link.contains(&pending.ask) {
                 resolution = Resolution::Undecided;
             }
 
             effects.push(Effect::Note(Note::Settled { service: pending.service.name(), resolution: resolution.label() }));
             match resolution {
                 Resolution::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
-                Resolution::NotDone => {
+                Resolution::NotExecuted => {
                     let was_answered = self.pbx.failed_without_reason == Some(pending.ask);
                     let failure = if was_answered { Failure::generic() } else { Failure::resource_out_of_service() };
                     let failure = refusal(&pending.service, failure, effects);
@@ -361,12 +361,12 @@ impl Session {
             Service::MakeCall { .. } => match &pending.found {
                 Some(calling) => Resolution::Done(Outcome::MakeCall { calling: calling.clone() }),
                 None if snapshot.has_strangers => Resolution::Undecided,
-                None => Resolution::NotDone,
+                None => Resolution::NotExecuted,
             },
             Service::ConsultationCall { .. } => match &pending.found {
                 Some(initiated) => Resolution::Done(Outcome::ConsultationCall { initiated: initiated.clone() }),
                 None if snapshot.has_strangers => Resolution::Undecided,
-                None => Resolution::NotDone,
+                None => Resolution::NotExecuted,
             },
             Service::AnswerCall { call } => Resolution::done_if(state(call) == Some(Connected), Outcome::AnswerCall),
             Service::ClearConnection { connection, .. } => {
@@ -391,11 +391,11 @@ impl Session {
                 Resolution::done_if(state(active).is_none(), outcome)
             }
             Service::ConferenceCall { held, active } => match (state(held), state(active)) {
-                (Some(_), Some(_)) => Resolution::NotDone,
+                (Some(_), Some(_)) => Resolution::NotExecuted,
                 _ => Resolution::Undecided,
             },
             // A question changed nothing; the client may ask again.
-            service if !service.changes_world() => Resolution::NotDone,
+            service if !service.changes_world() => Resolution::NotExecuted,
             _ => Resolution::Undecided,
         }
     }

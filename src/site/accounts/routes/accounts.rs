@@ -5,7 +5,7 @@ use axum::{Extension, Json};
 use lyncpin_admin::Failure;
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::auth::password::hash_of;
-use lyncpin_admin::backend::{Backend, NotDone};
+use lyncpin_admin::backend::{Backend, ApiError};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
@@ -25,7 +25,7 @@ use utoipa_axum::routes;
 use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, account_name};
 use crate::accounts::names::to_sip;
 use crate::accounts::phone_holders::{Release, release_local};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::records::SiteAccounts;
 use crate::people::People;
 
@@ -91,19 +91,19 @@ impl RequestBody for AccountChange {
 }
 
 /// `None`: the text is empty.
-pub(crate) fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
+pub(crate) fn phone_user(text: &str) -> Result<Option<String>, ApiError> {
     if text.trim().is_empty() {
         return Ok(None);
     }
     let Some((user, host)) = address_of_record(text) else {
-        return Err(NotDone::refused(AccountRefusal::BadAddress { text: text.to_owned() }));
+        return Err(ApiError::refused(AccountRefusal::BadAddress { text: text.to_owned() }));
     };
     Ok(Some(format!("sip:{user}@{host}")))
 }
 
-fn check_user(account: &Account) -> Result<(), NotDone> {
+fn check_user(account: &Account) -> Result<(), ApiError> {
     if account.role == Role::User && account.user.is_none() {
-        return Err(NotDone::refused(AccountRefusal::NoAddress));
+        return Err(ApiError::refused(AccountRefusal::NoAddress));
     }
     Ok(())
 }
@@ -127,10 +127,10 @@ async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String
 pub(crate) async fn hashed(password: String) -> Result<String, PhoneError> {
     if password.trim().chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
         let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
-        return Err(PhoneProblem::WeakPassword.refused_with(&limits));
+        return Err(PhoneErrorCode::WeakPassword.refused_with(&limits));
     }
     let hashing = spawn_blocking(move || hash_of(&password)).await;
-    hashing.ok().flatten().ok_or_else(|| NotDone::failed(Failure::NoRandomness).into())
+    hashing.ok().flatten().ok_or_else(|| ApiError::failed(Failure::NoRandomness).into())
 }
 
 /// The accounts that may sign in, sorted by name.
@@ -138,7 +138,7 @@ pub(crate) async fn hashed(password: String) -> Result<String, PhoneError> {
     get, path = "/api/v1/accounts", operation_id = "accounts", tag = "Account",
     responses((status = 200, body = Vec<AccountView>, description = "Every account."), Refused, Failed),
 )]
-async fn list(State(state): Shared) -> Result<Json<Vec<AccountView>>, NotDone> {
+async fn list(State(state): Shared) -> Result<Json<Vec<AccountView>>, ApiError> {
     let loaded = SiteAccounts::of(&*state.backend())?.load()?;
     let now_ms = now_ms();
     let view = |account: &Account| AccountView {
@@ -243,7 +243,7 @@ async fn remove(
     State(state): Shared,
     Extension(sender): Extension<Identity>,
     Path(name): Path<String>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     let name = account_name(&name)?;
     let details = format!("{name} is removed and signed out");
     let backend = state.backend();

@@ -10,7 +10,7 @@ use lyncpin_admin::auth::password::PasswordCheck;
 use lyncpin_admin::backend_slot::BackendSlot;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -23,7 +23,7 @@ use utoipa_axum::routes;
 
 use super::accounts::hashed;
 use crate::accounts::account_book::{Account, AccountBook};
-use crate::accounts::phone_problem::{PhoneProblem, locked_out, phone_problem};
+use crate::accounts::phone_problem::{PhoneErrorCode, locked_out, phone_error_response};
 use crate::accounts::records::SiteAccounts;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
@@ -59,7 +59,7 @@ impl OwnPassword {
         match (slot.guesses.check_local(by, name, hash, self.old).await, account) {
             (PasswordCheck::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await?)),
             (PasswordCheck::LockedOut, _) => Err(locked_out().into()),
-            _ => Err(PhoneProblem::WrongOldPassword.refused().into()),
+            _ => Err(PhoneErrorCode::WrongOldPassword.refused().into()),
         }
     }
 }
@@ -78,8 +78,8 @@ async fn change(
 ) -> Result<Done, ErrorResponse> {
     let sign_in = match proof {
         Proof::SignIn(sign_in) => sign_in,
-        Proof::Domain(_) => return Err(phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword).into()),
-        _ => return Err(problem(StatusCode::CONFLICT, "this request was not signed in with name and password").into()),
+        Proof::Domain(_) => return Err(phone_error_response(StatusCode::CONFLICT, PhoneErrorCode::DomainPassword).into()),
+        _ => return Err(error_response(StatusCode::CONFLICT, "this request was not signed in with name and password").into()),
     };
     let by = Guesser { from: from.ip(), page: Page::Admin };
     let (account, hash) = passwords.check(&state.slot(), by, &name).await?;

@@ -11,9 +11,9 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::Refusal;
 use lyncpin_admin::auth::identity::Identity;
-use lyncpin_admin::backend::{Backend, NotDone};
+use lyncpin_admin::backend::{Backend, ApiError};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, AuditTarget, problem};
+use lyncpin_admin::http::response::{AuditDetail, AuditTarget, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -107,7 +107,7 @@ async fn add(
     let NewPerson { name, device, system, password, account, user, line, partition, department, title, mail, mobile } =
         new;
     if !password.is_empty() && identity.role < Role::Administrator {
-        return Ok(problem(
+        return Ok(error_response(
             StatusCode::FORBIDDEN,
             "a password creates an account; this requires the role administrator",
         ));
@@ -127,12 +127,12 @@ async fn add(
 /// Why a person was not added: invalid fields, or a change that was refused or failed.
 enum NotAdded {
     Invalid(Vec<FieldProblemView>),
-    NotDone(NotDone),
+    Api(ApiError),
 }
 
-impl From<NotDone> for NotAdded {
-    fn from(error: NotDone) -> Self {
-        Self::NotDone(error)
+impl From<ApiError> for NotAdded {
+    fn from(error: ApiError) -> Self {
+        Self::Api(error)
     }
 }
 
@@ -140,7 +140,7 @@ impl IntoResponse for NotAdded {
     fn into_response(self) -> Response {
         match self {
             Self::Invalid(fields) => unfit(fields),
-            Self::NotDone(error) => error.into_response(),
+            Self::Api(error) => error.into_response(),
         }
     }
 }
@@ -150,9 +150,9 @@ fn field_problem(field: &str, message: impl Into<String>, hint: &str) -> FieldPr
 }
 
 /// Turns a refusal into a fault of this field.
-fn at_field(field: &'static str, hint: &'static str) -> impl Fn(NotDone) -> NotAdded {
+fn at_field(field: &'static str, hint: &'static str) -> impl Fn(ApiError) -> NotAdded {
     move |error| match error {
-        NotDone::Refused(message) => NotAdded::Invalid(vec![field_problem(field, message, hint)]),
+        ApiError::Refused(message) => NotAdded::Invalid(vec![field_problem(field, message, hint)]),
         error => error.into(),
     }
 }
@@ -217,7 +217,7 @@ async fn checked_account(
 }
 
 /// A repeated request finds the account of the same person, and only sets its password.
-fn put(book: &mut AccountBook, new: &Account) -> Result<(), NotDone> {
+fn put(book: &mut AccountBook, new: &Account) -> Result<(), ApiError> {
     if book.account(&new.name).is_some_and(|existing| existing.role == new.role && existing.user == new.user) {
         book.change(&new.name, None, Some(new.password.clone()))
     } else {
@@ -225,7 +225,7 @@ fn put(book: &mut AccountBook, new: &Account) -> Result<(), NotDone> {
     }
 }
 
-async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -> Result<AddedPerson, NotDone> {
+async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -> Result<AddedPerson, ApiError> {
     let backend = state.backend();
     let (users, people) = (Users::for_change(&*backend)?, backend.feature::<People>()?);
     let appearance = user.appearance.clone();
@@ -237,12 +237,12 @@ async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -
     let (id, version) = entered(state, appearance).await.map(|saved| (saved.id, saved.version)).unwrap_or_default();
     let Some(account) = account else { return Ok(AddedPerson { id, done, warnings }) };
 
-    let incomplete = |error: NotDone| NotDone::failed(AccountRefusal::Incomplete(error));
+    let incomplete = |error: ApiError| ApiError::failed(AccountRefusal::Incomplete(error));
     let new = account.clone();
     match SiteAccounts::of(&*backend)?.change(move |book| put(book, &new)).await {
         Ok(()) => release_local(&*backend, &account, Release::IfHolder).await,
         // Another administrator has taken the name since the check.
-        Err(refusal @ NotDone::Refused(_)) => {
+        Err(refusal @ ApiError::Refused(_)) => {
             if is_new {
                 people.around_removal(&id, users.remove_user(id.clone(), version)).await.map_err(incomplete)?;
             }

@@ -12,10 +12,10 @@ use lyncpin_admin::Failure;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::{Identity, new_token, unauthorized};
 use lyncpin_admin::auth::password::PasswordCheck;
-use lyncpin_admin::backend::{Backend, NotDone};
+use lyncpin_admin::backend::{Backend, ApiError};
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -38,7 +38,7 @@ use crate::accounts::account_book::{Account, AccountBook, AccountRefusal, SignIn
 use crate::accounts::domain_check::{DomainRefusal, DomainSignIn, check_counted};
 use crate::accounts::domain_groups::DomainGroups;
 use crate::accounts::local_password::check_local;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem, locked_out};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode, locked_out};
 use crate::accounts::records::SiteAccounts;
 use crate::accounts::{Accounts, accepts_passwords};
 use crate::people::People;
@@ -102,7 +102,7 @@ fn domain_of(node: &dyn Backend) -> Option<Arc<DomainGroups>> {
     node.feature::<Accounts>().ok()?.domain.clone().filter(|domain| domain.is_used())
 }
 
-async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: String) -> Result<Checked, NotDone> {
+async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: String) -> Result<Checked, ApiError> {
     let by = Guesser { from, page: Page::Admin };
     let node = state.backend();
     let domain = domain_of(&*node);
@@ -130,7 +130,7 @@ async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: St
 }
 
 /// Whether a local account, whose password was right, may use the admin page.
-async fn admit(node: &dyn Backend, account: &Account) -> Result<Result<(), Denial>, NotDone> {
+async fn admit(node: &dyn Backend, account: &Account) -> Result<Result<(), Denial>, ApiError> {
     let people = node.feature::<People>()?;
     people.settle().await;
     let person = people.person_of_account(&*SiteAccounts::of(node)?.load()?, account);
@@ -151,7 +151,7 @@ async fn check_domain(state: &AdminState, domain: &DomainGroups, by: Guesser, na
 pub(crate) async fn run_detached<T: Send + 'static>(
     check: impl Future<Output = Result<T, impl Into<PhoneError> + Send + 'static>> + Send + 'static,
 ) -> Result<T, PhoneError> {
-    spawn_task(check).await.map_err(|_| PhoneProblem::Internal.failed())?.map_err(Into::into)
+    spawn_task(check).await.map_err(|_| PhoneErrorCode::Internal.failed())?.map_err(Into::into)
 }
 
 /// Sign in with name and password, of an account here or in Active Directory.
@@ -170,7 +170,7 @@ async fn sign_in(
     JsonBody(Credentials { name, password }): JsonBody<Credentials>,
 ) -> Result<Json<SignedInView>, ErrorResponse> {
     if !accepts_passwords(&*state.backend()) {
-        return Err(NotDone::refused(AccountRefusal::PasswordsOff).into());
+        return Err(ApiError::refused(AccountRefusal::PasswordsOff).into());
     }
     let started_at = Instant::now();
     let view = match run_detached(check(state.clone(), from.ip(), name, password)).await? {
@@ -203,7 +203,7 @@ async fn refused(state: &AdminState, started_at: Instant, is_down: bool) -> Resp
     })
 }
 
-async fn begin(state: &AdminState, account: Account) -> Result<SignedInView, NotDone> {
+async fn begin(state: &AdminState, account: Account) -> Result<SignedInView, ApiError> {
     let (token, id) = fresh_token()?;
     let Account { name, role, .. } = account.clone();
     let sign_in = SignIn::new(id, name.clone(), now_ms());
@@ -217,7 +217,7 @@ async fn begin_domain(
     state: &AdminState,
     DomainSignIn { name, domain }: DomainSignIn,
     password_set_ms: Option<u64>,
-) -> Result<SignedInView, NotDone> {
+) -> Result<SignedInView, ApiError> {
     let (token, id) = fresh_token()?;
     let role = domain.role;
     let mut sign_in = SignIn::of_domain(id, name.clone(), domain, now_ms());
@@ -230,8 +230,8 @@ async fn begin_domain(
     Ok(SignedInView { token, name, role })
 }
 
-fn fresh_token() -> Result<(String, String), NotDone> {
-    new_token().ok_or_else(|| NotDone::failed(Failure::NoRandomness))
+fn fresh_token() -> Result<(String, String), ApiError> {
+    new_token().ok_or_else(|| ApiError::failed(Failure::NoRandomness))
 }
 
 /// End the sign-in that this request uses.
@@ -241,7 +241,7 @@ fn fresh_token() -> Result<(String, String), NotDone> {
 )]
 async fn sign_out(State(state): Shared, Extension(identity): Extension<Identity>) -> Result<Done, ErrorResponse> {
     let Some(id) = identity.proof.sign_in().map(str::to_owned) else {
-        return Err(problem(StatusCode::CONFLICT, "this request was not signed in with name and password").into());
+        return Err(error_response(StatusCode::CONFLICT, "this request was not signed in with name and password").into());
     };
     SiteAccounts::of(&*state.backend())?.change(|book| book.end_sign_in(&id)).await?;
     Ok(Done::new("signed out"))

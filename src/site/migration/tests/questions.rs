@@ -297,7 +297,7 @@ async fn a_leaver_of_0_7_stays_out_until_her_exception_is_removed() {
 
         let exception = people.list.entries().find(|entry| !entry.user.appearance.licensed).unwrap().user.id;
         let removal = lyncpin_users::source_rows::revise(&people.list, vec![(exception.clone(), None)]);
-        people.around_removal(&exception, removal.map_err(lyncpin_users::not_done)).await.unwrap();
+        people.around_removal(&exception, removal.map_err(lyncpin_users::api_error)).await.unwrap();
         assert_eq!(has_access(), [true; 2]);
         assert!(!lists(people, "anna", "5101", &[anna.0]));
     })

@@ -104,9 +104,9 @@ async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
                 expects_heartbeat = lost_after_ms.is_some();
                 continue;
             }
-            Request::Examine(placement) => problem_of(examine, placement).await,
-            Request::FindSecondHolder(placement) => problem_of(network::check_only_holder, placement).await,
-            Request::CheckPeer(placement) => problem_of(network::check_peer, placement).await,
+            Request::Examine(placement) => error_of(examine, placement).await,
+            Request::FindSecondHolder(placement) => error_of(network::check_only_holder, placement).await,
+            Request::CheckPeer(placement) => error_of(network::check_peer, placement).await,
         };
         if link.write(&problem).await.is_err() {
             break;
@@ -124,7 +124,7 @@ async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
     }
 }
 
-async fn problem_of(check: fn(Placement) -> Result<(), AddressError>, placement: Placement) -> Option<String> {
+async fn error_of(check: fn(Placement) -> Result<(), AddressError>, placement: Placement) -> Option<String> {
     match spawn_blocking(move || check(placement)).await {
         Ok(checked) => checked.err().map(|error| error.to_string()),
         Err(panic) => Some(panic.to_string()),

@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::server::open_pages::{Page, open_pages};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::recent_attempts::is_own_client;
@@ -80,12 +80,12 @@ impl Clients {
 
 /// Connects to the front ends of both nodes' sessions. Sessions that then move here test the way of their events.
 /// Returns the number of front ends.
-pub(super) async fn reach_front_ends(node: &Arc<Node>) -> Result<usize, NotDone> {
+pub(super) async fn reach_front_ends(node: &Arc<Node>) -> Result<usize, ApiError> {
     let reading = node.clone();
     let hops = run_blocking(move || front_ends(&reading)).await;
     let reach = async |hop: NextHop| {
         let address = host_and_port(&hop.host, hop.port);
-        connect(node, hop).await.map_err(|error| NotDone::failed(Unreachable { address, error }))
+        connect(node, hop).await.map_err(|error| ApiError::failed(Unreachable { address, error }))
     };
     try_join_all(Vec::from_iter(hops.iter().cloned().map(reach))).await?;
     let count = hops.len();

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::feature::peers::{AdminRequest, RehearsalStep, request_one};
 use lyncpin_admin::server::open_pages::Page;
 use lyncpin_proto::text::plural::counted;
@@ -30,12 +30,12 @@ impl Rehearsal {
     pub async fn answer(&self, step: RehearsalStep) -> Value {
         match step {
             RehearsalStep::ReachFrontEnds => json!(self.test_way_to_lync().await),
-            RehearsalStep::ListClients => json!(Ok::<_, NotDone>(self.observe_clients().await)),
+            RehearsalStep::ListClients => json!(Ok::<_, ApiError>(self.observe_clients().await)),
             RehearsalStep::MoveUsers { is_return } => json!(self.move_users(is_return).await),
         }
     }
 
-    async fn test_way_to_lync(&self) -> Result<(), NotDone> {
+    async fn test_way_to_lync(&self) -> Result<(), ApiError> {
         if reach_front_ends(&self.way_in.node).await? > 0 {
             self.store_successes(&[Way::ToLync]).await;
         }
@@ -44,10 +44,10 @@ impl Rehearsal {
 
     /// `judged`: the node that fails the failover test if this step fails.
     async fn ask<T: DeserializeOwned>(&self, node: &str, step: RehearsalStep, judged: &str) -> Result<T, Failure> {
-        let answer: Result<Result<T, NotDone>, NotDone> = if node == self.name {
-            serde_json::from_value(self.answer(step).await).map_err(NotDone::failed)
+        let answer: Result<Result<T, ApiError>, ApiError> = if node == self.name {
+            serde_json::from_value(self.answer(step).await).map_err(ApiError::failed)
         } else {
-            request_one(&self.way_in.pair, node, &AdminRequest::Rehearsal(step)).await.map_err(NotDone::failed)
+            request_one(&self.way_in.pair, node, &AdminRequest::Rehearsal(step)).await.map_err(ApiError::failed)
         };
         answer.flatten().map_err(|error| Failure::new(judged, error.to_string()))
     }

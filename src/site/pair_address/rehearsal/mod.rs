@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::view::WayView;
-use lyncpin_admin::{ClusterView, Done, HealthStatus, NodeCommand, NodeView, NotDone, Redundancy, ServiceView};
+use lyncpin_admin::{ClusterView, Done, HealthStatus, NodeCommand, NodeView, ApiError, Redundancy, ServiceView};
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
@@ -196,11 +196,11 @@ impl Rehearsal {
 
     /// Returns before anything moves, because a move of the address resets the caller's connection. `unless_since_ms`:
     /// a failover test that began at this time or later counts as this one.
-    pub(super) async fn begin(&self, unless_since_ms: u64) -> Result<Done, NotDone> {
+    pub(super) async fn begin(&self, unless_since_ms: u64) -> Result<Done, ApiError> {
         if self.is_running(&self.stored()) {
-            return Err(NotDone::refused(RehearsalRefusal::Running));
+            return Err(ApiError::refused(RehearsalRefusal::Running));
         }
-        let roles = roles(&self.cluster().await).map_err(NotDone::refused)?;
+        let roles = roles(&self.cluster().await).map_err(ApiError::refused)?;
         let records = &self.way_in.node.records;
         let began_at_ms = self.now_ms();
         let claim = |stored: Option<&Stored>| {
@@ -210,7 +210,7 @@ impl Rehearsal {
             }
             Ok(Edit::Put(Stored { began_at_ms, running_at: Some(records.incarnation()), ..stored }))
         };
-        records.edit(KEY, claim).await.map_err(NotDone::refused)?;
+        records.edit(KEY, claim).await.map_err(ApiError::refused)?;
         let done = Done::new(format!("users move to {}, and back to {}", roles.standby, roles.serving));
         *self.next.lock() = Some(roles);
         self.begun.notify_one();
@@ -337,9 +337,9 @@ impl Rehearsal {
 
     /// One half of a failover test: gives the address and the users to the other node. Returns how long they waited, in
     /// milliseconds, or why that node does not serve them. On the way back, they move even if a test fails.
-    async fn move_users(&self, is_return: bool) -> Result<u64, NotDone> {
+    async fn move_users(&self, is_return: bool) -> Result<u64, ApiError> {
         let way_in = &self.way_in;
-        let Some(backend) = way_in.backend.upgrade() else { return Err(NotDone::failed(MoveFailure::Stopped)) };
+        let Some(backend) = way_in.backend.upgrade() else { return Err(ApiError::failed(MoveFailure::Stopped)) };
         let before = self.cluster().await;
 
         let started_at = Instant::now();
@@ -349,7 +349,7 @@ impl Rehearsal {
             // Otherwise this node has reached itself.
             if yielded.has_moved() { failure } else { Some("it does not take the virtual IP".to_owned()) }
         };
-        let reached = until_passed(test_name).await.map_err(NotDone::failed);
+        let reached = until_passed(test_name).await.map_err(ApiError::failed);
         let address_ms = if way_in.address.is_some() { started_at.elapsed().as_millis() as u64 } else { 0 };
         if !is_return && let Err(error) = reached {
             return Err(error);
@@ -358,14 +358,14 @@ impl Rehearsal {
         let done = backend.execute(NodeCommand::Switchover).await?;
         reached?;
         if done.stayed > 0 {
-            return Err(NotDone::failed(MoveFailure::SessionsStayed { count: done.stayed }));
+            return Err(ApiError::failed(MoveFailure::SessionsStayed { count: done.stayed }));
         }
 
         if !is_return {
             sleep(SETTLE_TIME).await;
             let now = self.cluster().await;
             if refused_phones(&now) > refused_phones(&before) {
-                return Err(NotDone::failed(MoveFailure::Problem { message: new_problem(&before, &now) }));
+                return Err(ApiError::failed(MoveFailure::Problem { message: new_problem(&before, &now) }));
             }
             let test_all = || async {
                 let (name, ports, now) = tokio::join!(test_name(), way_in.closed_port(), self.cluster());
@@ -375,7 +375,7 @@ impl Rehearsal {
                 }
                 failure
             };
-            until_passed(test_all).await.map_err(NotDone::failed)?;
+            until_passed(test_all).await.map_err(ApiError::failed)?;
         }
         Ok(address_ms + done.pause_max_ms.unwrap_or_default())
     }

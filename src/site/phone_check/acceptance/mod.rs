@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{Done, NotDone, Trouble};
+use lyncpin_admin::{Done, ApiError, Trouble};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::choice;
 use lyncpin_node::actor::worker_threads::WorkerThreads;
@@ -83,8 +83,8 @@ impl Acceptance {
         Done::new("a running test stops after its present step, and ends its calls")
     }
 
-    pub(super) fn begin(self: Arc<Self>, request: &AcceptanceRequest) -> Result<AcceptanceView, NotDone> {
-        let entries = self.entries_of(&request.phones).map_err(NotDone::refused)?;
+    pub(super) fn begin(self: Arc<Self>, request: &AcceptanceRequest) -> Result<AcceptanceView, ApiError> {
+        let entries = self.entries_of(&request.phones).map_err(ApiError::refused)?;
         let [first, second, third] = entries.each_ref().map(|entry| self.phone_words(entry));
         let message = format!(
             "the phones {first}, {second} and {third} will ring and answer for some minutes. For a moment, the first one \
@@ -94,7 +94,7 @@ impl Acceptance {
         let plan = AcceptanceView { is_running: !request.dry_run, message, ..AcceptanceView::default() };
         let mut view = self.view.lock();
         if view.is_running {
-            return Err(NotDone::refused(Unfit::Running));
+            return Err(ApiError::refused(Unfit::Running));
         }
         if plan.is_running {
             view.clone_from(&plan);

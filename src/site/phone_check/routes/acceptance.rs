@@ -10,7 +10,7 @@ use lyncpin_admin::routes::responses::{Executed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Done, NotDone};
+use lyncpin_admin::{Done, ApiError};
 use lyncpin_node::trace::masked;
 use utoipa_axum::routes;
 
@@ -32,7 +32,7 @@ impl RequestBody for AcceptanceRequest {
     get, path = "/api/v1/acceptance", operation_id = "acceptance", tag = "Look",
     responses((status = 200, body = AcceptanceView, description = "The results so far."), Refused),
 )]
-async fn show(State(state): Shared) -> Result<Json<AcceptanceView>, NotDone> {
+async fn show(State(state): Shared) -> Result<Json<AcceptanceView>, ApiError> {
     Ok(Json(state.backend().feature::<Acceptance>()?.view()))
 }
 
@@ -65,6 +65,6 @@ async fn begin(State(state): Shared, JsonBody(mut request): JsonBody<AcceptanceR
     tag = "Act",
     responses(Executed, Refused)
 )]
-async fn stop(State(state): Shared) -> Result<Done, NotDone> {
+async fn stop(State(state): Shared) -> Result<Done, ApiError> {
     Ok(state.backend().feature::<Acceptance>()?.stop())
 }

@@ -5,13 +5,13 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::ErrorResponse;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{NotDone, Refusal};
+use lyncpin_admin::{ApiError, Refusal};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -65,11 +65,11 @@ async fn test(
 ) -> Result<Json<LinkTestView>, ErrorResponse> {
     let phone = phone.trim().to_owned();
     if !may_name_phone(&phone) {
-        return Err(problem(StatusCode::BAD_REQUEST, NO_PHONE).into());
+        return Err(error_response(StatusCode::BAD_REQUEST, NO_PHONE).into());
     }
     let check = state
         .backend()
         .feature::<PhoneCheck>()
-        .map_err(|_| NotDone::from(Refusal::NoSuchLink { link: link.clone() }))?;
+        .map_err(|_| ApiError::from(Refusal::NoSuchLink { link: link.clone() }))?;
     Ok(Json(check.link_tests.run(&link, Some(phone).filter(|phone| !phone.is_empty())).await?))
 }

@@ -4,9 +4,9 @@ use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditDetail, problem};
+use lyncpin_admin::http::response::{AuditDetail, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -37,7 +37,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     get, path = "/api/v1/systems", operation_id = "phoneSystems", tag = "Look",
     responses((status = 200, body = Vec<PhoneSystemView>, description = "The default one first."), Refused),
 )]
-async fn list(State(state): Shared) -> Result<Json<Vec<PhoneSystemView>>, NotDone> {
+async fn list(State(state): Shared) -> Result<Json<Vec<PhoneSystemView>>, ApiError> {
     Ok(Json(PhoneCheck::running(&*state.backend())?.list()))
 }
 
@@ -46,7 +46,7 @@ async fn list(State(state): Shared) -> Result<Json<Vec<PhoneSystemView>>, NotDon
     get, path = "/api/v1/services", operation_id = "services", tag = "Look",
     responses((status = 200, body = Vec<ServiceResultsView>, description = "For each link of each node that answers."), Refused),
 )]
-async fn services(State(state): Shared) -> Result<Json<Vec<ServiceResultsView>>, NotDone> {
+async fn services(State(state): Shared) -> Result<Json<Vec<ServiceResultsView>>, ApiError> {
     Ok(Json(PhoneCheck::running(&*state.backend())?.services().await))
 }
 
@@ -56,7 +56,7 @@ async fn services(State(state): Shared) -> Result<Json<Vec<ServiceResultsView>>,
     params(("link" = String, Path)),
     responses((status = 200, body = Vec<ExtensionView>, description = "Sorted by number."), Refused, Failed),
 )]
-async fn extensions(State(state): Shared, Path(link): Path<String>) -> Result<Json<Vec<ExtensionView>>, NotDone> {
+async fn extensions(State(state): Shared, Path(link): Path<String>) -> Result<Json<Vec<ExtensionView>>, ApiError> {
     PhoneCheck::running(&*state.backend())?.extensions(link).await.map(Json)
 }
 
@@ -101,7 +101,7 @@ async fn call(
     let source = source.map_or(Source::Program, Source::from);
     let phone = call.phone.trim().to_owned();
     if phone.is_empty() || !may_name_phone(&phone) {
-        return problem(StatusCode::BAD_REQUEST, NO_PHONE);
+        return error_response(StatusCode::BAD_REQUEST, NO_PHONE);
     }
     let detail = AuditDetail(format!("from {} to {}", masked(&phone), masked(&call.number)));
     let calling = async { PhoneCheck::running(&*state.backend())?.call(link, phone, call.number, source).await };
@@ -134,7 +134,7 @@ impl RequestBody for CallerTest {
 async fn test_caller(State(state): Shared, Path(link): Path<String>, JsonBody(test): JsonBody<CallerTest>) -> Response {
     let phone = test.phone.trim().to_owned();
     if phone.is_empty() || !may_name_phone(&phone) {
-        return problem(StatusCode::BAD_REQUEST, NO_PHONE);
+        return error_response(StatusCode::BAD_REQUEST, NO_PHONE);
     }
     let detail = Extension(AuditDetail(format!("at {}", masked(&phone))));
     let testing = async { PhoneCheck::running(&*state.backend())?.test_caller(&link, phone, &test.number).await };

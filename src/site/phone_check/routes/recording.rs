@@ -7,9 +7,9 @@ use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
-use lyncpin_admin::NotDone;
+use lyncpin_admin::ApiError;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_admin::http::stream::SILENCE_MAX;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Refused;
@@ -55,23 +55,23 @@ async fn record(
     State(state): Shared,
     Path(link): Path<String>,
     JsonBody(RecordingRequest { for_s }): JsonBody<RecordingRequest>,
-) -> Result<Response, NotDone> {
+) -> Result<Response, ApiError> {
     if !(1..=RECORDING_S_MAX).contains(&for_s) {
-        return Ok(problem(StatusCode::BAD_REQUEST, format!("expected a time from 1 to {RECORDING_S_MAX} seconds")));
+        return Ok(error_response(StatusCode::BAD_REQUEST, format!("expected a time from 1 to {RECORDING_S_MAX} seconds")));
     }
     let recording = begin(&*PhoneCheck::running(&*state.backend())?, &link, for_s)?;
     let kind = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CACHE_CONTROL, "no-store")];
     Ok((kind, Body::from_stream(stream::unfold(recording, next))).into_response())
 }
 
-fn begin(PhoneCheck { link_tests, node, .. }: &PhoneCheck, link: &str, for_s: u64) -> Result<Recording, NotDone> {
+fn begin(PhoneCheck { link_tests, node, .. }: &PhoneCheck, link: &str, for_s: u64) -> Result<Recording, ApiError> {
     let (config, _) = link_tests.link(link)?;
     let recording = Recording::begin(&node.tap, &config, Duration::from_secs(for_s));
     // The answer shows the link that it is being recorded, before the first call.
     if let Some(link) = node.links.by_name(link) {
         link.check_soon(LinkCheck::Probe);
     }
-    recording.ok_or_else(|| NotDone::refused(TestRefusal::Recording))
+    recording.ok_or_else(|| ApiError::refused(TestRefusal::Recording))
 }
 
 async fn next(mut recording: Recording) -> Option<(Result<Vec<u8>, !>, Recording)> {

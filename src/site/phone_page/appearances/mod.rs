@@ -21,7 +21,7 @@ use serde::Deserialize;
 use self::listing::{ListedPhone, Listing};
 use super::phone_view::AppearanceView;
 use super::{PhonePage, shared_phone};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_check::question::{ask_about, ask_link};
 
 /// Phones of one person that are asked whether they are registered.
@@ -68,20 +68,20 @@ impl PhonePage {
     pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
         let user_list = self.node.rules.load().directory.clone();
         let Some(appearance) = user_list.entry_of(&user, &choice) else {
-            return Err(PhoneProblem::NotYourPhone.refused());
+            return Err(PhoneErrorCode::NotYourPhone.refused());
         };
         let entry = appearance.without_phone();
         let phone = split_phone(&appearance.device).1;
         let listing = match (self.listing(&entry).await, phone) {
-            (None, Some(_)) => return Err(PhoneProblem::SystemUnreachable.failed()),
-            (Some(listing), Some(phone)) if !listing.has(phone) => return Err(PhoneProblem::NotYourPhone.refused()),
+            (None, Some(_)) => return Err(PhoneErrorCode::SystemUnreachable.failed()),
+            (Some(listing), Some(phone)) if !listing.has(phone) => return Err(PhoneErrorCode::NotYourPhone.refused()),
             (listing, _) => listing.unwrap_or_default(),
         };
         // The default is stored without its name. It stays the default after a swap, and has one claim.
         let is_default = phone.is_some_and(|phone| listing.is_default(phone));
         let stored = Choice::of(if is_default { &entry } else { &appearance });
         if let Some((_, holder)) = self.sessions_of_others(&user, &appearance, listing).await.first() {
-            return Err(shared_phone::refuse(&user, holder, PhoneProblem::PhoneTaken));
+            return Err(shared_phone::refuse(&user, holder, PhoneErrorCode::PhoneTaken));
         }
         self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
         Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::unattended::{LocalAccounts, PageAccess};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_page::phone_view::{MessageView, PhoneCallView};
 use crate::phone_page::view::is_entry_of;
 use crate::phone_page::{PhonePage, edit};
@@ -55,7 +55,7 @@ pub(in crate::phone_page) struct RecipientView {
 fn one_line(text: &str) -> Result<String, PhoneError> {
     let line = text.replace(char::is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ");
     if line.chars().count() > MESSAGE_CHARS_MAX {
-        return Err(PhoneProblem::TextTooLong.refused());
+        return Err(PhoneErrorCode::TextTooLong.refused());
     }
     Ok(line)
 }
@@ -151,7 +151,7 @@ impl PhonePage {
         let entry = entry.unwrap_or_default();
         let of_call = shown.unwrap_or(&entry.number);
         let number = match request.caller.as_deref().map(str::trim) {
-            None => shown.ok_or_else(|| PhoneProblem::CallEnded.refused())?.to_owned(),
+            None => shown.ok_or_else(|| PhoneErrorCode::CallEnded.refused())?.to_owned(),
             Some(typed) if typed.is_empty() || typed == of_call => typed.to_owned(),
             Some(typed) => self.typed_party(user, typed)?,
         };
@@ -162,9 +162,9 @@ impl PhonePage {
     /// The users of the phone that `user` reaches with this number.
     fn recipients(&self, user: &str, number: &str) -> Result<Vec<String>, PhoneError> {
         if !accepts_call_backs(&self.node.call_feed) {
-            return Err(PhoneProblem::NotSupported.refused());
+            return Err(PhoneErrorCode::NotSupported.refused());
         }
-        self.users_at(user, number).ok_or_else(|| PhoneProblem::UnknownUser.refused())
+        self.users_at(user, number).ok_or_else(|| PhoneErrorCode::UnknownUser.refused())
     }
 
     /// `None`: it is no colleague's phone.

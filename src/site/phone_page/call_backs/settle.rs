@@ -20,7 +20,7 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use super::BATCH;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_page::{PhonePage, not_stored};
 
 const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 4_000 };
@@ -241,7 +241,7 @@ impl PhonePage {
     ) -> Result<(), PhoneError> {
         let own = self.shown_call_backs(user, number, until_ms).await;
         let Some(last) = own.into_iter().max_by_key(|one| one.call.started_ms) else {
-            return Err(PhoneProblem::CallEnded.refused());
+            return Err(PhoneErrorCode::CallEnded.refused());
         };
         let mut meant = self.call_backs_of_contact(number);
         meant.retain(|one| {

@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use axum::http::{HeaderMap, header};
 use lyncpin_admin::auth::identity::{hashed_token, user_of_token};
-use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::backend::ApiError;
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::machine::access::{AccountStatus, Action, Credential, Denial, decide};
 use lyncpin_proto::machine::person_id::Address;
 
 use super::identity::{self, Owner};
 use super::state::PhoneState;
-use crate::accounts::phone_access::problem_of_token;
-use crate::accounts::phone_problem::PhoneProblem;
+use crate::accounts::phone_access::error_code_for_token;
+use crate::accounts::phone_problem::PhoneErrorCode;
 use crate::phone_page::PhonePage;
 use crate::phone_page::api_token::{PERSONAL_PREFIX, SITE_PREFIX};
 
@@ -70,7 +70,7 @@ impl Bearer {
     }
 
     /// Why it may not carry out `action` now. Err: the node cannot check it.
-    pub fn refusal(&self, state: &PhoneState, action: Action) -> Result<Option<PhoneProblem>, NotDone> {
+    pub fn refusal(&self, state: &PhoneState, action: Action) -> Result<Option<PhoneErrorCode>, ApiError> {
         let page = PhonePage::of(&*state.backend())?;
         let decision = match self {
             Self::SignIn(owner) => return state.refusal(owner, action),
@@ -84,6 +84,6 @@ impl Bearer {
                 scope.map(|scope| decide(Credential::Token(scope), AccountStatus::Valid, None, action))
             }
         };
-        Ok(decision.unwrap_or(Err(Denial::Ended)).err().map(problem_of_token))
+        Ok(decision.unwrap_or(Err(Denial::Ended)).err().map(error_code_for_token))
     }
 }

@@ -2,10 +2,10 @@
 
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
-use lyncpin_admin::routes::responses::{Responses, problem_response};
+use lyncpin_admin::routes::responses::{Responses, documented_error};
 use utoipa::{IntoParams, IntoResponses};
 
-use crate::accounts::phone_problem::{PhoneProblem, phone_problem};
+use crate::accounts::phone_problem::{PhoneErrorCode, phone_error_response};
 use crate::phone_page::phone_order::{OrderError, PhoneAction, PhoneOrder};
 
 pub(crate) const ID_HEADER: &str = "lyncpin-command-id";
@@ -28,7 +28,7 @@ pub(super) struct OrderHeaders {
     id: Option<String>,
 }
 
-/// The statuses that only [`error_response`] has, for the OpenAPI document.
+/// The statuses that only [`command_error_response`] has, for the OpenAPI document.
 pub(super) struct OrderErrors;
 
 impl IntoResponses for OrderErrors {
@@ -38,8 +38,8 @@ impl IntoResponses for OrderErrors {
         let unanswered = "Only with a deadline: the other node did not answer, so the result is not known. A copy may \
             be sent.";
         Responses::from([
-            ("412".into(), problem_response(late).into()),
-            ("502".into(), problem_response(unanswered).into()),
+            ("412".into(), documented_error(late).into()),
+            ("502".into(), documented_error(unanswered).into()),
         ])
     }
 }
@@ -73,10 +73,10 @@ fn is_command_id(id: &str) -> bool {
 }
 
 /// Only a client that sends deadlines receives the statuses after which it may send a copy.
-pub(crate) fn error_response(error: OrderError, has_deadline: bool) -> Response {
+pub(crate) fn command_error_response(error: OrderError, has_deadline: bool) -> Response {
     match error {
-        OrderError::Late if has_deadline => phone_problem(StatusCode::PRECONDITION_FAILED, PhoneProblem::Late),
-        OrderError::Unanswered if has_deadline => phone_problem(StatusCode::BAD_GATEWAY, PhoneProblem::NodeSilent),
+        OrderError::Late if has_deadline => phone_error_response(StatusCode::PRECONDITION_FAILED, PhoneErrorCode::Late),
+        OrderError::Unanswered if has_deadline => phone_error_response(StatusCode::BAD_GATEWAY, PhoneErrorCode::NodeSilent),
         error => error.into_response(),
     }
 }

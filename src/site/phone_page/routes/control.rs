@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::Done;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Executed;
 use lyncpin_admin::routes::table::RouteTable;
@@ -21,11 +21,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::command::{OrderErrors, OrderHeaders, error_response, read_order};
+use super::command::{OrderErrors, OrderHeaders, command_error_response, read_order};
 use super::identity::Owner;
 use super::number::NumberSource;
 use super::state::{PhoneState, Shared};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_page::PhonePage;
 use crate::phone_page::phone_order::{PhoneAction, PhoneOrder};
 use crate::phone_page::phone_view::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
@@ -127,8 +127,8 @@ async fn command(
     if let (PhoneCommand::PickUp { number }, Some(call), Ok(page)) = (&command, &ringing_call, state.page())
         && !page.is_ringing_at(&owner.user, number, call)
     {
-        page.record_failure(&owner.user, &PhoneAction::Command(command), None, &PhoneProblem::CallEnded.refused());
-        return PhoneProblem::CallEnded.refused().into_response();
+        page.record_failure(&owner.user, &PhoneAction::Command(command), None, &PhoneErrorCode::CallEnded.refused());
+        return PhoneErrorCode::CallEnded.refused().into_response();
     }
     if let (Some(source), Ok(page)) = (source, state.page()) {
         command = match page.command_for_home(&owner.user, &command, source.into()).await {
@@ -165,15 +165,15 @@ pub(super) async fn order_with(
 ) -> Response {
     let order = match read_order(action, headers) {
         Ok(order) => PhoneOrder { call, ..order },
-        Err(error) => return problem(StatusCode::BAD_REQUEST, error.to_string()),
+        Err(error) => return error_response(StatusCode::BAD_REQUEST, error.to_string()),
     };
     let has_deadline = order.deadline.is_some();
     // In a task of its own: if the page is closed, a command must not stop half-way.
     let done = spawn_task(async move { PhonePage::of(&*state.backend())?.order_anywhere(&user, order).await });
     match done.await {
         Ok(Ok(done)) => success(done),
-        Ok(Err(error)) => error_response(error, has_deadline),
-        Err(_) => PhoneProblem::Internal.failed().into_response(),
+        Ok(Err(error)) => command_error_response(error, has_deadline),
+        Err(_) => PhoneErrorCode::Internal.failed().into_response(),
     }
 }
 

@@ -8,7 +8,7 @@ use axum::response::IntoResponse;
 use axum::response::Response;
 use lyncpin_admin::Done;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::{Access, RouteTable};
 use lyncpin_node::logging::AUDIT;
@@ -26,8 +26,8 @@ use super::bearer::Bearer;
 use super::control::order_with;
 use super::state::{PhoneState, Shared};
 use crate::accounts::names::to_sip;
-use crate::accounts::phone_access::problem_of_page;
-use crate::accounts::phone_problem::{PhoneProblem, phone_problem};
+use crate::accounts::phone_access::error_code_for_page;
+use crate::accounts::phone_problem::{PhoneErrorCode, phone_error_response};
 use crate::accounts::routes::accounts::phone_user;
 use crate::phone_page::phone_order::{DialKey, PhoneAction};
 
@@ -78,7 +78,7 @@ async fn dial(
 ) -> Response {
     let key = headers.get("idempotency-key").map(|key| key.as_bytes());
     if key.is_some_and(|key| !(1..=KEY_BYTES_MAX).contains(&key.len())) {
-        return problem(StatusCode::BAD_REQUEST, format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} bytes"));
+        return error_response(StatusCode::BAD_REQUEST, format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} bytes"));
     }
     let key = key.map(|key| DialKey { id: fingerprint(key), request: fingerprint(&[number.as_bytes(), key].concat()) });
 
@@ -90,7 +90,7 @@ async fn dial(
         && let Some(named) = user.as_deref()
         && user_hash(own) != user_hash(named)
     {
-        return phone_problem(StatusCode::FORBIDDEN, PhoneProblem::TokenScope);
+        return phone_error_response(StatusCode::FORBIDDEN, PhoneErrorCode::TokenScope);
     }
     // A personal token dials for its own user. With any other token, the request must name the user.
     let user = match (bearer.user(), user) {
@@ -98,15 +98,15 @@ async fn dial(
         (None, Some(named)) => phone_user(&named).unwrap_or_default(),
         (None, None) => None,
     };
-    let Some(user) = user else { return PhoneProblem::UnknownUser.refused().into_response() };
+    let Some(user) = user else { return PhoneErrorCode::UnknownUser.refused().into_response() };
     // The guard has not seen the person for whom a token of the site dials.
     let person = state.page().ok().map(|page| page.person_status(&user));
     let dial = TokenScope::Dial;
     match decide(Credential::Token(dial), AccountStatus::Valid, person, Action::CallApi(dial)) {
         Ok(()) => {}
-        Err(Denial::Missing) => return PhoneProblem::UnknownUser.refused().into_response(),
+        Err(Denial::Missing) => return PhoneErrorCode::UnknownUser.refused().into_response(),
         Err(denial) => {
-            let error = problem_of_page(denial).refused();
+            let error = error_code_for_page(denial).refused();
             if let Ok(page) = state.page() {
                 page.record_failure(&user, &PhoneAction::Dial { number, key }, None, &error);
             }

@@ -8,7 +8,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use lyncpin_admin::auth::identity::catch_up;
 use lyncpin_admin::http::rate_limit::too_fast;
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_admin::http::{Caller, OPERATOR_HEADER};
 use lyncpin_admin::routes::table::{Access, Policies};
 use lyncpin_admin::view::role::Role;
@@ -16,9 +16,9 @@ use lyncpin_proto::machine::access::Action;
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::bearer::Bearer;
-use super::command::{DEADLINE_HEADER, error_response};
+use super::command::{DEADLINE_HEADER, command_error_response};
 use super::state::PhoneState;
-use crate::accounts::phone_problem::{PhoneProblem, phone_problem};
+use crate::accounts::phone_problem::{PhoneErrorCode, phone_error_response};
 use crate::people::People;
 use crate::phone_page::phone_order::OrderError;
 
@@ -32,7 +32,7 @@ pub(super) async fn guard(
 ) -> Response {
     let access = policies.find(&request).map(|policy| policy.access);
     if !matches!(access, None | Some(Access::SignIn | Access::Token(_) | Access::Role(Role::User))) {
-        return problem(StatusCode::FORBIDDEN, "this requires a role at the admin page");
+        return error_response(StatusCode::FORBIDDEN, "this requires a role at the admin page");
     }
     if let Ok(people) = state.backend().feature::<People>() {
         people.migration.wait().await;
@@ -43,7 +43,7 @@ pub(super) async fn guard(
             return refused;
         }
         if !request.headers().contains_key(OPERATOR_HEADER) {
-            return problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}"));
+            return error_response(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}"));
         }
         // In advance, because a second check of a password would count as another guess.
         if !request.method().is_safe() {
@@ -78,15 +78,15 @@ pub(super) async fn guard(
 /// Err: the answer to a request that is not let in.
 fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> Result<Bearer, Box<Response>> {
     let Some(bearer) = Bearer::from_headers(headers).map(|bearer| bearer.at_present_address(state)) else {
-        return Err(Box::new(phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::SignedOut)));
+        return Err(Box::new(phone_error_response(StatusCode::UNAUTHORIZED, PhoneErrorCode::SignedOut)));
     };
     let action = if let Some(Access::Token(scope)) = access { Action::CallApi(scope) } else { Action::UsePhone };
     Err(Box::new(match bearer.refusal(state, action) {
         Ok(None) => return Ok(bearer),
-        Ok(Some(refusal @ PhoneProblem::TokenScope)) => phone_problem(StatusCode::FORBIDDEN, refusal),
-        Ok(Some(refusal)) => phone_problem(StatusCode::UNAUTHORIZED, refusal),
+        Ok(Some(refusal @ PhoneErrorCode::TokenScope)) => phone_error_response(StatusCode::FORBIDDEN, refusal),
+        Ok(Some(refusal)) => phone_error_response(StatusCode::UNAUTHORIZED, refusal),
         // For example, this node is starting. The page sends its command again.
-        Err(_) if headers.contains_key(DEADLINE_HEADER) => error_response(OrderError::Late, true),
+        Err(_) if headers.contains_key(DEADLINE_HEADER) => command_error_response(OrderError::Late, true),
         Err(error) => error.into_response(),
     }))
 }

@@ -1,15 +1,15 @@
 //! The identity of the phone page's user. The token of a sign-in names the person, whose record has the sign-in.
 
 use lyncpin_admin::auth::identity::{hashed_token, token_naming, user_of_token};
-use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::backend::ApiError;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::machine::access::Action;
 use lyncpin_proto::machine::personal_phone::{PhoneAccount, PhoneSignIn};
 
 use super::state::PhoneState;
-use crate::accounts::phone_access::problem_of_page;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_access::error_code_for_page;
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_page::PhonePage;
 
 const TOKEN_PREFIX: &str = "lyncpin-phone-";
@@ -37,7 +37,7 @@ pub(super) fn user_of(token: &str) -> Option<String> {
 impl PhoneState {
     pub(super) fn sign_in_of(&self, owner: &Owner) -> Result<PhoneSignIn, PhoneError> {
         let phone = self.page()?.record(&owner.user);
-        phone.sign_in(&owner.sign_in, now_ms()).cloned().ok_or_else(|| PhoneProblem::SignedOut.refused())
+        phone.sign_in(&owner.sign_in, now_ms()).cloned().ok_or_else(|| PhoneErrorCode::SignedOut.refused())
     }
 
     /// The account with which this person has signed in.
@@ -46,15 +46,15 @@ impl PhoneState {
     }
 
     /// Why this sign-in may not carry out `action` now. Err: the node cannot check it.
-    pub(super) fn refusal(&self, owner: &Owner, action: Action) -> Result<Option<PhoneProblem>, NotDone> {
+    pub(super) fn refusal(&self, owner: &Owner, action: Action) -> Result<Option<PhoneErrorCode>, ApiError> {
         let page = PhonePage::of(&*self.backend())?;
         let now_ms = now_ms();
         let phone = page.record(&owner.user);
-        let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(Some(PhoneProblem::SignedOut)) };
+        let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(Some(PhoneErrorCode::SignedOut)) };
         let book = page.accounts.load()?;
         let access = page.access(&book, &owner.user, &phone);
         if let Err(denial) = access.check_sign_in(sign_in, action) {
-            return Ok(Some(problem_of_page(denial)));
+            return Ok(Some(error_code_for_page(denial)));
         }
         if sign_in.is_use_due(now_ms) {
             let Owner { user, sign_in } = owner.clone();

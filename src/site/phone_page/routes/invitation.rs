@@ -15,7 +15,7 @@ use utoipa_axum::routes;
 
 use super::state::{PhoneState, Shared};
 use crate::accounts::accepts_passwords;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::routes::accounts::hashed;
 use crate::accounts::routes::sign_in::run_detached;
 use crate::people::People;
@@ -56,7 +56,7 @@ async fn accept(
     let node = state.backend();
     let accepted = run_detached(async move {
         if !accepts_passwords(&*node) {
-            return Err(PhoneProblem::PasswordsOff.refused());
+            return Err(PhoneErrorCode::PasswordsOff.refused());
         }
         let people = node.feature::<People>()?;
         // Before the hash, which is slow on purpose.

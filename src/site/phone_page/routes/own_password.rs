@@ -22,7 +22,7 @@ use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use crate::accounts::account_book::{Account, AccountBook};
 use crate::accounts::phone_holders::local_account;
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::routes::own_password::{CHANGED, OwnPassword};
 use crate::accounts::routes::sign_in::run_detached;
 
@@ -46,7 +46,7 @@ async fn change(
     JsonBody(passwords): JsonBody<OwnPassword>,
 ) -> Result<Done, ErrorResponse> {
     let PhoneAccount::Local { name, .. } = state.account_of(&owner)? else {
-        return Err(PhoneProblem::DomainPassword.refused().into());
+        return Err(PhoneErrorCode::DomainPassword.refused().into());
     };
     let (account, hash) = passwords.check(&state.slot, Guesser { from: from.ip(), page: Page::Phone }, &name).await?;
     let stored = run_detached(async move {

@@ -25,7 +25,7 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::sign_in::end_local_passwords;
 use super::state::{PhoneState, Shared};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::accounts::routes::sign_in::run_detached;
 use crate::phone_page::PhonePage;
 use crate::sign_on::account::name_kind;
@@ -52,7 +52,7 @@ struct RenewalView {
 impl RenewalView {
     fn new(page: &PhonePage, owner: &Owner) -> Result<Self, PhoneError> {
         let phone = page.record(&owner.user);
-        let sign_in = phone.sign_in(&owner.sign_in, now_ms()).ok_or_else(|| PhoneProblem::SignedOut.refused())?;
+        let sign_in = phone.sign_in(&owner.sign_in, now_ms()).ok_or_else(|| PhoneErrorCode::SignedOut.refused())?;
         let is_provided = sign_in.account == PhoneAccount::Provider;
         let mut proved_ms = sign_in.began_ms;
         let mut ends_ms = sign_in.began_ms + SIGN_IN_MAX_MS;
@@ -125,7 +125,7 @@ async fn renew(
 async fn renew_with_account(page: &PhonePage, owner: &Owner) -> Result<Done, PhoneError> {
     let RenewalView { due_ms, needs_provider, .. } = RenewalView::new(page, owner)?;
     if needs_provider {
-        return Err(PhoneProblem::SignOnFailed.refused_with("only the provider renews this sign-in"));
+        return Err(PhoneErrorCode::SignOnFailed.refused_with("only the provider renews this sign-in"));
     }
     // Otherwise each renewal would restart the time of grace for a domain account that cannot be checked.
     let now_ms = now_ms();
@@ -137,11 +137,11 @@ async fn renew_with_account(page: &PhonePage, owner: &Owner) -> Result<Done, Pho
 }
 
 async fn renew_through_provider(page: &PhonePage, owner: &Owner, returned: SignOnReturn) -> Result<Done, PhoneError> {
-    let sign_on = page.sign_on.as_ref().ok_or_else(|| PhoneProblem::SignOnFailed.refused_with("it is turned off"))?;
+    let sign_on = page.sign_on.as_ref().ok_or_else(|| PhoneErrorCode::SignOnFailed.refused_with("it is turned off"))?;
     let person = page.person_of(sign_on, returned).await?;
     // A colleague may have signed in to the provider at this browser.
     if Address::of(&person.user) != Address::of(&owner.user) {
-        return Err(PhoneProblem::OtherAccount.refused());
+        return Err(PhoneErrorCode::OtherAccount.refused());
     }
     let change = |phone: &mut PersonalPhone| {
         phone.confirm_provided(person.provided.clone());

@@ -13,10 +13,10 @@ use lyncpin_admin::Failure;
 use lyncpin_admin::auth::guesses::{Guesser, Page};
 use lyncpin_admin::auth::identity::Proof;
 use lyncpin_admin::auth::password::PasswordCheck;
-use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::backend::ApiError;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::JsonBody;
-use lyncpin_admin::http::response::Problem;
+use lyncpin_admin::http::response::ErrorBody;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::table::{Access, RouteTable};
@@ -44,7 +44,7 @@ use crate::accounts::domain_check::{DomainRefusal, FoundAccount, check_counted};
 use crate::accounts::local_password::check_local;
 use crate::accounts::page_refusal::PageRefusal;
 use crate::accounts::phone_holders::{begin, is_with_its_person, local_account};
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem, locked_out, phone_problem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode, locked_out, phone_error_response};
 use crate::accounts::routes::sign_in::{Credentials, MeView, REFUSED_AFTER, run_detached};
 use crate::people::People;
 use crate::phone_page::phone_view::PhoneSignedInView;
@@ -218,7 +218,7 @@ impl PhoneState {
             return Ok(Err(denial));
         }
 
-        let (token, id) = new_token(&user).ok_or_else(|| NotDone::failed(Failure::NoRandomness))?;
+        let (token, id) = new_token(&user).ok_or_else(|| ApiError::failed(Failure::NoRandomness))?;
         let mut sign_in = PhoneSignIn::new(id, account, now_ms());
         sign_in.password_set_ms = password_set_ms;
         let address = user.clone();
@@ -256,10 +256,10 @@ pub(super) async fn end_local_passwords(people: &People, user: &str) {
             body = PhoneSignedInView,
             description = "The token for further requests of the phone page to any node.",
         ),
-        (status = 401, body = Problem, description = "Name or password is wrong."),
+        (status = 401, body = ErrorBody, description = "Name or password is wrong."),
         (
             status = 403,
-            body = Problem,
+            body = ErrorBody,
             description = "The header is missing, or this person has no phone or may not sign in. A domain account \
                 without a phone gets 401.",
         ),
@@ -273,7 +273,7 @@ async fn sign_in(
     JsonBody(Credentials { name, password }): JsonBody<Credentials>,
 ) -> Response {
     if !accepts_passwords(&*state.backend()) {
-        return PhoneProblem::PasswordsOff.refused().into_response();
+        return PhoneErrorCode::PasswordsOff.refused().into_response();
     }
     let started_at = Instant::now();
     let verified = match run_detached(state.clone().check(from.ip(), name, password)).await {
@@ -282,10 +282,10 @@ async fn sign_in(
         Ok(Checked::Wrong { reason, is_down }) => {
             info!(target: AUDIT, reason, peer = %from, "audit: a sign-in to the phone page was refused");
             if is_down {
-                return phone_problem(StatusCode::SERVICE_UNAVAILABLE, PhoneProblem::DirectoryDown);
+                return phone_error_response(StatusCode::SERVICE_UNAVAILABLE, PhoneErrorCode::DirectoryDown);
             }
             tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
-            return phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::WrongPassword);
+            return phone_error_response(StatusCode::UNAUTHORIZED, PhoneErrorCode::WrongPassword);
         }
         Err(error) => return error.into_response(),
     };
@@ -299,18 +299,18 @@ pub(super) async fn admit(state: &PhoneState, verified: Verified, from: SocketAd
             info!(target: AUDIT, user, peer = %from, "audit: a person signed in to the phone page");
             Json(view).into_response()
         }
-        Ok(Err(Denial::InDoubt)) => PhoneProblem::InDoubt.refused().into_response(),
+        Ok(Err(Denial::InDoubt)) => PhoneErrorCode::InDoubt.refused().into_response(),
         Ok(Err(denial)) => {
             let (refusal, problem) = match denial {
-                Denial::Blocked => (PageRefusal::Blocked, PhoneProblem::NoLicence),
-                Denial::Ended => (PageRefusal::AddressMoved, PhoneProblem::NoPhoneYet),
-                _ => (PageRefusal::NoPhone, PhoneProblem::NoPhoneYet),
+                Denial::Blocked => (PageRefusal::Blocked, PhoneErrorCode::NoLicence),
+                Denial::Ended => (PageRefusal::AddressMoved, PhoneErrorCode::NoPhoneYet),
+                _ => (PageRefusal::NoPhone, PhoneErrorCode::NoPhoneYet),
             };
             info!(target: AUDIT, user, reason = refusal.cause(), peer = %from, "audit: a sign-in to the phone page was refused");
             if let Ok(page) = state.page() {
                 page.note_refusal(&user, refusal);
             }
-            phone_problem(StatusCode::FORBIDDEN, problem)
+            phone_error_response(StatusCode::FORBIDDEN, problem)
         }
         Err(error) => error.into_response(),
     }

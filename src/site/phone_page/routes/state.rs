@@ -10,7 +10,7 @@ use lyncpin_admin::http::scan_queue::ScanQueue;
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use tokio::sync::watch;
 
-use crate::accounts::phone_problem::{PhoneError, PhoneProblem};
+use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_page::PhonePage;
 use crate::phone_page::phone_order::NodeTime;
 use crate::phone_page::phone_view::PhoneView;
@@ -56,7 +56,7 @@ impl PhoneState {
         user: &str,
         change: impl Fn(&mut PersonalPhone) + Sync,
     ) -> Result<(), PhoneError> {
-        self.page()?.change_record(user, change).await.map_err(|error| PhoneProblem::NotStored.because(error.reason))
+        self.page()?.change_record(user, change).await.map_err(|error| PhoneErrorCode::NotStored.because(error.reason))
     }
 
     pub(crate) fn serves_alone(&self) -> bool {

@@ -12,7 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
-use lyncpin_proto::config::{Config, Encoding, Problem};
+use lyncpin_proto::config::{Config, Encoding, Diagnostic};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::Contact;
@@ -37,17 +37,17 @@ pub(crate) const NUMBERS_MAX: usize = 8;
 pub struct LoadedContacts {
     /// Each with an id that stays the same while name and first number do.
     pub people: Vec<(String, Contact)>,
-    pub warnings: Vec<Problem>,
+    pub warnings: Vec<Diagnostic>,
 }
 
 /// Reads the contacts file of a configuration, if it names one. Blocks while it reads the file.
-pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
+pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<Diagnostic>> {
     contacts_within(config, plan, Room::now()).map(|(loaded, _)| loaded)
 }
 
 /// Reads the contacts file like [`contacts`], and also returns the digest of its text. A file whose people do not fit
 /// into `room` is a fault.
-fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(LoadedContacts, u64), Vec<Problem>> {
+fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(LoadedContacts, u64), Vec<Diagnostic>> {
     let Some(path) = &config.users.contacts_file else { return Ok((LoadedContacts::default(), 0)) };
     let bytes = content(path, KEY, config.users.file_bytes_max, USERS_MAX, room)?;
     let decoding = Decoding::of_setting("users.contacts_encoding", config.users.contacts_encoding);
@@ -56,7 +56,7 @@ fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(Load
     let text_digest = stable_hash(&text);
     let loaded = read_file(&text, decoding, plan);
     drop(text);
-    let in_file = |problem: Problem| Problem { file: Some(name.to_string()), ..problem };
+    let in_file = |diagnostic: Diagnostic| Diagnostic { file: Some(name.to_string()), ..diagnostic };
     let loaded = loaded.map_err(|faults| shortened(faults.into_iter().map(in_file).collect()))?;
 
     if loaded.people.len() > USERS_MAX {
@@ -78,13 +78,13 @@ fn text_of_contacts(
     bytes: Vec<u8>,
     decoding: Decoding,
     bytes_max: usize,
-) -> Result<String, Vec<Problem>> {
+) -> Result<String, Vec<Diagnostic>> {
     let is_table = !vcard::is_vcard(&bytes);
     let bytes = if is_table { bytes } else { vcard::with_declared_charsets(bytes, decoding.stated) };
     text_of(path, key, bytes, decoding, is_table, bytes_max)
 }
 
-fn read_file(text: &str, decoding: Decoding, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
+fn read_file(text: &str, decoding: Decoding, plan: &DialPlan) -> Result<LoadedContacts, Vec<Diagnostic>> {
     let file = reader::read(text, decoding, &ContactColumns::default(), plan, Purpose::ContactsFile);
     if !file.faults.is_empty() {
         return Err(file.faults);
@@ -140,7 +140,7 @@ impl ContactsFile {
     }
 
     #[cfg(test)]
-    pub(crate) fn look(&mut self, is_ordered: bool) -> Option<Result<NewContacts, Vec<Problem>>> {
+    pub(crate) fn look(&mut self, is_ordered: bool) -> Option<Result<NewContacts, Vec<Diagnostic>>> {
         self.poll_replacing(is_ordered, 0)
     }
 
@@ -150,7 +150,7 @@ impl ContactsFile {
         &mut self,
         is_ordered: bool,
         people: usize,
-    ) -> Option<Result<NewContacts, Vec<Problem>>> {
+    ) -> Option<Result<NewContacts, Vec<Diagnostic>>> {
         let path = self.config.users.contacts_file.as_deref()?;
         let read = || contacts_within(&self.config, &self.plan, Room::now().replacing(people));
         let polled = if is_ordered { self.seen.read(Some(path), read) } else { self.seen.poll(Some(path), read) };

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::USERS_MAX;
 use lyncpin_proto::machine::phone_book::{Contact, Namesakes, contact_uri, name_key, uri_of_number};
@@ -13,7 +13,7 @@ use super::NUMBERS_MAX;
 use super::number::{before_pin, is_italian_mobile, may_lack_zero};
 use super::table::{ContactColumns, ContactTable};
 use crate::files::decoding::Decoding;
-use crate::files::load::PROBLEMS_MAX;
+use crate::files::load::DIAGNOSTICS_MAX;
 use crate::files::spreadsheet::Damage;
 use crate::files::vcard::{Cards, is_vcard};
 use crate::view::ImportColumnView;
@@ -36,8 +36,8 @@ pub(crate) enum Purpose<'p> {
 #[derive(Default)]
 pub(crate) struct FileContacts {
     pub contacts: Vec<FileContact>,
-    pub faults: Vec<Problem>,
-    pub warnings: Vec<Problem>,
+    pub faults: Vec<Diagnostic>,
+    pub warnings: Vec<Diagnostic>,
     pub columns: Vec<ImportColumnView>,
     /// The [`name_key`] of each entry of which a number was left out.
     pub incomplete: BTreeSet<String>,
@@ -60,7 +60,7 @@ pub(in crate::files) struct Entry {
     pub numbers: Vec<Number>,
     /// It has further numbers, which cannot be used.
     pub is_incomplete: bool,
-    pub warnings: Vec<Problem>,
+    pub warnings: Vec<Diagnostic>,
 }
 
 /// A number as it is written, and its place.
@@ -131,14 +131,14 @@ impl Reader<'_> {
         self.warn_of_left_out("row", &place, remedy);
     }
 
-    fn add_all(&mut self, entries: impl Iterator<Item = Result<Entry, Problem>>) {
+    fn add_all(&mut self, entries: impl Iterator<Item = Result<Entry, Diagnostic>>) {
         for entry in entries {
             match entry {
                 Ok(entry) => self.add(entry),
                 Err(fault) => self.file.faults.push(fault),
             }
             self.file.warnings.truncate(WARNINGS_MAX);
-            if self.file.contacts.len() > USERS_MAX || self.file.faults.len() > PROBLEMS_MAX {
+            if self.file.contacts.len() > USERS_MAX || self.file.faults.len() > DIAGNOSTICS_MAX {
                 break;
             }
         }
@@ -200,9 +200,9 @@ impl Reader<'_> {
             Purpose::Import { stored_numbers } => stored_numbers.contains(text),
         };
         let mut warn = |rule: &'static str, reason: &str, remedy: &str| {
-            let problem = Problem::warning(rule, "phone").value(format!("{text:?}")).at(Some(number.line));
-            let problem = problem.allowed(format!("{reason} (contact {name:?})")).remedy(remedy);
-            self.file.warnings.push(Problem { column: number.column, ..problem });
+            let diagnostic = Diagnostic::warning(rule, "phone").value(format!("{text:?}")).at(Some(number.line));
+            let diagnostic = diagnostic.allowed(format!("{reason} (contact {name:?})")).remedy(remedy);
+            self.file.warnings.push(Diagnostic { column: number.column, ..diagnostic });
         };
 
         if is_cell && let Some(damage) = Damage::find_in_number(text) {
@@ -230,10 +230,10 @@ impl Reader<'_> {
     /// The text that is stored for a number of the contact with this name. It warns if a PIN is left out.
     fn without_pin(&mut self, number: &Number, name: &str) -> String {
         let Some(kept) = before_pin(&number.text) else { return number.text.trim().to_owned() };
-        let problem = Problem::warning("contact_pin", "phone").value(format!("{kept:?}")).at(Some(number.line));
+        let diagnostic = Diagnostic::warning("contact_pin", "phone").value(format!("{kept:?}")).at(Some(number.line));
         let reason = "the keys after this number are left out, because everybody can read the phone book";
-        let problem = problem.allowed(format!("{reason} (contact {name:?})")).remedy("dial a PIN with the keypad");
-        self.file.warnings.push(Problem { column: number.column, ..problem });
+        let diagnostic = diagnostic.allowed(format!("{reason} (contact {name:?})")).remedy("dial a PIN with the keypad");
+        self.file.warnings.push(Diagnostic { column: number.column, ..diagnostic });
         kept
     }
 
@@ -243,10 +243,10 @@ impl Reader<'_> {
             1 => format!("1 {kind} is left out"),
             count => format!("{count} {kind}s are left out, first this one"),
         };
-        let problem = Problem::warning("contact_without_number", "entry").at(Some(self.lines_without_number[0]));
+        let diagnostic = Diagnostic::warning("contact_without_number", "entry").at(Some(self.lines_without_number[0]));
         self.file
             .warnings
-            .push(problem.allowed(format!("{left_out}: there is no usable number{place}")).remedy(remedy));
+            .push(diagnostic.allowed(format!("{left_out}: there is no usable number{place}")).remedy(remedy));
     }
 }
 
@@ -261,22 +261,22 @@ pub(crate) fn complete_person(person: &mut Person, other: &Person) {
 }
 
 /// Adds an entry's texts and new numbers to its contact. Warns if a part of the entry is lost.
-fn merge(contact: &mut Contact, person: &Person, mut numbers: Vec<String>) -> Option<Problem> {
+fn merge(contact: &mut Contact, person: &Person, mut numbers: Vec<String>) -> Option<Diagnostic> {
     complete_person(&mut contact.person, person);
     let room = NUMBERS_MAX - contact.numbers.len();
     let surplus = numbers.split_off(room.min(numbers.len()));
     contact.numbers.reserve_exact(numbers.len());
     contact.numbers.extend(numbers);
     if let Some(number) = surplus.first() {
-        let problem = Problem::warning("contact_numbers", "phone").value(format!("{number:?}"));
-        let problem = problem.allowed(format!("a contact has at most {NUMBERS_MAX} numbers, so the rest is left out"));
-        return Some(problem.remedy("make a second contact of them"));
+        let diagnostic = Diagnostic::warning("contact_numbers", "phone").value(format!("{number:?}"));
+        let diagnostic = diagnostic.allowed(format!("a contact has at most {NUMBERS_MAX} numbers, so the rest is left out"));
+        return Some(diagnostic.remedy("make a second contact of them"));
     }
 
     let mut details = person.texts().into_iter().zip(contact.person.texts()).skip(1);
     let (lost, _) = details.find(|(own, kept)| !own.is_empty() && own != kept)?;
-    let problem = Problem::warning("contact_twice", "entry").value(format!("{lost:?}"));
-    let problem =
-        problem.allowed("an earlier entry has this name and number; both become one contact, without this text");
-    Some(problem.remedy("if they are two people, give them different names"))
+    let diagnostic = Diagnostic::warning("contact_twice", "entry").value(format!("{lost:?}"));
+    let diagnostic =
+        diagnostic.allowed("an earlier entry has this name and number; both become one contact, without this text");
+    Some(diagnostic.remedy("if they are two people, give them different names"))
 }

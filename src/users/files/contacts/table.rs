@@ -1,6 +1,6 @@
 //! Reads the rows of a table of contacts. Its columns are guessed from the header, or chosen by the administrator.
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use serde::Deserialize;
 
 use super::NUMBERS_MAX;
@@ -74,7 +74,7 @@ pub(super) struct ContactTable<'t> {
 }
 
 impl<'t> ContactTable<'t> {
-    pub fn new(text: &'t str, choice: &ContactColumns) -> Result<Self, Vec<Problem>> {
+    pub fn new(text: &'t str, choice: &ContactColumns) -> Result<Self, Vec<Diagnostic>> {
         // Not `open`: among the hundred columns of an export, a similar name is not misspelt.
         let mut table = Table::find_widest(text, &COLUMNS)?;
         resolve_ambiguous(&mut table);
@@ -107,7 +107,7 @@ impl<'t> ContactTable<'t> {
         self.phones.iter().filter_map(|column| self.table.header.get(self.table.field(*column)?)).collect()
     }
 
-    pub fn missing_columns(&self) -> Option<Problem> {
+    pub fn missing_columns(&self) -> Option<Diagnostic> {
         let table = &self.table;
         let has_name = (DISPLAY_NAME..=LAST_NAME).chain([COMPANY]).any(|column| table.has(column));
         let missing = match (has_name, !self.phones.is_empty()) {
@@ -118,10 +118,10 @@ impl<'t> ContactTable<'t> {
         };
         let found = table.header.iter().filter(|name| !name.is_empty()).take(SHOWN_NAMES_MAX);
         let found = found.map(String::as_str).collect::<Vec<_>>().join(", ");
-        let problem = Problem::fault("csv_header", "header").at(Some(table.line)).value(format!("{found:?}"));
+        let diagnostic = Diagnostic::fault("csv_header", "header").at(Some(table.line)).value(format!("{found:?}"));
         let hint = "rename the columns in this line to name, phone, mobile, company, department, title and mail, \
                     or choose them in an import (--columns); if the file has no header, add one";
-        Some(problem.allowed(missing).remedy(hint))
+        Some(diagnostic.allowed(missing).remedy(hint))
     }
 
     /// Leaves out the numbers that could reach another person.
@@ -140,11 +140,11 @@ impl<'t> ContactTable<'t> {
 
         if self.unread.has_prefix(record) {
             for part in numbers.extract_if(.., |number| !number.text.starts_with('+')) {
-                let problem =
-                    Problem::warning("contact_prefix", "phone").at(Some(part.line)).value(format!("{:?}", part.text));
-                let problem = problem.allowed("this number is left out, because its prefix may be in another column");
+                let diagnostic =
+                    Diagnostic::warning("contact_prefix", "phone").at(Some(part.line)).value(format!("{:?}", part.text));
+                let diagnostic = diagnostic.allowed("this number is left out, because its prefix may be in another column");
                 warnings
-                    .push(problem.remedy("write each complete number in one cell, and remove the column of prefixes"));
+                    .push(diagnostic.remedy("write each complete number in one cell, and remove the column of prefixes"));
             }
         }
 
@@ -155,7 +155,7 @@ impl<'t> ContactTable<'t> {
 }
 
 impl Iterator for ContactTable<'_> {
-    type Item = Result<Entry, Problem>;
+    type Item = Result<Entry, Diagnostic>;
 
     fn next(&mut self) -> Option<Self::Item> {
         let row = self.table.next_row()?;

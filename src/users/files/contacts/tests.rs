@@ -2,15 +2,15 @@
 
 use super::*;
 
-/// `name, department, title, mail: numbers` of each person, and `line rule` of each problem.
+/// `name, department, title, mail: numbers` of each person, and `line rule` of each diagnostic.
 fn read_text(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
     read_stated(bytes, None)
 }
 
 fn read_stated(bytes: &[u8], encoding: Option<Encoding>) -> (Vec<String>, Vec<String>) {
-    let describe = |problems: &[Problem]| {
-        let describe = |problem: &Problem| format!("{} {}", problem.line.unwrap_or_default(), problem.rule);
-        problems.iter().map(describe).collect()
+    let describe = |diagnostics: &[Diagnostic]| {
+        let describe = |diagnostic: &Diagnostic| format!("{} {}", diagnostic.line.unwrap_or_default(), diagnostic.rule);
+        diagnostics.iter().map(describe).collect()
     };
     let decoding = Decoding::of_import(encoding);
     let text = text_of_contacts(Path::new(""), KEY, bytes.to_vec(), decoding, usize::MAX);
@@ -166,7 +166,7 @@ fn a_file_is_read_again_when_it_has_changed_and_is_at_rest() {
     let path = folder.path().join("contacts.csv");
     config.users.contacts_file = Some(path.clone());
     let mut file = ContactsFile::new(&config, Arc::default());
-    let names = |read: Option<Result<NewContacts, Vec<Problem>>>| {
+    let names = |read: Option<Result<NewContacts, Vec<Diagnostic>>>| {
         let people = |new: NewContacts| new.loaded.people.into_iter().map(|(_, one)| one.person.name).collect();
         read.map(|read| read.map(people).map_err(|faults| faults[0].rule))
     };

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::text::plural::counted;
 
 use super::plan::{PresentList, key};
@@ -13,7 +13,7 @@ use crate::records::BLOCKED;
 use crate::{Leavers, UserList, source_rows};
 
 /// Blocks the rows that do not state `licensed`, and whose people were blocked when an import removed them.
-pub(super) fn keep_blocked(list: &PresentList, rows: &mut [ImportedRow]) -> Option<Problem> {
+pub(super) fn keep_blocked(list: &PresentList, rows: &mut [ImportedRow]) -> Option<Diagnostic> {
     let list = &list.stored;
     let blocked = without_listed(list, list.marks_under(BLOCKED));
     if blocked.is_empty() {
@@ -26,7 +26,7 @@ pub(super) fn keep_blocked(list: &PresentList, rows: &mut [ImportedRow]) -> Opti
         row.absent.licensed = false;
     }
     let first = found.first()?;
-    let warning = Problem::warning("still_blocked", "licensed")
+    let warning = Diagnostic::warning("still_blocked", "licensed")
         .at(first.line)
         .value(counted(found.len(), "row"))
         .allowed(format!("people who were blocked when they were removed stay so; the first is {}", first.describe()))

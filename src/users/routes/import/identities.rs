@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
@@ -233,8 +233,8 @@ impl Sides {
         sides
     }
 
-    pub fn misplaced_ids_warning(&self) -> Option<Problem> {
-        let warning = Problem::warning("id_misplaced", "employee_id")
+    pub fn misplaced_ids_warning(&self) -> Option<Diagnostic> {
+        let warning = Diagnostic::warning("id_misplaced", "employee_id")
             .at(*self.misplaced_lines.first()?)
             .value(counted(self.misplaced_lines.len(), "row"))
             .allowed("an id is ignored if it has slipped into another person's row, first in this one")
@@ -273,7 +273,7 @@ impl Sides {
     }
 
     /// Warns of each move that only a name supports. In a part of the list, a new namesake looks the same.
-    pub fn moves_by_name(&self, comparison: &Comparison, rows: &[ImportedRow]) -> Vec<Problem> {
+    pub fn moves_by_name(&self, comparison: &Comparison, rows: &[ImportedRow]) -> Vec<Diagnostic> {
         let mut warnings = Vec::new();
         for (person, result) in self.people.iter().zip(&comparison.results) {
             let MatchResult::Same(groups) = result else { continue };
@@ -282,7 +282,7 @@ impl Sides {
             let is_move_by_name =
                 !row.is_skipped() && !before.shares_phone(now) && before.shared_key(now) == Some(Key::Name);
             if is_move_by_name && person.without_row == WithoutRow::KeepsOtherPhones && person.stake != Stake::Nothing {
-                let warning = Problem::warning("moved_by_name", "name")
+                let warning = Diagnostic::warning("moved_by_name", "name")
                     .at(row.line)
                     .allowed(format!("a listed person has this name, and moves to this phone: {before}"))
                     .remedy("if they are two people, import the earlier person's row alone, and then both rows");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 
 use super::plan::{PresentList, Terms};
 use crate::files::ImportedRow;
@@ -15,14 +15,14 @@ pub(super) fn keep_out(
     list: &PresentList,
     rows: &mut [ImportedRow],
     terms: Terms<'_>,
-    problems: &mut Vec<Problem>,
+    diagnostics: &mut Vec<Diagnostic>,
 ) -> Option<Leavers> {
     let stored = &list.stored;
     let former = stored.leavers();
     let has_left = |row: &Description| former.has(row) || terms.users.is_some_and(|users| users.file.has_leaver(row));
     let out = rows_of_leavers(list, rows, has_left);
     if let Some((first, person)) = out.first_key_value() {
-        problems.push(still_out(out.len(), person).at(rows[*first].line));
+        diagnostics.push(still_out(out.len(), person).at(rows[*first].line));
     }
     for at in out.into_keys() {
         rows[at].is_disabled = true;

@@ -16,7 +16,7 @@ use axum::response::{ErrorResponse, IntoResponse, Response};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::backend::Backend;
 use lyncpin_admin::feature::status::memory_limits;
-use lyncpin_admin::http::response::{AuditDetail, Problem, problem};
+use lyncpin_admin::http::response::{AuditDetail, ErrorBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -114,11 +114,11 @@ fn csv() -> String {
     ),
     responses(
         (status = 200, body = ImportResult, description = "The changes that were made, or would be."),
-        (status = 408, body = Problem, description = "The file was cut off, or came too slowly."),
+        (status = 408, body = ErrorBody, description = "The file was cut off, or came too slowly."),
         Refused,
         (
             status = 413,
-            body = Problem,
+            body = ErrorBody,
             description = "The file is longer than [users] file_bytes_max, or the node has too little memory left \
                 to read it.",
         ),
@@ -142,7 +142,7 @@ async fn import(
     if replace && is_ambiguous {
         let reason = "several sheets have users, and those of the others would be removed; choose a sheet, or copy \
                       all users into one";
-        return Ok(problem(StatusCode::CONFLICT, reason));
+        return Ok(error_response(StatusCode::CONFLICT, reason));
     }
 
     let voters = memory_limits(users.node.pair.as_ref()).await;
@@ -166,8 +166,8 @@ async fn import(
     };
     let (mut plan, shown, _turn) = match state.scans.run(state.backend(), planning).await {
         Ok((Some(Ok(plan)), shown, turn)) => (plan, shown, turn),
-        Ok((None, ..)) => return Ok(problem(StatusCode::CONFLICT, OUTDATED)),
-        Ok((Some(Err(error)), ..)) => return Ok(problem(StatusCode::CONFLICT, error.to_string())),
+        Ok((None, ..)) => return Ok(error_response(StatusCode::CONFLICT, OUTDATED)),
+        Ok((Some(Err(error)), ..)) => return Ok(error_response(StatusCode::CONFLICT, error.to_string())),
         Err(unanswered) => return Ok(unanswered.into_response()),
     };
 
@@ -177,7 +177,7 @@ async fn import(
     if plan.entered_after > users_max {
         let all = plan.entered_after;
         let reason = format!("{all} users would be entered, more than [users] users_max = {users_max}");
-        return Ok(problem(StatusCode::CONFLICT, reason));
+        return Ok(error_response(StatusCode::CONFLICT, reason));
     }
 
     let questions = QuestionsView::new(&plan.questions, &plan.identities.waiting);
@@ -185,7 +185,7 @@ async fn import(
         return Ok(Json(ImportResult { view: plan.view, questions }).into_response());
     }
     if let Some(reason) = objection(&plan, replace) {
-        return Ok(problem(StatusCode::CONFLICT, reason));
+        return Ok(error_response(StatusCode::CONFLICT, reason));
     }
 
     users.register().check_administrators(&sender, &|address| plan.shuts_out(address))?;
@@ -196,7 +196,7 @@ async fn import(
     users.use_list();
     if let Some(reason) = &questions.held_back {
         let advice = "the other rows were imported; answer under Users, or run `lyncpin users questions`";
-        return Ok(problem(StatusCode::CONFLICT, format!("{reason}; {advice}")));
+        return Ok(error_response(StatusCode::CONFLICT, format!("{reason}; {advice}")));
     }
     Ok((detail, Json(ImportResult { view, questions })).into_response())
 }

@@ -8,7 +8,7 @@ use std::mem;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{ListSize, MemoryLimit};
-use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::Diagnostic;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::tel::Tel;
@@ -81,7 +81,7 @@ pub struct Plan {
     pub view: ImportView,
     pub entered_after: usize,
     /// Why it must not be carried out: the users do not fit into memory, or people would be removed by accident.
-    pub obstacle: Option<Problem>,
+    pub obstacle: Option<Diagnostic>,
 }
 
 /// How an import is carried out.
@@ -106,16 +106,16 @@ impl Plan {
         answers: &Answers,
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
-        let (mut rows, mut problems, columns) = import_rows(name, bytes, rules);
-        let leavers = keep_out(list, &mut rows, terms, &mut problems);
-        problems.extend(keep_blocked(list, &mut rows));
+        let (mut rows, mut diagnostics, columns) = import_rows(name, bytes, rules);
+        let leavers = keep_out(list, &mut rows, terms, &mut diagnostics);
+        diagnostics.extend(keep_blocked(list, &mut rows));
         let decoded = decoded_names(rows.iter().map(|row| &row.user.person), rules.encoding);
 
         let mut sides = Sides::read(list, &mut rows, terms.replace);
         let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
         questions.sort_by_cached_key(|question| question.before.to_string());
         let answered = answers.assign(&questions)?;
-        let mut plan = Self::with_answers(list, sides, (rows, problems), &answered, terms);
+        let mut plan = Self::with_answers(list, sides, (rows, diagnostics), &answered, terms);
         plan.view.columns = columns;
         plan.view.decoded = decoded;
         Ok(Self { questions, answered, leavers, ..plan })
@@ -169,14 +169,14 @@ impl Plan {
     fn with_answers(
         list: &PresentList,
         mut sides: Sides,
-        (mut rows, mut problems): (Vec<ImportedRow>, Vec<Problem>),
+        (mut rows, mut diagnostics): (Vec<ImportedRow>, Vec<Diagnostic>),
         answered: &[(Question, Answer)],
         terms: Terms<'_>,
     ) -> Self {
         let results = sides.compare(&rows, answered);
         let valid = rows.iter().filter(|row| !row.is_disabled && !row.is_skipped()).count();
-        problems.extend(sides.moves_by_name(&results, &rows));
-        problems.extend(sides.misplaced_ids_warning());
+        diagnostics.extend(sides.moves_by_name(&results, &rows));
+        diagnostics.extend(sides.misplaced_ids_warning());
         let (extent, misplaced_lines) = (sides.extent, mem::take(&mut sides.misplaced_lines));
         let takes_phones = !sides.is_resumed;
         let identities = sides.apply(results, &mut rows);
@@ -189,12 +189,12 @@ impl Plan {
             }
         }
 
-        let mut diff = Diff { terms, identities, rows, problems, takes_phones, ..Diff::default() };
+        let mut diff = Diff { terms, identities, rows, diagnostics, takes_phones, ..Diff::default() };
         let mut users = diff.read_rows();
         diff.read_list(list, &mut users);
         diff.compare_all(list, users);
         diff.pass_phones(list, &employee_ids);
-        diff.problems.extend(terms.users.and_then(|feature| ending_accounts(feature, &diff.leavers)));
+        diff.diagnostics.extend(terms.users.and_then(|feature| ending_accounts(feature, &diff.leavers)));
         let removed = mem::take(&mut diff.leavers);
         let blocked = blocked_after(list, &removed);
         Self { employee_ids: employee_ids.into(), blocked, removed, ..diff.finish(valid, extent) }
@@ -260,15 +260,15 @@ struct Diff<'d> {
     skipped: BTreeSet<usize>,
     /// The rows in which a word would replace a phone.
     words: BTreeSet<usize>,
-    problems: Vec<Problem>,
+    diagnostics: Vec<Diagnostic>,
     /// The phones in the skipped rows, in lower case.
     skipped_phones: BTreeSet<String>,
     /// Lines that the file does not have, and that stay because an unusable or waiting row may be one of them.
     retained: Vec<ListedUser>,
     /// Warnings that a row overrules another source.
-    overruling: Vec<Problem>,
+    overruling: Vec<Diagnostic>,
     /// Warnings that a phone has two users after the import.
-    sharing: Vec<Problem>,
+    sharing: Vec<Diagnostic>,
     /// The entered lines before the import.
     before_count: usize,
     /// The entered lines that stay, of users who are not in the file.
@@ -295,9 +295,9 @@ impl Diff<'_> {
             let first = *self.phones.entry(row.user.appearance.phone_hash()).or_insert(at);
             warn_of_sharer(&mut self.sharing, row, &self.rows[first].user);
             if let (Some(feature), Some(system)) = (self.terms.users, &row.user.appearance.system)
-                && self.problems.len() < REPORTED_MAX
+                && self.diagnostics.len() < REPORTED_MAX
             {
-                self.problems.extend(feature.list.unlinked_system(system).map(|warning| warning.at(row.line)));
+                self.diagnostics.extend(feature.list.unlinked_system(system).map(|warning| warning.at(row.line)));
             }
         }
         users
@@ -527,7 +527,7 @@ impl Diff<'_> {
         rows.retain(|at| {
             let row = &self.rows[*at];
             let Some(warning) = word_for_phone(&row.user.appearance.device, &present, &stated) else { return true };
-            self.problems.push(warning.at(row.line));
+            self.diagnostics.push(warning.at(row.line));
             self.words.insert(*at);
             false
         });
@@ -552,20 +552,20 @@ impl Diff<'_> {
             && let Some(row) = imported.first().map(|at| &self.rows[*at])
         {
             let source = source.name();
-            let problem = Problem::warning("overrules", "sip").at(row.line).value(&row.user.appearance.sip);
-            let problem = problem.allowed(format!(
+            let diagnostic = Diagnostic::warning("overrules", "sip").at(row.line).value(&row.user.appearance.sip);
+            let diagnostic = diagnostic.allowed(format!(
                 "this row overrules {source}: the user keeps this phone, even if removed or disabled there"
             ));
             let remedy =
                 format!("if that is not meant, remove the row and any entry made from it, and change {source}");
-            self.overruling.push(problem.remedy(remedy));
+            self.overruling.push(diagnostic.remedy(remedy));
         }
         user.rows.clone()
     }
 
     /// `valid_count` includes the rows that wait.
     fn finish(self, valid_count: usize, extent: Extent) -> Plan {
-        let Self { terms, identities, mut problems, before_count: before, others: mut after, .. } = self;
+        let Self { terms, identities, mut diagnostics, before_count: before, others: mut after, .. } = self;
         let [removed, changed, new] = self.counts;
         let unchanged = self.rows.len() - self.words.len() - new - changed;
         let rows =
@@ -583,13 +583,13 @@ impl Diff<'_> {
             loss = Some(Loss { before, after: before.saturating_sub(removed) });
         }
         let loss = if terms.accept_loss { None } else { loss.map(held_back) };
-        let cut_off = problems.extract_if(.., |problem| problem.rule == CUT_OFF).next().filter(|_| terms.replace);
+        let cut_off = diagnostics.extract_if(.., |diagnostic| diagnostic.rule == CUT_OFF).next().filter(|_| terms.replace);
         let obstacle = after.too_large(new, changed, terms.voters).or(cut_off).or(loss);
 
-        let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
+        let (faults, warnings): (Vec<&Diagnostic>, Vec<&Diagnostic>) = diagnostics.iter().partition(|one| one.is_fault());
         let skipped = skipped(self.skipped.len());
         let urgent = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&self.overruling);
-        let problems = urgent.chain(warnings).chain(&self.sharing);
+        let diagnostics = urgent.chain(warnings).chain(&self.sharing);
         let view = ImportView {
             users: valid_count - self.words.len(),
             new,
@@ -599,7 +599,7 @@ impl Diff<'_> {
             changes: self.reported.into_iter().flatten().take(REPORTED_MAX).collect(),
             // A row may have several.
             faults: faults.chunk_by(|one, next| one.line == next.line).count(),
-            problems: problems.take(REPORTED_MAX).map(RowProblemView::from_problem).collect(),
+            problems: diagnostics.take(REPORTED_MAX).map(RowProblemView::from_diagnostic).collect(),
             ..ImportView::default()
         };
         Plan { identities, replaces: terms.replace, users, view, entered_after, obstacle, ..Plan::default() }
@@ -660,39 +660,39 @@ pub fn is_same_line(one: &str, other: &str) -> bool {
     one.is_same_line(&other)
 }
 
-fn skipped(rows: usize) -> Option<Problem> {
+fn skipped(rows: usize) -> Option<Diagnostic> {
     let rows = match rows {
         0 => return None,
         1 => "1 row is".to_owned(),
         _ => format!("{rows} rows are"),
     };
-    let warning = Problem::warning("other_source", "entry")
+    let warning = Diagnostic::warning("other_source", "entry")
         .allowed(format!("{rows} skipped: Active Directory or the users file has the same user, line and phone"))
         .remedy("change these users and their names there");
     Some(warning)
 }
 
-fn held_back(Loss { before, after }: Loss) -> Problem {
-    Problem::warning(USERS_LOST, "accept_loss")
+fn held_back(Loss { before, after }: Loss) -> Diagnostic {
+    Diagnostic::warning(USERS_LOST, "accept_loss")
         .allowed(format!("the import is held back, because it would leave {after} of {before} entered users"))
         .remedy("check that the file is complete; if the loss is meant, confirm it (--accept-loss, accept_loss=true)")
 }
 
-fn warn_of_sharer(warnings: &mut Vec<Problem>, row: &ImportedRow, other: &ListedUser) {
+fn warn_of_sharer(warnings: &mut Vec<Diagnostic>, row: &ImportedRow, other: &ListedUser) {
     if warnings.len() < REPORTED_MAX && key(&row.user) != key(other) {
-        let warning = Problem::warning("station_shared", "device").at(row.line).value(&row.user.appearance.device);
+        let warning = Diagnostic::warning("station_shared", "device").at(row.line).value(&row.user.appearance.device);
         warnings.push(warning.allowed(other.shares_phone()).remedy("if they do not share it, correct one of them"));
     }
 }
 
 /// Warns of the accounts of the people with these hashes of their addresses.
-fn ending_accounts(users: &Users, leavers: &BTreeSet<u64>) -> Option<Problem> {
+fn ending_accounts(users: &Users, leavers: &BTreeSet<u64>) -> Option<Diagnostic> {
     let names = users.register().account_names(leavers);
     if names.is_empty() {
         return None;
     }
     let names = listed(&first_names(names, NAMED_MAX));
-    let warning = Problem::warning("accounts_end", "entry");
+    let warning = Diagnostic::warning("accounts_end", "entry");
     let warning = warning.allowed(format!("these accounts lose their person, and stop working: {names}"));
     Some(warning.remedy(
         "if one of these people stays, answer \"same person\" (--same) with this import. After it, invite the person \

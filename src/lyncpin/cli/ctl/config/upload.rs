@@ -18,8 +18,8 @@ const FILE_BYTES_MAX: u64 = 256 * 1024;
 /// The node checks the keys and values.
 pub(super) fn read(path: &Path) -> Result<ConfigFile, Failed> {
     let file = ConfigFile::read(path);
-    let mut problems = file.checked.problems.iter();
-    match problems.find(|problem| matches!(problem.rule, "unreadable" | "syntax" | "too_long" | "encoding")) {
+    let mut diagnostics = file.checked.diagnostics.iter();
+    match diagnostics.find(|diagnostic| matches!(diagnostic.rule, "unreadable" | "syntax" | "too_long" | "encoding")) {
         Some(fault) => Err(Failed::Reason(format!("{}: {fault}", path.display()))),
         None if file.machine.is_none() => Err(Failed::Reason(format!("{} is not valid TOML", path.display()))),
         None => Ok(file),

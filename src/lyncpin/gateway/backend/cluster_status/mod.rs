@@ -13,11 +13,11 @@ use std::time::{Duration, Instant};
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, refresh};
 use lyncpin_admin::{
-    Backend, ClusterView, Done, NodeView, NotDone, Readiness, Refusal, RefusalView, SeenNode, ServiceView,
+    Backend, ClusterView, Done, NodeView, ApiError, Readiness, Refusal, RefusalView, SeenNode, ServiceView,
     TakeoverView, missing_links, stop,
 };
 use lyncpin_node::actor::node::last_takeover::Takeover;
-use lyncpin_node::store::cluster_node::health::StoreProblem;
+use lyncpin_node::store::cluster_node::health::StoreFault;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 use lyncpin_proto::alert::Tag;
 use lyncpin_proto::id::Moment;
@@ -94,10 +94,10 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
     let witness = nodes.iter().find(|node| node.role != "data").map(|node| node.name.as_str());
     let mut voters = nodes.iter().filter_map(|node| node.status.as_ref()?.voter.as_ref());
     let is_one_behind = voters.any(|other| pair.is_far_behind(other, &status));
-    let mut problems = pair.store_problems();
+    let mut faults = pair.store_faults();
     // A machine that catches up fills its line, which then seems longer.
-    problems.retain(|problem| !(is_one_behind && matches!(problem, StoreProblem::TooFar { .. })));
-    let mut alerts = store_alerts(&problems, witness);
+    faults.retain(|fault| !(is_one_behind && matches!(fault, StoreFault::TooFar { .. })));
+    let mut alerts = store_alerts(&faults, witness);
     let spare_failures = if alerts.is_empty() && !is_one_behind { spare_failures(&nodes, &status.voting) } else { 0 };
     alerts.extend(users_differ(&nodes));
     alerts.extend(turn::alert(pair));
@@ -261,7 +261,7 @@ pub(super) fn may_have_successor_soon(cluster: &ClusterView, local_name: &str, i
 }
 
 /// Raises the level to the highest one that all voters support. So each of them must answer.
-pub(super) async fn raise_feature_level(backend: &dyn Backend) -> Result<Done, NotDone> {
+pub(super) async fn raise_feature_level(backend: &dyn Backend) -> Result<Done, ApiError> {
     let pair = backend.feature::<ClusterNode>()?;
     let cluster = cluster_view(&pair, backend.node()).await;
     let mut silent = Vec::new();
@@ -280,7 +280,7 @@ pub(super) async fn raise_feature_level(backend: &dyn Backend) -> Result<Done, N
     if pair.allows(common) {
         return Ok(Done::new(format!("the cluster is at feature level {} already", cluster.feature_level)));
     }
-    let level = pair.raise(common).await.map_err(NotDone::failed)?;
+    let level = pair.raise(common).await.map_err(ApiError::failed)?;
     Ok(Done::new(format!("the cluster is at feature level {level}")))
 }
 

@@ -9,7 +9,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{Author, Done, Failure, NodeCommand, NotDone, Refusal};
+use lyncpin_admin::{Author, Done, Failure, NodeCommand, ApiError, Refusal};
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::TlsClient;
@@ -39,7 +39,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
 
 /// Hand all sessions to the other node, accept no new ones, and fail the balancer's health check.
 #[utoipa::path(post, path = "/api/v1/drain", operation_id = "drain", tag = "Act", responses(Executed, Refused, Failed))]
-async fn drain(State(state): Shared) -> Result<Done, NotDone> {
+async fn drain(State(state): Shared) -> Result<Done, ApiError> {
     state.backend().execute(NodeCommand::Drain).await
 }
 
@@ -51,7 +51,7 @@ async fn drain(State(state): Shared) -> Result<Done, NotDone> {
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn undrain(State(state): Shared) -> Result<Done, NotDone> {
+async fn undrain(State(state): Shared) -> Result<Done, ApiError> {
     state.backend().execute(NodeCommand::Undrain).await
 }
 
@@ -63,7 +63,7 @@ async fn undrain(State(state): Shared) -> Result<Done, NotDone> {
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn switchover(State(state): Shared) -> Result<Done, NotDone> {
+async fn switchover(State(state): Shared) -> Result<Done, ApiError> {
     state.backend().execute(NodeCommand::Switchover).await
 }
 
@@ -85,11 +85,11 @@ struct ReloadOptions {
     params(ReloadOptions),
     responses(Executed, Refused, Failed)
 )]
-async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Result<Done, NotDone> {
+async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Result<Done, ApiError> {
     if let Some(engine) = state.certificate.clone()
         && let Ok(Err(reason)) = spawn_blocking(move || engine.reload()).await
     {
-        return Err(NotDone::failed(Failure::AdminCertificate(reason)));
+        return Err(ApiError::failed(Failure::AdminCertificate(reason)));
     }
     let backend = state.backend();
     if how.accept_loss
@@ -108,7 +108,7 @@ async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Resul
     tag = "Act",
     responses(Executed, Refused, Failed)
 )]
-async fn raise(State(state): Shared) -> Result<Done, NotDone> {
+async fn raise(State(state): Shared) -> Result<Done, ApiError> {
     raise_feature_level(&*state.backend()).await
 }
 
@@ -133,9 +133,9 @@ impl RequestBody for NewVoter {
     request_body = NewVoter,
     responses(Executed, Refused, Failed),
 )]
-async fn add_voter(State(state): Shared, JsonBody(voter): JsonBody<NewVoter>) -> Result<Done, NotDone> {
+async fn add_voter(State(state): Shared, JsonBody(voter): JsonBody<NewVoter>) -> Result<Done, ApiError> {
     let NewVoter { id, address, is_witness } = voter;
-    state.backend().feature::<ClusterNode>()?.add_voter(id, &address, is_witness).await.map_err(NotDone::failed)?;
+    state.backend().feature::<ClusterNode>()?.add_voter(id, &address, is_witness).await.map_err(ApiError::failed)?;
     Ok(Done::new(format!("voter {id} has caught up and votes")))
 }
 
@@ -145,13 +145,13 @@ async fn add_voter(State(state): Shared, JsonBody(voter): JsonBody<NewVoter>) ->
     params(("id" = u64, Path)),
     responses(Executed, (status = 400, body = String, description = "The id is not a number."), Refused, Failed),
 )]
-async fn remove_voter(State(state): Shared, Path(id): Path<u64>) -> Result<Done, NotDone> {
-    state.backend().feature::<ClusterNode>()?.remove_voter(id).await.map_err(NotDone::refused)?;
+async fn remove_voter(State(state): Shared, Path(id): Path<u64>) -> Result<Done, ApiError> {
+    state.backend().feature::<ClusterNode>()?.remove_voter(id).await.map_err(ApiError::refused)?;
     Ok(Done::new(format!("voter {id} is removed permanently")))
 }
 
 /// Lets a node of the pair carry out a command. That node writes the audit lines.
-async fn execute(state: &AdminState, node: String, command: NodeCommand, by: Identity) -> Result<Done, NotDone> {
+async fn execute(state: &AdminState, node: String, command: NodeCommand, by: Identity) -> Result<Done, ApiError> {
     let author = Author { name: by.name, proof: by.proof.name().to_owned() };
     let backend = state.backend();
     match (NodeBackend::of(&*backend), backend.feature::<ClusterNode>()) {
@@ -172,7 +172,7 @@ async fn drain_node(
     State(state): Shared,
     Path(node): Path<String>,
     Extension(by): Extension<Identity>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     execute(&state, node, NodeCommand::Drain, by).await
 }
 
@@ -186,7 +186,7 @@ async fn undrain_node(
     State(state): Shared,
     Path(node): Path<String>,
     Extension(by): Extension<Identity>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     execute(&state, node, NodeCommand::Undrain, by).await
 }
 
@@ -200,7 +200,7 @@ async fn switch_over_node(
     State(state): Shared,
     Path(node): Path<String>,
     Extension(by): Extension<Identity>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     execute(&state, node, NodeCommand::Switchover, by).await
 }
 
@@ -214,6 +214,6 @@ async fn reload_node(
     State(state): Shared,
     Path(node): Path<String>,
     Extension(by): Extension<Identity>,
-) -> Result<Done, NotDone> {
+) -> Result<Done, ApiError> {
     execute(&state, node, NodeCommand::Reload, by).await
 }

@@ -7,7 +7,7 @@ use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::backend::Backend;
 use lyncpin_admin::http::masking::Search;
-use lyncpin_admin::http::response::{Problem, problem};
+use lyncpin_admin::http::response::{ErrorBody, error_response};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
@@ -100,7 +100,7 @@ impl Parameters {
     params(Parameters, ListLimit),
     responses(
         (status = 200, body = HistoryView, description = "Newest first. A node that does not answer is named."),
-        (status = 422, body = Problem, description = "A kind that does not exist."),
+        (status = 422, body = ErrorBody, description = "A kind that does not exist."),
     ),
 )]
 async fn list(
@@ -113,7 +113,7 @@ async fn list(
     let search = Search::new(&parameters.like, by.role);
     let history = match parameters.query(search.limit(max).min(ENTRIES_MAX)) {
         Ok(query) => collect_entries(&*state.backend(), query).await,
-        Err(error) => return problem(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
+        Err(error) => return error_response(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
     };
     // Many entries must not delay health checks.
     let visible = move |_: &dyn Backend| {
@@ -139,7 +139,7 @@ async fn list(
             content_type = "text/csv",
             description = "No cell is a formula. The last rows name the nodes whose part is missing.",
         ),
-        (status = 422, body = Problem, description = "A kind that does not exist."),
+        (status = 422, body = ErrorBody, description = "A kind that does not exist."),
     ),
 )]
 async fn export(
@@ -150,12 +150,12 @@ async fn export(
     let max = limit.max.unwrap_or(ROWS_MAX).min(ROWS_MAX);
     let query = match parameters.query(max) {
         Ok(query) => query,
-        Err(error) => return problem(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
+        Err(error) => return error_response(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
     };
     let history = collect_entries(&*state.backend(), query).await;
     // A long table must not delay health checks.
     let Ok(table) = spawn_blocking(move || csv_of(&history)).await else {
-        return problem(StatusCode::INTERNAL_SERVER_ERROR, "the export failed; please report the panic in the log");
+        return error_response(StatusCode::INTERNAL_SERVER_ERROR, "the export failed; please report the panic in the log");
     };
     let attachment = "attachment; filename=\"lyncpin-history.csv\"";
     ([(header::CONTENT_TYPE, "text/csv; charset=utf-8"), (header::CONTENT_DISPOSITION, attachment)], table)

@@ -9,7 +9,7 @@ use axum::{Extension, Json};
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::problem;
+use lyncpin_admin::http::response::error_response;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::Refused;
 use lyncpin_admin::routes::state::AdminState;
@@ -64,7 +64,7 @@ fn view(filter: &Filter) -> Response {
 }
 
 fn not_ours() -> Response {
-    problem(StatusCode::CONFLICT, "this process does not write a log of its own")
+    error_response(StatusCode::CONFLICT, "this process does not write a log of its own")
 }
 
 /// The current log level.
@@ -88,7 +88,7 @@ async fn change(
     JsonBody(request): JsonBody<LogLevelRequest>,
 ) -> Response {
     if request.for_s.is_some_and(|seconds| !(1..=FOR_S_MAX).contains(&seconds)) {
-        return problem(StatusCode::BAD_REQUEST, format!("expected \"for_s\" from 1 to {FOR_S_MAX}"));
+        return error_response(StatusCode::BAD_REQUEST, format!("expected \"for_s\" from 1 to {FOR_S_MAX}"));
     }
     let Some(filter) = logging::filter() else { return not_ours() };
     let directives = request.filter.as_deref().unwrap_or(filter.configured());
@@ -107,6 +107,6 @@ async fn change(
             }
             view(filter)
         }
-        Err(error) => problem(StatusCode::BAD_REQUEST, error.to_string()),
+        Err(error) => error_response(StatusCode::BAD_REQUEST, error.to_string()),
     }
 }

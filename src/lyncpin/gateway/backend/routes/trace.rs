@@ -9,7 +9,7 @@ use futures_util::stream;
 use lyncpin_admin::auth::identity::Identity;
 use lyncpin_admin::http::Caller;
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
-use lyncpin_admin::http::response::{AuditTarget, problem};
+use lyncpin_admin::http::response::{AuditTarget, error_response};
 use lyncpin_admin::http::stream::SILENCE_MAX;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
@@ -81,7 +81,7 @@ async fn begin(
 ) -> Response {
     if request.who.trim().is_empty() || !(1..=TRACE_S_MAX).contains(&request.for_s) {
         let expected = format!("expected the user to follow in \"who\", and \"for_s\" from 1 to {TRACE_S_MAX}");
-        return problem(StatusCode::BAD_REQUEST, expected);
+        return error_response(StatusCode::BAD_REQUEST, expected);
     }
     let TraceRequest { who, shows_numbers, for_s } = request.clone();
     let begun = match state.scans.run(state.backend(), |backend| follow(backend, request)).await {

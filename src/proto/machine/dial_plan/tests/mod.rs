@@ -193,8 +193,8 @@ fn a_site_with_the_outside_line_0_is_asked_for_its_called_numbers_unless_they_ar
         ("ami", "called_numbers = \"without_outside_line\"", None),
     ] {
         let text = format!("[[cti]]\nname = \"pbx\"\naddress = \"{scheme}://pbx\"\n[dial_plan]\n{MUNICH}\n{keys}");
-        let config::Checked { config, problems, .. } = config::examine(&text);
-        let is_asked = problems.iter().any(|problem| problem.key == "dial_plan.called_numbers");
+        let config::Checked { config, diagnostics, .. } = config::examine(&text);
+        let is_asked = diagnostics.iter().any(|diagnostic| diagnostic.key == "dial_plan.called_numbers");
         assert_eq!(
             (config.called_numbers(&config.cti[0]), is_asked),
             (form, form == Some(CalledNumbers::Unknown)),
