@@ -188,7 +188,7 @@ fn too_little(history: &History, operations: &Operations, findings: &[Finding]) 
     if history.run.scenario.starts_with("address") && !has_browser {
         reasons.push("the person in the browser has not finished".to_owned());
     }
-    if !has(|entry_kind| matches!(entry_kind, EntryKind::Asked(_))) {
+    if !has(|entry_kind| matches!(entry_kind, EntryKind::PbxRequest(_))) {
         reasons.push("the PBX's account is empty".to_owned());
     }
     if !has(|entry_kind| matches!(entry_kind, EntryKind::Compared { .. })) {
@@ -206,11 +206,11 @@ fn no_takeover(history: &History, faults: &[FaultSeen]) -> Vec<String> {
     for fault in owner_faults {
         let mut acting: BTreeMap<&str, u32> = BTreeMap::new();
         let mut was_taken_over = false;
-        for (at_us, asked) in history.asked().filter(|(at_us, _)| *at_us <= fault.began_us + OWNER_CHANGE_US) {
-            let Some(user) = asked.user.as_deref() else { continue };
+        for (at_us, request) in history.pbx_requests().filter(|(at_us, _)| *at_us <= fault.began_us + OWNER_CHANGE_US) {
+            let Some(user) = request.user.as_deref() else { continue };
             if at_us < fault.began_us {
-                acting.insert(user, asked.node);
-            } else if !fault.nodes.contains(&asked.node) {
+                acting.insert(user, request.node);
+            } else if !fault.nodes.contains(&request.node) {
                 was_taken_over |= acting.get(user).is_some_and(|owner| fault.nodes.contains(owner));
             }
         }
@@ -322,8 +322,8 @@ mod tests {
     /// 1,200 operations in 3 s, a kill, a takeover, and agreement of all views.
     fn enough() -> Golden {
         let begun = Golden::default().phase(Phase::Calm).signed_in("10001", "a", "t").pbx_asked((1, 1), "10001");
-        let asked = (0..1_200).fold(begun, |golden, _| golden.asked_ok("10001"));
-        let killed = asked.kill(1).notice(1, 1, true).pbx_asked((2, 1), "10001").healed(1).notice(1, 1, false);
+        let request = (0..1_200).fold(begun, |golden, _| golden.asked_ok("10001"));
+        let killed = request.kill(1).notice(1, 1, true).pbx_asked((2, 1), "10001").healed(1).notice(1, 1, false);
         killed.phase(Phase::Healing).compared(&[]).phase(Phase::Convergence).asked_ok("10001")
     }
 
@@ -385,10 +385,10 @@ mod tests {
         toothless.entries.retain(|e| !matches!(&e.kind, EntryKind::Fault { turn: FaultTurn::Bit(_), .. }));
         assert_reason(toothless, "did anything");
         let mut unmoved = enough().history();
-        unmoved.entries.retain(|e| !matches!(&e.kind, EntryKind::Asked(asked) if asked.node == 2));
+        unmoved.entries.retain(|e| !matches!(&e.kind, EntryKind::PbxRequest(request) if request.node == 2));
         assert_reason(unmoved, "changed its owner");
         let mut elsewhere = enough().history();
-        elsewhere.entries.retain(|e| !matches!(&e.kind, EntryKind::Asked(asked) if asked.node == 1));
+        elsewhere.entries.retain(|e| !matches!(&e.kind, EntryKind::PbxRequest(request) if request.node == 1));
         assert_reason(elsewhere, "owned a session");
         let unknown = (0..400).fold(enough(), |golden, n| {
             golden.dialled("10001", &format!("+{n}"), Done::Unknown("no answer".to_owned()))

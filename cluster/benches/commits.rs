@@ -107,7 +107,7 @@ fn main() {
         for place in ["leader", "follower"] {
             let leader = cluster.leader();
             let at = if place == "leader" { leader } else { 1 - leader };
-            let reply = cluster.voter(at).ask(&format!("write {count} {seconds}"));
+            let reply = cluster.voter(at).request(&format!("write {count} {seconds}"));
             let [rate, p50, p99, failed] = reply.split(' ').collect::<Vec<_>>()[..] else { panic!("{reply}") };
             println!("| {count:>7} | {place:<8} | {rate:>9} | {p50:>6} | {p99:>6} | {failed:>6} |");
         }

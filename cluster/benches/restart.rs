@@ -107,8 +107,8 @@ fn main() {
     let (records, bytes, times) = (number("RECORDS", 100_000), number("BYTES", 300), number("TIMES", 5));
     let mut cluster = Cluster::start();
     let leader = cluster.leader();
-    assert_eq!(cluster.voter(leader).ask(&format!("fill {records} {bytes}")), "filled");
-    let reply = cluster.voter(leader).ask(&format!("ready {records}"));
+    assert_eq!(cluster.voter(leader).request(&format!("fill {records} {bytes}")), "filled");
+    let reply = cluster.voter(leader).request(&format!("ready {records}"));
     println!("{records} records of {bytes} bytes");
     println!("records, ms of processor, MB on the disk, MB of log: {reply}");
     println!("| restarted  | until the last has its records and a quorum, ms | processor of one voter, ms |");

@@ -61,7 +61,7 @@ pub(crate) async fn change(replica: &Replica, links: &Links, change: Change) -> 
     loop {
         match replica.leader() {
             Some(leader) if leader == replica.id() => return lead(replica, links, change).await,
-            Some(leader) => return ask(links, leader, change).await,
+            Some(leader) => return send_request(links, leader, change).await,
             None if started_at.elapsed() < Duration::from_millis(IN_PROGRESS_MS) => {
                 sleep(Duration::from_millis(10)).await
             }
@@ -70,10 +70,10 @@ pub(crate) async fn change(replica: &Replica, links: &Links, change: Change) -> 
     }
 }
 
-async fn ask(links: &Links, leader: u64, change: Change) -> io::Result<()> {
+async fn send_request(links: &Links, leader: u64, change: Change) -> io::Result<()> {
     let link =
         links.to(leader).ok_or_else(|| io::Error::other(format!("the leader, {leader}, has no known address")))?;
-    let response = link.ask(Kind::Membership, &wire::encode(&change), Duration::from_millis(CHANGE_MS)).await;
+    let response = link.request(Kind::Membership, &wire::encode(&change), Duration::from_millis(CHANGE_MS)).await;
     response.map(drop).map_err(io::Error::other)
 }
 
@@ -266,7 +266,7 @@ fn named_in(membership: &Membership<u64, Voter>, name: &str) -> Option<u64> {
 /// Sends a request. A process with the same address but another id refuses it.
 async fn is_alive(replica: &Replica, links: &Links, id: u64) -> bool {
     let Some(link) = links.to(id) else { return id == replica.id() };
-    link.ask(Kind::Status, &[], Duration::from_millis(ALIVE_MS)).await.is_ok()
+    link.request(Kind::Status, &[], Duration::from_millis(ALIVE_MS)).await.is_ok()
 }
 
 #[cfg(test)]

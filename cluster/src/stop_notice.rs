@@ -43,7 +43,7 @@ pub(crate) async fn send(links: &Links, others: impl Iterator<Item = u64>, stop_
     let sending = others.filter_map(|id| links.to(id)).map(|link| {
         let stop_notice = &stop_notice;
         // Err: that voter has stopped, too, or cannot be reached. It waits for the lease to expire.
-        async move { drop(link.ask(Kind::StopNotice, stop_notice, DELIVERY_TIMEOUT).await) }
+        async move { drop(link.request(Kind::StopNotice, stop_notice, DELIVERY_TIMEOUT).await) }
     });
     join_all(sending).await;
 }

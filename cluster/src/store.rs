@@ -73,10 +73,10 @@ pub enum CommitError {
     /// Definite: the store is shutting down.
     #[error("the store is closed")]
     Closed,
-    /// Unsettled: the leader was lost before it replied. The caller catches up and reads the record.
+    /// Unresolved: the leader was lost before it replied. The caller catches up and reads the record.
     #[error("the leader was lost before it answered")]
     Lost,
-    /// Unsettled: no reply in time. The caller catches up and reads the record.
+    /// Unresolved: no reply in time. The caller catches up and reads the record.
     #[error("no answer in time")]
     TimedOut,
 }

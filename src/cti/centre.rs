@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 
 /// A request to the contact centre. Other phone systems ignore it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum CentreAsk {
+pub enum CentreRequest {
     /// Report the status of all people with an account, now and after each change. Also on later connections.
     Follow,
     /// Set the status of the person with this phone. [`CentreReport::Shown`] confirms it.

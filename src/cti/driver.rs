@@ -3,15 +3,15 @@
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, Received, Ticket, Unreadable};
+use lyncpin_proto::machine::link::{LinkRequest, Received, InvokeId, Unreadable};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::whole_call::CallNews;
 use serde::{Deserialize, Serialize};
 
 use super::asterisk::block::BlockError;
-use super::centre::{CentreAsk, CentreReport};
+use super::centre::{CentreRequest, CentreReport};
 use super::csta::frame::{FrameError, TooLong};
-use super::csta::invoke::NoInvokeId;
+use super::csta::invoke::InvokeTableFull;
 use super::icws::wire::LineError;
 use super::party_origins::IsAmbiguous;
 
@@ -27,7 +27,7 @@ pub enum Output {
     Write(Vec<u8>),
     /// Bytes of a session's service, or of its next part. If this node may no longer act, they are not
     /// written, and the outcome of the service is unknown.
-    WriteFor { ticket: Ticket, bytes: Vec<u8> },
+    WriteFor { invoke_id: InvokeId, bytes: Vec<u8> },
     /// Bytes that change something, but belong to no session. They are only written while this node may act.
     WriteToAct(Vec<u8>),
     /// An event that cannot be parsed, with its monitor if that is readable. The session's view of its calls
@@ -89,7 +89,7 @@ pub enum EncodeError {
     #[error(transparent)]
     TooLong(#[from] TooLong),
     #[error(transparent)]
-    NoInvokeId(#[from] NoInvokeId),
+    InvokeTableFull(#[from] InvokeTableFull),
     #[error("the dialect holds as many device ids as it may")]
     DevicesFull,
     #[error("there is no application session")]
@@ -98,7 +98,7 @@ pub enum EncodeError {
 
 /// The driver of one link. It is kept across connections.
 ///
-/// `Received::Answer` with the ticket of a service completes that service. It may come at once from `send`, if
+/// `Received::Answer` with the invoke id of a service completes that service. It may come at once from `send`, if
 /// the driver has the answer itself, or after several exchanges with the phone system.
 pub trait Driver: Send {
     /// A new connection is open. Drops the unfinished message and all open requests of the old one.
@@ -111,14 +111,14 @@ pub trait Driver: Send {
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError>;
 
     /// Starts a service. If it returns an error, no part of the service may have been written.
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError>;
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError>;
 
     /// Gives up a service: a late answer is ignored, and its remaining requests are not written.
-    fn abandon(&mut self, ticket: Ticket, now: Moment);
+    fn abandon(&mut self, invoke_id: InvokeId, now: Moment);
 
     /// Handles a request about people's statuses. Only contact centres have them.
-    fn ask_centre(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
-        let _ = (ask, now);
+    fn send_to_centre(&mut self, request: CentreRequest, now: Moment) -> Vec<Output> {
+        let _ = (request, now);
         Vec::new()
     }
 
@@ -162,12 +162,12 @@ pub trait Driver: Send {
     /// person's rights are not checked again, and it is not reported as a change.
     fn send_copy(
         &mut self,
-        ticket: Ticket,
+        invoke_id: InvokeId,
         service: &Service,
         _extension: &str,
         now: Moment,
     ) -> Result<Vec<Output>, EncodeError> {
-        self.send(ticket, service, now)
+        self.send(invoke_id, service, now)
     }
 
     /// From now on the driver marks parties with their origin, at least the ambiguous ones. See [`crate::PartyOrigins`].

@@ -23,6 +23,6 @@ pub mod icws;
 pub use connector::{BoxedStream, ByteStream, Connecting, Connector};
 pub use driver::{Driver, EncodeError, LinkBroken, Output, SettingChange, UNREADABLE_IN_A_ROW_MAX};
 pub use lyncpin_proto::config::{CtiAddress, PhoneSystem};
-pub use lyncpin_proto::machine::service_request::{LinkFailed, ServiceId};
+pub use lyncpin_proto::machine::service_request::{LinkFailed, RequestId};
 pub use party_origins::{IsAmbiguous, PartyOrigins};
 pub use systems::{connector, driver, driver_has_password};

@@ -95,7 +95,7 @@ pub async fn passes(address: SocketAddr, user: &str) -> bool {
 
 /// Whether the node passes the health check, like [`passes`]. `None`: the node has not answered.
 pub async fn answer_to(address: SocketAddr, user: &str) -> Option<bool> {
-    tokio::time::timeout(Duration::from_millis(ANSWER_MS), ask(address, user)).await.ok()?.ok()
+    tokio::time::timeout(Duration::from_millis(ANSWER_MS), send_request(address, user)).await.ok()?.ok()
 }
 
 /// An OPTIONS for this user of the node.
@@ -107,7 +107,7 @@ pub fn health_check(user: &str) -> String {
     )
 }
 
-async fn ask(address: SocketAddr, user: &str) -> io::Result<bool> {
+async fn send_request(address: SocketAddr, user: &str) -> io::Result<bool> {
     let mut stream = TcpStream::connect(address).await?;
     stream.write_all(health_check(user).as_bytes()).await?;
     let mut answer = [0; 12];

@@ -30,7 +30,7 @@ impl ControlClient {
     }
 
     /// Also returns an `Err` if the process was restarted. The next request connects to the new one.
-    pub async fn ask<A: DeserializeOwned>(&self, request: &impl Serialize) -> io::Result<A> {
+    pub async fn request<A: DeserializeOwned>(&self, request: &impl Serialize) -> io::Result<A> {
         let mut held = self.connection.lock().await;
         // If the caller stops waiting, the connection is dropped together with the unread answer.
         let mut connection = match held.take() {

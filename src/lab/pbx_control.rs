@@ -13,7 +13,7 @@ pub struct PbxControl(ControlClient);
 /// Replaces the habits of the PBX behind this control port. `habits`: the members of the line `{"op":"habits"}`.
 pub async fn set_habits(pbx: &PbxControl, mut habits: serde_json::Value) -> io::Result<Reply> {
     habits["op"] = "habits".into();
-    pbx.0.ask(&habits).await
+    pbx.0.request(&habits).await
 }
 
 impl PbxControl {
@@ -26,14 +26,14 @@ impl PbxControl {
     }
 
     /// Also returns an `Err` if the PBX was restarted. The next request connects to the new one.
-    pub async fn ask(&self, request: &Request) -> io::Result<Reply> {
-        self.0.ask(request).await
+    pub async fn request(&self, request: &Request) -> io::Result<Reply> {
+        self.0.request(request).await
     }
 
     /// Lets a phone ring. Returns the call's id.
     pub async fn ring(&self, device: &str, from: &str) -> io::Result<String> {
         let ring = Request::Ring { device: device.to_owned(), from: Some(from.to_owned()) };
-        match self.ask(&ring).await? {
+        match self.request(&ring).await? {
             Reply::Call { call } => Ok(call),
             other => Err(unexpected(&other)),
         }
@@ -42,7 +42,7 @@ impl PbxControl {
     /// Ends a call at a phone; `None`: one of its calls. Returns whether there was one.
     pub async fn hang_up(&self, device: &str, call: Option<&str>) -> bool {
         let hang_up = Request::Hangup { device: device.to_owned(), call: call.map(str::to_owned) };
-        self.ask(&hang_up).await.is_ok_and(|reply| reply.is_ok())
+        self.request(&hang_up).await.is_ok_and(|reply| reply.is_ok())
     }
 
     /// All calls, as the PBX itself sees them.
@@ -50,7 +50,7 @@ impl PbxControl {
         let mut calls: Vec<CallSeen> = Vec::new();
         loop {
             let after = calls.last().and_then(|call| call.call.parse().ok()).unwrap_or(0);
-            let page = match self.ask(&Request::Calls { after, max: PAGE_MAX }).await? {
+            let page = match self.request(&Request::Calls { after, max: PAGE_MAX }).await? {
                 Reply::Calls { calls } => calls,
                 other => return Err(unexpected(&other)),
             };
@@ -66,7 +66,7 @@ impl PbxControl {
     pub async fn history(&self, mut after: u64) -> io::Result<Vec<Entry>> {
         let mut entries: Vec<Entry> = Vec::new();
         loop {
-            let page = match self.ask(&Request::History { after, max: PAGE_MAX }).await? {
+            let page = match self.request(&Request::History { after, max: PAGE_MAX }).await? {
                 Reply::History(page) => page,
                 other => return Err(unexpected(&other)),
             };
@@ -85,14 +85,14 @@ impl PbxControl {
 
     /// Simulates a restart: the PBX drops every link and monitor, but its calls continue.
     pub async fn restart(&self) -> io::Result<()> {
-        match self.ask(&Request::Restart { link: None, forget_calls: false }).await? {
+        match self.request(&Request::Restart { link: None, forget_calls: false }).await? {
             reply if reply.is_ok() => Ok(()),
             other => Err(unexpected(&other)),
         }
     }
 
     pub async fn history_end(&self) -> io::Result<u64> {
-        match self.ask(&Request::History { after: u64::MAX, max: 1 }).await? {
+        match self.request(&Request::History { after: u64::MAX, max: 1 }).await? {
             Reply::History(page) => Ok(page.last_seq),
             other => Err(unexpected(&other)),
         }

@@ -7,8 +7,8 @@ use lyncpin_admin::feature::start_error::StartError;
 use lyncpin_admin::feature::tls::Engines;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{PresencePoolView, PresenceView, ServiceView};
-use lyncpin_cti::centre::CentreAsk;
-use lyncpin_node::actor::messages::AskCentre;
+use lyncpin_cti::centre::CentreRequest;
+use lyncpin_node::actor::messages::ToCentre;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::supervision::child::{Exit, StopSignal};
@@ -200,14 +200,14 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
         board: node.centre.clone(),
         centres,
         directory: Box::new(move || listing.rules.load().directory.clone()),
-        ask_centre: Box::new(move |system, ask| {
+        send_to_centre: Box::new(move |system, request| {
             // Every link may report statuses. One that is up sets them.
-            let is_for_all = ask == CentreAsk::Follow;
+            let is_for_all = request == CentreRequest::Follow;
             let links = asking.links.iter().filter(|entry| entry.system.as_deref() == system.as_deref());
             let links = links.filter(|entry| is_for_all || entry.is_up());
             for link_handle in links.take(if is_for_all { usize::MAX } else { 1 }).filter_map(|entry| entry.mail()) {
                 // Err: the mailbox is full. A status that does not appear is set again.
-                let _ = link_handle.centre.try_send(AskCentre(ask.clone()));
+                let _ = link_handle.centre.try_send(ToCentre(request.clone()));
             }
         }),
         connect: connect_pool(config.clone(), engine, node.gate(), presence.control.clone()),

@@ -247,7 +247,7 @@ pub async fn store(
     let key = format!("{PREFIX}{address}");
     let version = if is_owner || version == 0 { version } else { records.take(&key, version).await? };
     let result = records.commit_to_act(&key, version, Claims::default(), &record).await;
-    settled(setup, &key, result, || Expected::written(&record)).await
+    resolved(setup, &key, result, || Expected::written(&record)).await
 }
 
 pub async fn remove(setup: &Setup, address: Arc<str>, (version, is_owner): (u64, bool)) -> Result<u64, CommitRefused> {
@@ -255,11 +255,11 @@ pub async fn remove(setup: &Setup, address: Arc<str>, (version, is_owner): (u64,
     let key = format!("{PREFIX}{address}");
     let version = if is_owner { version } else { records.take(&key, version).await? };
     let result = records.remove(&key, version).await;
-    settled(setup, &key, result, || Expected::Removed).await
+    resolved(setup, &key, result, || Expected::Removed).await
 }
 
 /// A commit with an unknown result has succeeded if the record is as expected.
-async fn settled(
+async fn resolved(
     setup: &Setup,
     key: &str,
     result: Result<u64, CommitRefused>,
@@ -267,7 +267,7 @@ async fn settled(
 ) -> Result<u64, CommitRefused> {
     match result {
         Err(error) if !error.is_definite() => {
-            setup.records.settle::<PersonRecord>(key, &expected(), &setup.may_act).await.ok_or(error)
+            setup.records.resolve::<PersonRecord>(key, &expected(), &setup.may_act).await.ok_or(error)
         }
         result => result,
     }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use lyncpin_cti::centre::{CentreAsk, CentreBoard, CentreReport, Phone};
+use lyncpin_cti::centre::{CentreRequest, CentreBoard, CentreReport, Phone};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::changes::Changes;
 use lyncpin_node::store::{CommitRefused, Records};
@@ -51,7 +51,7 @@ const STOP_POLLS: u32 = 10;
 const FAILED_COMMITS_MAX: u32 = 3;
 
 /// Sends a request to the contact centre of this name.
-pub type AskCentre = Box<dyn Fn(&Option<Arc<str>>, CentreAsk)>;
+pub type ToCentre = Box<dyn Fn(&Option<Arc<str>>, CentreRequest)>;
 /// Runs the connection to a pool until the requests end.
 pub type ConnectPool =
     Box<dyn Fn(PresencePool, Receiver<PoolRequest>, Sender<PoolEvent>) -> LocalBoxFuture<'static, ()>>;
@@ -67,7 +67,7 @@ pub struct Setup {
     pub centres: BTreeSet<Option<Arc<str>>>,
     /// The present list of users.
     pub directory: Box<dyn Fn() -> Arc<Directory>>,
-    pub ask_centre: AskCentre,
+    pub send_to_centre: ToCentre,
     pub connect: ConnectPool,
     pub may_act: Box<dyn Fn() -> bool>,
     /// Whether another node should do the work.
@@ -481,7 +481,7 @@ impl<'s> Worker<'s> {
         }
         changed.iter().for_each(|address| self.refresh(address));
         for system in &self.setup.centres {
-            (self.setup.ask_centre)(system, CentreAsk::Follow);
+            (self.setup.send_to_centre)(system, CentreRequest::Follow);
         }
     }
 
@@ -598,7 +598,7 @@ impl<'s> Worker<'s> {
                     // Without a phone, the status is set when the contact centre reports the person again.
                     let Some((system, device)) = phone.clone() else { continue };
                     (self.setup.count)("to_centre");
-                    (self.setup.ask_centre)(&system, CentreAsk::SetStatus { device, status });
+                    (self.setup.send_to_centre)(&system, CentreRequest::SetStatus { device, status });
                 }
                 (Effect::NeverSet(status), _) => {
                     warn!(user = %address, status, "the contact centre does not show this status yet");

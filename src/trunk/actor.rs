@@ -11,7 +11,7 @@ use lyncpin_node::actor::session::Supervised;
 use lyncpin_node::actor::{record, router};
 use lyncpin_node::store::settle::Expected;
 use lyncpin_node::store::{Claims, CommitRefused, try_catch_up};
-use lyncpin_node::supervision::child::Order;
+use lyncpin_node::supervision::child::SupervisorCommand;
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::input::FlowId;
 use lyncpin_proto::machine::transaction::fingerprint;
@@ -198,7 +198,7 @@ impl CallActor {
         // The commit has failed, or the lease has run out. The stored record decides whether the effects are executed.
         let expected =
             if step.ends_call() { Expected::Removed } else { Expected::written(&self.trunk.record_of(&self.call)) };
-        let settling = async move { node.records.settle::<Call>(&key, &expected, || node.may_act()).await };
+        let settling = async move { node.records.resolve::<Call>(&key, &expected, || node.may_act()).await };
         ctx.wait(settling.into_actor(self).map(|version, this, ctx| match version {
             Some(version) => this.execute(version, step.effects, ctx),
             None => {
@@ -452,16 +452,16 @@ impl Handler<StopForSwitchover> for CallActor {
     }
 }
 
-impl Handler<Order> for CallActor {
+impl Handler<SupervisorCommand> for CallActor {
     type Result = ();
 
-    fn handle(&mut self, order: Order, ctx: &mut Self::Context) {
-        match order {
-            Order::Stop => {
+    fn handle(&mut self, command: SupervisorCommand, ctx: &mut Self::Context) {
+        match command {
+            SupervisorCommand::Stop => {
                 self.is_over = true;
                 ctx.stop();
             }
-            Order::Probe(_) => {}
+            SupervisorCommand::Probe(_) => {}
         }
     }
 }

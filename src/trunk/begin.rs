@@ -126,7 +126,7 @@ impl Trunk {
             let result = records.commit(key, 0, Claims::default(), call).await;
             let version = match result {
                 Ok(version) if may_act() => Some(version),
-                _ => records.settle::<Call>(key, &Expected::written(call), may_act).await,
+                _ => records.resolve::<Call>(key, &Expected::written(call), may_act).await,
             };
             if version.is_some() || !matches!(result, Err(CommitRefused::Failed(_))) {
                 return version;

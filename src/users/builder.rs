@@ -20,7 +20,7 @@ use super::records::{
     Bucket, ENTERED, EnteredUser, Head, OutlineOfBucket, OutlineOfUser, SourceUser, head_key, prefix,
 };
 use super::source_rows::{self, SourceRow};
-use super::waiting::{self, Mask, QUESTIONS};
+use super::waiting::{self, Mask, CONFLICTS};
 
 /// Records, and users, that are merged by themselves after a change. If there are more, all users are merged.
 const CHANGES_MAX: usize = 256;
@@ -31,7 +31,7 @@ pub(super) struct Basis {
     records: Contents,
     /// Digest of this node's file, and whether its users count.
     file: Option<(u64, bool)>,
-    questions: Contents,
+    conflicts: Contents,
     pub mask: Arc<Mask>,
 }
 
@@ -89,14 +89,14 @@ impl UserList {
             records.extend(store.scan(&prefix(Source::File)));
         }
 
-        let questions = Contents::of(&store.scan(QUESTIONS));
-        let mask = if questions == previous.basis.questions {
+        let conflicts = Contents::of(&store.scan(CONFLICTS));
+        let mask = if conflicts == previous.basis.conflicts {
             previous.basis.mask.clone()
         } else {
-            Arc::new(Mask::new(&waiting::questions(self.records())))
+            Arc::new(Mask::new(&waiting::conflicts(self.records())))
         };
         let file = Some((node_file.digest, local_file_counts));
-        let basis = Basis { records: Contents::of(&records), file, questions, mask };
+        let basis = Basis { records: Contents::of(&records), file, conflicts, mask };
         if basis == previous.basis {
             return None;
         }

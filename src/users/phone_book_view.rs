@@ -4,7 +4,7 @@ use lyncpin_proto::lync_presence::LyncPresence;
 use lyncpin_proto::lync_presence::class_of;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::phone_book::{Contact, sort_key};
-use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::sort_order::SortOrder;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -59,7 +59,7 @@ impl Users {
     pub fn phone_book_entries(
         &self,
         search: &str,
-        order: Option<Order<DirectoryColumn>>,
+        order: Option<SortOrder<DirectoryColumn>>,
         limit: usize,
     ) -> (Vec<DirectoryEntryView>, usize) {
         self.states.refresh(&self.node.records);

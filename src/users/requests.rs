@@ -7,7 +7,7 @@ use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::directory::{Appearance, user_hash};
 use lyncpin_proto::machine::phone_book::{Search, sort_key};
-use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::sort_order::SortOrder;
 use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 
 use super::alerts::users_file_alert;
@@ -41,7 +41,7 @@ fn is_like(user: &ListedUser, like: &str, names: &Search) -> bool {
 }
 
 /// In the wanted order, then in that of addresses.
-fn sort(entries: &mut [ListedEntry], order: Option<Order<UserColumn>>) {
+fn sort(entries: &mut [ListedEntry], order: Option<SortOrder<UserColumn>>) {
     entries.sort_by_cached_key(|entry| {
         let address = entry.user.appearance.sip.to_lowercase();
         (order.map(|order| order.place(key(entry, order.column))), address, entry.source, entry.user.id.clone())
@@ -137,7 +137,7 @@ impl Users {
         &self,
         like: &str,
         source: Option<Source>,
-        order: Option<Order<UserColumn>>,
+        order: Option<SortOrder<UserColumn>>,
         max: usize,
     ) -> (Vec<ListedUserView>, usize) {
         let names = Search::new(like);
@@ -243,7 +243,7 @@ mod tests {
             entry(Source::File, "anna", "", "5103"),
         ];
         let mut sorted = |column: Option<(UserColumn, bool)>| {
-            sort(&mut entries, column.map(|(column, is_descending)| Order { column, is_descending }));
+            sort(&mut entries, column.map(|(column, is_descending)| SortOrder { column, is_descending }));
             entries.each_ref().map(|entry| entry.user.id.clone())
         };
         assert_eq!(sorted(None), ["anna", "bob", "zoe"]);

@@ -14,15 +14,15 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
 use crate::entered::BATCH;
-use crate::identity::Question;
+use crate::identity::IdentityConflict;
 use crate::{UserList, UserRefused};
 
-pub const QUESTIONS: &str = RecordType::Question.prefix();
+pub const CONFLICTS: &str = RecordType::IdentityConflict.prefix();
 /// Questions in one commit. Each has the rows of several entries.
-const QUESTIONS_BATCH: usize = 16;
+const CONFLICTS_BATCH: usize = 16;
 
-impl RecordBody for Question {
-    const KIND: u8 = RecordType::Question as u8;
+impl RecordBody for IdentityConflict {
+    const KIND: u8 = RecordType::IdentityConflict as u8;
 }
 
 /// The effect of the open questions on the users file and Active Directory.
@@ -34,10 +34,10 @@ pub struct Mask {
 }
 
 impl Mask {
-    pub fn new(questions: &[Question]) -> Self {
+    pub fn new(conflicts: &[IdentityConflict]) -> Self {
         let mut mask = Self::default();
-        for question in questions {
-            let rows = &question.rows;
+        for conflict in conflicts {
+            let rows = &conflict.rows;
             mask.hidden.extend(rows.hidden.iter().cloned());
             mask.kept.extend_from_slice(&rows.kept);
         }
@@ -53,31 +53,31 @@ impl Mask {
     }
 }
 
-fn key(question: &Question) -> Arc<str> {
-    let folder = if question.is_of_import() { "import" } else { "list" };
-    format!("{QUESTIONS}{folder}/{:016x}", fingerprint(question.address.as_str().as_bytes())).into()
+fn key(conflict: &IdentityConflict) -> Arc<str> {
+    let folder = if conflict.is_of_import() { "import" } else { "list" };
+    format!("{CONFLICTS}{folder}/{:016x}", fingerprint(conflict.address.as_str().as_bytes())).into()
 }
 
 /// Reads every stored question.
-pub fn questions(records: &Records) -> Vec<Question> {
-    records.load_all::<Question>(QUESTIONS).flatten().map(|stored| stored.value).collect()
+pub fn conflicts(records: &Records) -> Vec<IdentityConflict> {
+    records.load_all::<IdentityConflict>(CONFLICTS).flatten().map(|stored| stored.value).collect()
 }
 
 /// Stores those of the `next` questions that are not among the `former` ones.
-pub async fn add_questions(list: &UserList, former: &[Question], next: &[Question]) -> Result<(), UserRefused> {
+pub async fn add_conflicts(list: &UserList, former: &[IdentityConflict], next: &[IdentityConflict]) -> Result<(), UserRefused> {
     let (former, mut next) = (by_key(former), by_key(next));
-    next.retain(|key, question| former.get(key) != Some(&*question));
+    next.retain(|key, conflict| former.get(key) != Some(&*conflict));
     let keys: Vec<Arc<str>> = next.keys().cloned().collect();
-    list.edit_many(&keys, QUESTIONS_BATCH, |key, _: Option<&Question>| Edit::Put(next[key].clone())).await
+    list.edit_many(&keys, CONFLICTS_BATCH, |key, _: Option<&IdentityConflict>| Edit::Put(next[key].clone())).await
 }
 
 /// Removes the `former` questions whose people have none among the `next` ones.
-pub async fn remove_questions(list: &UserList, former: &[Question], next: &[Question]) -> Result<(), UserRefused> {
+pub async fn remove_conflicts(list: &UserList, former: &[IdentityConflict], next: &[IdentityConflict]) -> Result<(), UserRefused> {
     let next = by_key(next);
     let keys: Vec<Arc<str>> = former.iter().map(key).filter(|key| !next.contains_key(key)).collect();
-    list.edit_many(&keys, BATCH, |_, _: Option<&Question>| Edit::Remove).await
+    list.edit_many(&keys, BATCH, |_, _: Option<&IdentityConflict>| Edit::Remove).await
 }
 
-fn by_key(questions: &[Question]) -> BTreeMap<Arc<str>, &Question> {
-    questions.iter().map(|question| (key(question), question)).collect()
+fn by_key(conflicts: &[IdentityConflict]) -> BTreeMap<Arc<str>, &IdentityConflict> {
+    conflicts.iter().map(|conflict| (key(conflict), conflict)).collect()
 }

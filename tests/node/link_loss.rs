@@ -218,32 +218,32 @@ impl Storm {
             match (pair.role, pair.kind) {
                 (Role::Ended | Role::Replaced | Role::Redialled, _) => {
                     if let Some(second) = &pair.second {
-                        self.lab.order(hang_up(&own, second)).await;
+                        self.lab.execute(hang_up(&own, second)).await;
                     }
-                    self.lab.order(hang_up(&own, &pair.call)).await;
+                    self.lab.execute(hang_up(&own, &pair.call)).await;
                 }
                 (Role::Moved, Kind::Ringing) => {
-                    self.lab.order(Request::Answer { device: Some(far.clone()), call }).await;
+                    self.lab.execute(Request::Answer { device: Some(far.clone()), call }).await;
                 }
                 (Role::Moved, Kind::Talking) => {
-                    self.lab.order(Request::Hold { device: own.clone(), call }).await;
+                    self.lab.execute(Request::Hold { device: own.clone(), call }).await;
                 }
                 (Role::Moved, Kind::Held) => {
-                    self.lab.order(Request::Retrieve { device: own.clone(), call }).await;
+                    self.lab.execute(Request::Retrieve { device: own.clone(), call }).await;
                 }
                 (Role::Moved, Kind::Consulted) => {
-                    self.lab.order(hang_up(&own, pair.second.as_deref().unwrap_or_default())).await;
+                    self.lab.execute(hang_up(&own, pair.second.as_deref().unwrap_or_default())).await;
                 }
                 _ => {}
             }
             match pair.role {
                 Role::Replaced => {
                     let from = Some(outside("+1208", pair.nth));
-                    self.lab.order(Request::Ring { device: far, from }).await;
+                    self.lab.execute(Request::Ring { device: far, from }).await;
                 }
                 Role::Redialled => {
                     let to = outside(["+1206", "+1207"][pair.nth % 2], 8_000_000 + pair.nth);
-                    self.lab.order(Request::Dial { device: far, to }).await;
+                    self.lab.execute(Request::Dial { device: far, to }).await;
                 }
                 _ => {}
             }
@@ -251,7 +251,7 @@ impl Storm {
     }
 
     async fn heal(&self) {
-        self.lab.order(Request::Heal { link: None }).await;
+        self.lab.execute(Request::Heal { link: None }).await;
     }
 
     /// After the fault is removed, everything must be as if it had not happened.
@@ -401,7 +401,7 @@ async fn down(storm: &Storm, links: &[usize]) {
 
 async fn both(storm: &Storm, fault: impl Fn(String) -> Request) {
     for link in ["pbx1", "pbx2"] {
-        storm.lab.order(fault(link.into())).await;
+        storm.lab.execute(fault(link.into())).await;
     }
 }
 
@@ -453,7 +453,7 @@ fn a_pbx_that_restarts_without_monitors_is_monitored_again() {
     run(async {
         let storm = Storm::gather(size(FEW, MANY)).await;
         let in_flight = storm.command(Role::InFlight, any);
-        storm.lab.order(Request::Restart { link: None, forget_calls: false }).await;
+        storm.lab.execute(Request::Restart { link: None, forget_calls: false }).await;
         // The PBX is back at once, so a command may meet any state of the link.
         let commanded = storm.command(Role::Commanded, any);
         storm.phones().await;
@@ -469,12 +469,12 @@ fn a_pbx_that_restarts_and_has_lost_every_call_leaves_no_ghost() {
     run(async {
         let mut storm = Storm::gather(size(FEW, SOME)).await;
         both(&storm, |link| Request::Refuse { link, on: true }).await;
-        storm.lab.order(Request::Restart { link: None, forget_calls: true }).await;
+        storm.lab.execute(Request::Restart { link: None, forget_calls: true }).await;
         down(&storm, &[0, 1]).await;
         answered(storm.command(Role::Commanded, out_of_service)).await;
         let ring = |pair: Pair| Request::Ring { device: device(pair.callee()), from: Some(outside("+1208", pair.nth)) };
         for pair in storm.of(Role::Replaced) {
-            storm.lab.order(ring(pair)).await;
+            storm.lab.execute(ring(pair)).await;
         }
         // The old calls no longer exist, so there is nothing for a later command.
         storm.pairs.retain(|pair| pair.role != Role::Later);
@@ -518,8 +518,8 @@ fn one_of_two_links_lost_touches_only_its_own_sessions() {
     run(async {
         let storm = Storm::gather(size(FEW, SOME)).await;
         let link_of = storm.links_of_devices().await;
-        storm.lab.order(Request::Refuse { link: "pbx1".into(), on: true }).await;
-        storm.lab.order(Request::Drop { link: "pbx1".into() }).await;
+        storm.lab.execute(Request::Refuse { link: "pbx1".into(), on: true }).await;
+        storm.lab.execute(Request::Drop { link: "pbx1".into() }).await;
         down(&storm, &[0]).await;
         storm.phones().await;
         // The other users must see their calls while the first link is still down.
@@ -544,8 +544,8 @@ fn sessions_leave_a_link_that_stays_down_for_another_one_of_their_phone_system()
     run(async {
         let storm = Storm::gather_with(size(FEW, SOME), CTI_LEFT).await;
         let link_of = storm.links_of_devices().await;
-        storm.lab.order(Request::Refuse { link: "pbx1".into(), on: true }).await;
-        storm.lab.order(Request::Drop { link: "pbx1".into() }).await;
+        storm.lab.execute(Request::Refuse { link: "pbx1".into(), on: true }).await;
+        storm.lab.execute(Request::Drop { link: "pbx1".into() }).await;
         down(&storm, &[0]).await;
         storm.phones().await;
         // All users see their calls and can command them again, although the first link is still down.

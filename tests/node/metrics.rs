@@ -103,7 +103,7 @@ fn checked_scrape() -> String {
         stranger.connect(lab.gateway.addresses()[0]).await.unwrap();
         let unknown = UserOptions::new("sip:unknown@contoso.com", line(99_999), "sip:rccgw@rccgw.contoso.com");
         stranger.user(unknown).sign_in().await.expect_err("the user is unknown");
-        lab.order(Request::Drop { link: "pbx2".into() }).await;
+        lab.execute(Request::Drop { link: "pbx2".into() }).await;
         let entry = lab.gateway.node().links.by_name("cm1").unwrap().clone();
         until("the link has reconnected", || entry.reconnects() == 1).await;
 

@@ -82,7 +82,7 @@ fn promtool_accepts_the_scrape_jobs_and_plays_every_alert_through() {
         "check rules rules.yml",
         "test rules tests.yml",
     ] {
-        let output = ask("promtool", arguments);
+        let output = send_request("promtool", arguments);
         assert!(output.contains("SUCCESS"), "{output}");
     }
 }
@@ -104,13 +104,13 @@ fn each_scrape_job_brings_the_token_and_the_pods_promise_no_scrape_without() {
 fn critical_alerts_go_to_the_pager_and_warnings_wait() {
     require(Program::Amtool);
     for (severity, receiver) in [("critical", "pager"), ("warning", "mail"), ("info", "none")] {
-        let output = ask("amtool", &format!("config routes test --config.file=alertmanager.yml severity={severity}"));
+        let output = send_request("amtool", &format!("config routes test --config.file=alertmanager.yml severity={severity}"));
         assert_eq!(output.trim(), receiver, "{severity}");
     }
 }
 
 /// The output of a tool that checks `deploy/prometheus`. It must succeed.
-fn ask(tool: &str, arguments: &str) -> String {
+fn send_request(tool: &str, arguments: &str) -> String {
     let asked =
         Command::new(tool).args(arguments.split(' ')).current_dir(deploy().join("prometheus")).output().unwrap();
     assert!(asked.status.success(), "{tool} {arguments:?}: {}", String::from_utf8_lossy(&asked.stderr));

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use crate::admin::rig::PASSWORD;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, answers, until};
 use crate::support::programs::{Program, require, wrong_clock};
 use crate::support::retry;
@@ -56,7 +56,7 @@ async fn is_whole(pair: &Pair, users: &[RccUser], tags: &[Option<String>]) {
         refresh(user).await.expect("the dialog continues");
         assert_eq!(user.remote_tag(), *tag);
     }
-    let (_, stored) = ask(pair.admin_address(1), "", "GET", "/api/v1/sessions", Value::Null).await;
+    let (_, stored) = send_request(pair.admin_address(1), "", "GET", "/api/v1/sessions", Value::Null).await;
     assert_eq!(stored["sessions"].as_array().map(Vec::len), Some(users.len()), "{stored}");
     pair.views_are_true(users).await;
 }
@@ -114,7 +114,7 @@ fn an_idle_client_of_two_machines_is_made_to_sign_in_again_and_sees_its_next_cal
         pair.kill(1);
         until("the client gets BYE", || !users[0].is_signed_in()).await;
         retry::sign_in(&users[0]).await;
-        pair.ask_pbx(Request::Ring { device: pair::device(0), from: Some("+14165550199".into()) }).await;
+        pair.pbx_request(Request::Ring { device: pair::device(0), from: Some("+14165550199".into()) }).await;
         until("the client shows the call", || users[0].view().calls().len() == 1).await;
     });
 }
@@ -149,13 +149,13 @@ fn sign_ins_and_sign_outs_at_the_pair_and_at_a_node_that_is_alone_all_last() {
     pair::run(async {
         let pair = Pair::start_beside("wan", 1, true, None, serving_alone()).await;
         let account = json!({ "name": "grace", "role": "administrator", "password": PASSWORD });
-        assert_eq!(ask(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
+        assert_eq!(send_request(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
         let status =
-            async |id, token: &str, method, path| ask(pair.admin_address(id), token, method, path, json!({})).await.0;
+            async |id, token: &str, method, path| send_request(pair.admin_address(id), token, method, path, json!({})).await.0;
         let sign_in = async |id| {
             let attempt = async || {
                 let credentials = json!({ "name": "grace", "password": PASSWORD });
-                let (_, reply) = ask(pair.admin_address(id), "", "POST", "/api/v1/sign-in", credentials).await;
+                let (_, reply) = send_request(pair.admin_address(id), "", "POST", "/api/v1/sign-in", credentials).await;
                 reply["token"].as_str().map(str::to_owned).ok_or(reply.to_string())
             };
             WAIT.every_ms(200).until_async("grace signs in", attempt).await
@@ -186,7 +186,7 @@ fn one_of_two_machines_starts_alone_with_its_users_accounts_and_phone_page() {
         let links = [(1, format!("[phone_page]\nlisten = [\"tcp://{page}\"]\n"))].into();
         let beside = Beside { links, has_no_witness: true, ..serving_alone() };
         let pair = Pair::start_beside("wan", 2, false, None, beside).await;
-        let post = async |path: &str, body: Value| ask(pair.admin_address(1), "", "POST", path, body).await;
+        let post = async |path: &str, body: Value| send_request(pair.admin_address(1), "", "POST", path, body).await;
         let user = |name: &str| json!({ "user": format!("sip:{name}@contoso.com"), "line": "tel:+14255550177", "device": "10002" });
         let account =
             |name: &str| json!({ "name": name, "role": "user", "password": PASSWORD, "user": "sip:grace@contoso.com" });
@@ -198,14 +198,14 @@ fn one_of_two_machines_starts_alone_with_its_users_accounts_and_phone_page() {
         pair.until_alone(1).await;
 
         let credentials = json!({ "name": "grace", "password": PASSWORD });
-        let (status, signed_in) = ask(page, "", "POST", "/api/v1/phone/sign-in", credentials).await;
+        let (status, signed_in) = send_request(page, "", "POST", "/api/v1/phone/sign-in", credentials).await;
         assert_eq!(status, 200, "{signed_in}");
         let token = signed_in["token"].as_str().unwrap();
         let calls = async |number: &str| {
-            let is_ready = async || ask(page, token, "GET", "/api/v1/phone", Value::Null).await.1["status"] == "ready";
+            let is_ready = async || send_request(page, token, "GET", "/api/v1/phone", Value::Null).await.1["status"] == "ready";
             until_async("the phone is ready", is_ready).await;
             let command = json!({ "do": "call", "number": number });
-            let (status, reply) = ask(page, token, "POST", "/api/v1/phone/command", command).await;
+            let (status, reply) = send_request(page, token, "POST", "/api/v1/phone/command", command).await;
             assert_eq!(status, 200, "{reply}");
         };
         calls("+12065550100").await;

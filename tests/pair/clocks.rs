@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::admin::rig::PASSWORD;
 use crate::setup::machine::{Machine, POLL, tokens_in};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{self, PATIENCE, Pair};
 use crate::support::programs::{Program, require, wrong_clock};
 use crate::support::retry::sign_in;
@@ -33,15 +33,15 @@ fn a_node_with_a_wrong_clock_takes_over_and_ends_no_session_and_no_sign_in() {
         let tags: Vec<_> = users.iter().map(RccUser::remote_tag).collect();
         let shown = "its clock is 3 hours ahead of the other machines";
         pair.until_ctl(1, &["status"], |status| status.to_string().contains(shown)).await;
-        assert_eq!(ask(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
+        assert_eq!(send_request(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
         let credentials = json!({ "name": "grace", "password": PASSWORD });
-        let (_, signed_in) = ask(pair.admin_address(1), "", "POST", "/api/v1/sign-in", credentials).await;
+        let (_, signed_in) = send_request(pair.admin_address(1), "", "POST", "/api/v1/sign-in", credentials).await;
         let token = signed_in["token"].as_str().unwrap();
 
         pair.kill(1);
         workload::talk(&users[0], &users[1], PATIENCE).await.unwrap();
         assert_eq!(users.iter().map(RccUser::remote_tag).collect::<Vec<_>>(), tags);
-        assert_eq!(ask(pair.admin_address(2), token, "GET", "/api/v1/accounts", Value::Null).await.0, 200);
+        assert_eq!(send_request(pair.admin_address(2), token, "GET", "/api/v1/accounts", Value::Null).await.0, 200);
     });
 }
 
@@ -67,7 +67,7 @@ fn a_clock_that_jumps_a_year_ahead_deletes_no_history() {
         POLL.until("the start is written", || history().contains("started")).await;
         fs::write(&offset, "+400d").unwrap();
         pair.until_ctl(1, &["status"], |status| status.to_string().contains("400 days ahead")).await;
-        pair.order(2, "reload").await;
+        pair.execute(2, "reload").await;
         POLL.until("the change is written", || history().contains("reloaded")).await;
         assert!(history().contains("started"));
     });

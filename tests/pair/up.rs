@@ -104,7 +104,7 @@ impl Up {
     }
 
     /// The response of a part's control port to one line; `None`: it does not listen.
-    fn ask(&self, part: &str, line: &str) -> Option<Value> {
+    fn request(&self, part: &str, line: &str) -> Option<Value> {
         let address = self.row(part).last()?.strip_prefix("tcp://")?;
         let mut port = TcpStream::connect(address).ok()?;
         port.write_all(format!("{line}\n").as_bytes()).ok()?;
@@ -240,12 +240,12 @@ fn the_printed_pages_work_and_a_call_survives_the_printed_failures() {
     for (button, action, state) in [("stop-1", "retrieve", "talking"), ("stop-2", "hold", "held")] {
         crm.post("/simulate/start-servers", &Value::Null).unwrap();
         crm.post(&format!("/simulate/{button}"), &Value::Null).unwrap();
-        let links = up.ask("pbx", r#"{"op":"links"}"#).expect("an answer");
+        let links = up.request("pbx", r#"{"op":"links"}"#).expect("an answer");
         assert_ne!(links["links"][0]["faults"]["refuses"], links["links"][1]["faults"]["refuses"]);
-        up.ask("pbx", &json!({ "op": action, "device": "100005" }).to_string()).expect("an answer");
+        up.request("pbx", &json!({ "op": action, "device": "100005" }).to_string()).expect("an answer");
         assert_eq!(&phone.until(PHONE, state, is_in(state))["calls"][0]["id"], call);
     }
-    up.ask("pbx", r#"{"op":"hangup","device":"100005"}"#).expect("an answer");
+    up.request("pbx", r#"{"op":"hangup","device":"100005"}"#).expect("an answer");
     teams.until("/in-call", "her status is cleared", |people| !has_alice(people));
 }
 
@@ -285,7 +285,7 @@ fn use_front_desk(up: &Up, phone: &Page) {
     dial(desk_has("/queues/0/pause_number"));
     desk_has("/queues/0/is_paused");
     is_idle();
-    up.ask("pbx", r#"{"op":"ring","device":"100005","from":"+12065550111"}"#).expect("an answer");
+    up.request("pbx", r#"{"op":"ring","device":"100005","from":"+12065550111"}"#).expect("an answer");
     phone.until_accepted(COMMAND, &json!({ "do": "answer", "call": call_in("incoming")["id"] }));
     transfer("70");
     assert_eq!(desk_has("/parked/0/caller/name"), "Erin Ellis");
@@ -370,7 +370,7 @@ fn a_drill_keeps_every_promise_without_one_server_of_the_phone_system() {
 fn lync_shows_who_is_in_a_call() {
     let mut up = Up::start("--users 8 --calls 2 --presence");
     up.until("Lync shows: 4 in a call, 4 available");
-    let answer = up.ask("pbx", "{\"op\":\"hangup\",\"device\":\"100001\"}").expect("an answer");
+    let answer = up.request("pbx", "{\"op\":\"hangup\",\"device\":\"100001\"}").expect("an answer");
     assert_eq!(answer["ok"], true, "{answer}");
     up.until("Lync shows: 2 in a call, 6 available");
 }
@@ -396,7 +396,7 @@ fn a_drill_that_loses_a_call_fails_and_keeps_the_logs() {
     let mut up = Up::start("--users 8 --calls 1 --drill");
     up.until("Drill:");
     // A user hangs up at the phone meanwhile.
-    let answer = up.ask("pbx", "{\"op\":\"hangup\",\"device\":\"100001\"}").expect("an answer");
+    let answer = up.request("pbx", "{\"op\":\"hangup\",\"device\":\"100001\"}").expect("an answer");
     assert_eq!(answer["ok"], true, "{answer}");
     let status = up.ended();
     assert_eq!(status.code(), Some(1), "{}", up.text);
@@ -414,8 +414,8 @@ fn a_killed_process_is_started_again() {
     }
     // Sign-ins need all parts.
     let is_open = |standing: Value| standing["Ok"]["is_open"] == true && standing["Ok"]["signed_in"] == 8;
-    WAIT_FOR_PARTS.block_until("the users are back", || up.ask("users", "{\"op\":\"status\"}").is_some_and(is_open));
-    let wrong = up.ask("users", "{\"op\":\"wrong_views\",\"within_ms\":30000}").expect("an answer");
+    WAIT_FOR_PARTS.block_until("the users are back", || up.request("users", "{\"op\":\"status\"}").is_some_and(is_open));
+    let wrong = up.request("users", "{\"op\":\"wrong_views\",\"within_ms\":30000}").expect("an answer");
     assert_eq!(wrong["Ok"], json!([]));
     assert!(up.parts().iter().all(|pid| !runs(pid)), "they are new ones");
 }
@@ -438,17 +438,17 @@ fn simulated_users_repeat_a_failed_sign_in_and_a_failed_call() {
             calls: 1,
         }));
         let until_status = async |words: &str| {
-            let status = async || control.ask::<Value>(&json!({ "op": "status" })).await.unwrap_or_default();
+            let status = async || control.request::<Value>(&json!({ "op": "status" })).await.unwrap_or_default();
             let has_words = async || accept_if(status().await, |status| status.to_string().contains(words));
             WAIT_FOR_PARTS.until_async(words, has_words).await
         };
         until_status("cannot sign in").await;
-        phones.ask(pbx::Request::AddDevices { first: device(1), count: 1 }).await;
+        phones.request(pbx::Request::AddDevices { first: device(1), count: 1 }).await;
         // The caller waits a minute for this phone to ring.
         for _ in 0..size(0, 1) {
-            phones.ask(pbx::Request::Dnd { device: device(1), on: true }).await;
+            phones.request(pbx::Request::Dnd { device: device(1), on: true }).await;
             until_status("a demo call").await;
-            phones.ask(pbx::Request::Dnd { device: device(1), on: false }).await;
+            phones.request(pbx::Request::Dnd { device: device(1), on: false }).await;
         }
         assert_eq!(until_status(r#""is_open":true"#).await["Ok"]["signed_in"], 2);
     });

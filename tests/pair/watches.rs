@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::admin::own_phone::Stream;
 use crate::admin::rig::PASSWORD;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair, device, run, until};
 use crate::support::retry::sign_in;
 use crate::support::wait::{WAIT, Wait, accept_if};
@@ -20,7 +20,7 @@ const SLOWLY: Wait = WAIT.every_ms(100).at_most_s(90);
 /// Waits until the sessions of the pair have these clients and numbers of calls, in the order of their phones.
 async fn until_sessions(pair: &Pair, id: u32, wanted: &[(&str, usize)]) {
     let read = async || {
-        let list = ask(pair.admin_address(id), "", "GET", "/api/v1/sessions?sort=device", Value::Null).await.1;
+        let list = send_request(pair.admin_address(id), "", "GET", "/api/v1/sessions?sort=device", Value::Null).await.1;
         let outline = |session: &Value| json!([session["client"], session["calls"].as_array().map(Vec::len)]);
         Value::from_iter(list["sessions"].as_array().into_iter().flatten().map(outline))
     };
@@ -29,12 +29,12 @@ async fn until_sessions(pair: &Pair, id: u32, wanted: &[(&str, usize)]) {
 
 async fn until_monitors(pair: &Pair, count: usize) {
     let has_them = |reply: &Reply| matches!(reply, Reply::Stats(stats) if stats.monitors == count);
-    SLOWLY.until_async("the monitors", async || accept_if(pair.ask_pbx(Request::Stats).await, has_them)).await;
+    SLOWLY.until_async("the monitors", async || accept_if(pair.pbx_request(Request::Stats).await, has_them)).await;
 }
 
 async fn open_page(page: SocketAddr, name: &str) -> String {
     let credentials = json!({ "name": name, "password": PASSWORD });
-    let sign_in = async || ask(page, "", "POST", "/api/v1/phone/sign-in", credentials.clone()).await.1;
+    let sign_in = async || send_request(page, "", "POST", "/api/v1/phone/sign-in", credentials.clone()).await.1;
     SLOWLY.until_async("the sign-in", async || sign_in().await["token"].as_str().map(str::to_owned)).await
 }
 
@@ -48,14 +48,14 @@ async fn until_recent(page: SocketAddr, token: &str, results: &[&str]) {
         Some([call]) => results.iter().any(|result| call["result"] == *result),
         _ => false,
     };
-    let read = async || ask(page, token, "GET", "/api/v1/phone", Value::Null).await.1;
+    let read = async || send_request(page, token, "GET", "/api/v1/phone", Value::Null).await.1;
     SLOWLY.until_async("the recent calls", async || accept_if(read().await, has_them)).await;
 }
 
 async fn add_account(pair: &Pair, name: &str) {
     let account =
         json!({ "name": name, "role": "user", "password": PASSWORD, "user": format!("sip:{name}@contoso.com") });
-    assert_eq!(ask(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
+    assert_eq!(send_request(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
 }
 
 /// The addresses of the phone pages, and the settings that watch all phones.
@@ -80,23 +80,23 @@ fn a_phone_has_one_monitor_and_its_call_is_listed_once_whoever_follows_it() {
         sign_in(&lync).await;
         lync.sign_out().await.unwrap();
         for n in 0..2 {
-            pair.ask_pbx(Request::Ring { device: device(n), from: None }).await;
+            pair.pbx_request(Request::Ring { device: device(n), from: None }).await;
         }
-        pair.ask_pbx(Request::Answer { device: Some(device(0)), call: None }).await;
+        pair.pbx_request(Request::Answer { device: Some(device(0)), call: None }).await;
         until_sessions(&pair, 1, &[("watch", 1), ("watch", 1)]).await;
 
         let token = open_page(pages[0], "user10001").await;
         until_recent(pages[0], &token, &[]).await;
         until_sessions(&pair, 1, &[("phone_page", 1), ("watch", 1)]).await;
         until_monitors(&pair, 2).await;
-        ask(pages[0], &token, "DELETE", "/api/v1/phone/sign-in", Value::Null).await;
+        send_request(pages[0], &token, "DELETE", "/api/v1/phone/sign-in", Value::Null).await;
         until_sessions(&pair, 1, &[("watch", 1), ("watch", 1)]).await;
 
-        pair.order(2, "drain").await;
-        pair.order(2, "undrain").await;
+        pair.execute(2, "drain").await;
+        pair.execute(2, "undrain").await;
         pair.kill(1);
         for n in 0..2 {
-            pair.ask_pbx(Request::Hangup { device: device(n), call: None }).await;
+            pair.pbx_request(Request::Hangup { device: device(n), call: None }).await;
         }
         until_sessions(&pair, 2, &[("watch", 0), ("watch", 0)]).await;
         for (name, results) in [("user10001", &["answered"][..]), ("user10002", NOT_ANSWERED)] {
@@ -125,7 +125,7 @@ fn an_answer_in_lync_counts_only_for_the_one_call_that_has_rung_with_it() {
         until_monitors(&pair, 1).await;
         let mut wanted = Vec::new();
         let scope = json!({ "name": "events", "scope": "events" });
-        let created = ask(pages[0], &token, "POST", "/api/v1/phone/tokens", scope).await.1;
+        let created = send_request(pages[0], &token, "POST", "/api/v1/phone/tokens", scope).await.1;
         let mut streams = Vec::new();
         for page in pages {
             streams.push(Stream::open(page, created["token"].as_str().unwrap(), "call-events?events=ringing").await);
@@ -133,12 +133,12 @@ fn an_answer_in_lync_counts_only_for_the_one_call_that_has_rung_with_it() {
         // The trunk reads its node's copy of the journal, which may get a call later than the session does.
         let ring = async |caller: &str| {
             let count = streams[0].events().len() + 1;
-            assert!(pair.ask_pbx(Request::Ring { device: device(0), from: Some(caller.to_owned()) }).await.is_ok());
+            assert!(pair.pbx_request(Request::Ring { device: device(0), from: Some(caller.to_owned()) }).await.is_ok());
             until_sessions(&pair, 1, &[("phone_page", 1)]).await;
             until("both journals have the call", || streams.iter().all(|stream| stream.events().len() == count)).await;
         };
         let stop_ringing = async || {
-            pair.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
+            pair.pbx_request(Request::Hangup { device: device(0), call: None }).await;
             until_sessions(&pair, 1, &[("phone_page", 0)]).await;
         };
         for (node, caller, has_second_call, result) in [
@@ -164,7 +164,7 @@ fn an_answer_in_lync_counts_only_for_the_one_call_that_has_rung_with_it() {
             stop_ringing().await;
             wanted.insert(0, result);
             let results = async || {
-                let phone = ask(pages[0], &token, "GET", "/api/v1/phone", Value::Null).await.1;
+                let phone = send_request(pages[0], &token, "GET", "/api/v1/phone", Value::Null).await.1;
                 Value::from_iter(phone["recent"].as_array().into_iter().flatten().map(|call| call["result"].clone()))
             };
             WAIT.until_async("the results", async || accept_if(results().await, |found| *found == json!(wanted))).await;

@@ -14,7 +14,7 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::Command;
 use tokio::time::timeout;
 
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair, device, run};
 use crate::support::programs::{Program, require};
 use crate::support::wait::{PATIENCE, WAIT, accept_if, until};
@@ -51,7 +51,7 @@ async fn pair_with(folder: &TempDir, receivers: &[(&str, &str, &str)]) -> Pair {
 /// Waits until the body of a response contains these words, and returns it.
 async fn until_answer(pair: &Pair, id: u32, request: &str, words: &str) -> Value {
     let (method, path) = request.split_once(' ').unwrap();
-    let body = async || ask(pair.admin_address(id), "", method, &format!("/api/v1/{path}"), Value::Null).await.1;
+    let body = async || send_request(pair.admin_address(id), "", method, &format!("/api/v1/{path}"), Value::Null).await.1;
     let probe = async || accept_if(body().await, |body| body.to_string().contains(words));
     WAIT.every_ms(200).at_most_s(90).until_async(words, probe).await
 }
@@ -80,7 +80,7 @@ fn ends_reach_a_receiver_that_was_down_while_the_sending_node_was_killed() {
         let pair = pair_with(&folder, &[("crm", &url, "events = ['ended']"), ("wall", &wall.url(), "")]).await;
         let [ring, answer, hang_up] = call(1);
         for (before, request) in call(0).into_iter().chain([ring, answer]).enumerate() {
-            pair.ask_pbx(request).await;
+            pair.pbx_request(request).await;
             until("the other receiver has the event", || events(&wall, "call").len() > before).await;
         }
         let health = until_answer(&pair, 1, "GET health", "the webhook receiver crm fails").await;
@@ -92,7 +92,7 @@ fn ends_reach_a_receiver_that_was_down_while_the_sending_node_was_killed() {
         assert!(!format!("{shown}{health}").contains("hunter") && pair.count_logged(sender, "hunter") == 0);
 
         pair.kill(sender);
-        pair.ask_pbx(hang_up).await;
+        pair.pbx_request(hang_up).await;
         until("both calls have ended", || events(&wall, "call.ended").len() == 2).await;
         crm.set(Behaviour::Refusing(410));
         until_answer(&pair, other, "GET webhooks", "gone").await;
@@ -169,7 +169,7 @@ fn the_reference_library_verifies_both_signatures_over_https_through_a_proxy() {
         ];
         let pair = pair_with(&folder, &cases.map(|(receiver, _)| receiver)).await;
         for (request, kind) in call(0).into_iter().zip(["call.ringing", "call.answered", "call.ended"]) {
-            pair.ask_pbx(request).await;
+            pair.pbx_request(request).await;
             let mut event = Value::Null;
             while event["type"] != kind {
                 event = serde_json::from_str(&next_line().await).unwrap();

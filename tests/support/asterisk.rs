@@ -37,5 +37,5 @@ pub fn numbers(count: usize) -> std::ops::Range<usize> {
 }
 
 pub fn lab_command(lab: &Lab, command: &str) -> serde_json::Value {
-    lab.ask(command).unwrap()
+    lab.request(command).unwrap()
 }

@@ -73,7 +73,7 @@ impl Lab {
     }
 
     /// Runs one command; see the beginning of `lab.py`.
-    pub fn ask(&self, command: &str) -> io::Result<Value> {
+    pub fn request(&self, command: &str) -> io::Result<Value> {
         let mut stream = UnixStream::connect(&self.control)?;
         writeln!(stream, "{command}")?;
         let mut line = String::new();
@@ -87,7 +87,7 @@ impl Lab {
 
     /// The calls at the phone itself, oldest first.
     pub fn calls_of(&self, phone: &str) -> io::Result<Vec<PhoneCall>> {
-        let state = self.ask(&format!("{phone} state"))?;
+        let state = self.request(&format!("{phone} state"))?;
         let calls = state["calls"].as_array().into_iter().flatten();
         let call = |call: &Value| {
             let [state, party, digits] = ["state", "party", "digits"].map(|key| text(call, key));

@@ -85,13 +85,13 @@ impl Lab {
         Self { pbx, gateway, front_ends, users, _folder: folder }
     }
 
-    pub async fn ask_pbx(&self, request: Request) -> Reply {
+    pub async fn pbx_request(&self, request: Request) -> Reply {
         self.pbx.control(request).await
     }
 
-    /// As `ask_pbx`, for requests that the PBX must carry out.
-    pub async fn order(&self, request: Request) -> Reply {
-        pbx::order(&self.pbx, request).await
+    /// As `pbx_request`, for requests that the PBX must carry out.
+    pub async fn execute(&self, request: Request) -> Reply {
+        pbx::execute(&self.pbx, request).await
     }
 
     pub async fn calls(&self) -> Vec<CallSeen> {

@@ -28,7 +28,7 @@ pub fn admin_settings(folder: &Path) -> Admin {
 }
 
 /// Calls the API with this token. For an empty one, see [`Request`]. Returns status and body.
-pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+pub async fn send_request(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
     let request = Request::new(at, method, path).token(token).operator("test").json(&body);
     request.send_async().await.unwrap_or_else(|error| panic!("{method} {path}: {error}")).status_and_json()
 }

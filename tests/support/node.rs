@@ -199,13 +199,13 @@ impl Node {
     }
 
     /// Calls the admin API. Returns status and body.
-    pub async fn ask(&self, method: &str, path: &str, body: Value) -> (u16, Value) {
-        http::ask(self.admin, "", method, path, body).await
+    pub async fn request(&self, method: &str, path: &str, body: Value) -> (u16, Value) {
+        http::send_request(self.admin, "", method, path, body).await
     }
 
-    /// As [`Self::ask`], for a request that must succeed.
-    pub async fn order(&self, method: &str, path: &str, body: Value) -> Value {
-        let (status, reply) = self.ask(method, path, body).await;
+    /// As [`Self::request`], for a request that must succeed.
+    pub async fn execute(&self, method: &str, path: &str, body: Value) -> Value {
+        let (status, reply) = self.request(method, path, body).await;
         assert_eq!(status, 200, "{method} {path}: {reply}");
         reply
     }

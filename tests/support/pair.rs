@@ -339,22 +339,22 @@ impl Pair {
     /// From now on every response of the PBX has this delay.
     pub async fn delay(&self, ms: u64) {
         for link in ["pbx1", "pbx2"] {
-            let reply = self.ask_pbx(Request::Delay { link: link.into(), ms }).await;
+            let reply = self.pbx_request(Request::Delay { link: link.into(), ms }).await;
             assert!(reply.is_ok(), "{reply:?}");
         }
     }
 
-    pub async fn ask_pbx(&self, request: Request) -> Reply {
-        self.phones.ask(request).await
+    pub async fn pbx_request(&self, request: Request) -> Reply {
+        self.phones.request(request).await
     }
 
     /// Activity at the phones while a node is down: in the first round a call ends, and in each
     /// round another phone rings.
     pub async fn use_phones(&self, round: usize) {
         if round == 0 {
-            self.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
+            self.pbx_request(Request::Hangup { device: device(0), call: None }).await;
         }
-        self.ask_pbx(Request::Ring { device: device(22 + round % 2), from: Some("+14165550199".into()) }).await;
+        self.pbx_request(Request::Ring { device: device(22 + round % 2), from: Some("+14165550199".into()) }).await;
     }
 
     /// Waits until every user's calls match the PBX's.

@@ -47,7 +47,7 @@ pub fn centre_link(centre: &PbxLab, folder: &Path, accounts_csv: &str) -> String
 }
 
 /// Sends a request that the phone system must carry out.
-pub async fn order(pbx: &PbxLab, request: Request) -> Reply {
+pub async fn execute(pbx: &PbxLab, request: Request) -> Reply {
     let reply = pbx.control(request.clone()).await;
     assert!(reply.is_ok(), "{request:?}: {reply:?}");
     reply

@@ -7,8 +7,8 @@ use super::wait::{WAIT, Wait};
 const RETRY: Wait = WAIT.every_ms(100);
 
 /// "Try again later" means that nothing was done. Any other error fails the test.
-pub async fn insist<T>(user: &RccUser, ask: impl AsyncFn() -> Result<T, Unanswered>) -> T {
-    let attempt = async || match ask().await {
+pub async fn insist<T>(user: &RccUser, request: impl AsyncFn() -> Result<T, Unanswered>) -> T {
+    let attempt = async || match request().await {
         Err(why) if !why.is_for_now() => panic!("{}: {why}", user.name()),
         result => result,
     };

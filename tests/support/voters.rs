@@ -77,8 +77,8 @@ impl Phones {
         csta_links(self.pbx.addresses(), &format!("heartbeat_misses_max = 10\nbackoff_min_ms = 20\n{keys}"))
     }
 
-    pub async fn ask(&self, request: Request) -> Reply {
-        self.control.ask(&request).await.unwrap()
+    pub async fn request(&self, request: Request) -> Reply {
+        self.control.request(&request).await.unwrap()
     }
 
     /// Sends a line to the control port that is no [`Request`], such as one with habits.
@@ -201,7 +201,7 @@ impl Voters {
     }
 
     /// Runs `lyncpin ctl` for one voter. It must succeed.
-    pub async fn order(&self, id: u32, arguments: &str) {
+    pub async fn execute(&self, id: u32, arguments: &str) {
         self.pair.ctl(id, arguments).await.unwrap();
     }
 

@@ -45,7 +45,7 @@ impl Wait {
         Self { patience: Duration::from_secs(seconds), ..self }
     }
 
-    /// Returns the value of the first probe that succeeds. `description` describes the awaited state.
+    /// Returns the value of the first probe that succeeds. `description` names the awaited state.
     pub async fn until<P: Probe>(self, description: impl Display, mut probe: impl FnMut() -> P) -> P::Value {
         self.until_erased(&description, &mut probe).await
     }

@@ -32,7 +32,7 @@ async fn connect(address: &str) -> Result<SendRequest<Bytes>, Failure> {
 }
 
 /// Sends one request and returns its answer; a gRPC failure is an error.
-async fn ask(sender: &SendRequest<Bytes>, method: &str, message: Bytes) -> Result<Bytes, Failure> {
+async fn send_request(sender: &SendRequest<Bytes>, method: &str, message: Bytes) -> Result<Bytes, Failure> {
     let mut sender = sender.clone().ready().await?;
     let request = Request::post(format!("http://etcd/etcdserverpb.{method}"))
         .header("content-type", "application/grpc")
@@ -108,7 +108,7 @@ fn field(mut message: &[u8], wanted: u64) -> Option<(u64, &[u8])> {
 
 /// `StatusResponse { header = 1 { member_id = 2 }, leader = 4 }`.
 async fn leads(address: &str) -> Result<bool, Failure> {
-    let status = ask(&connect(address).await?, "Maintenance/Status", Bytes::new()).await?;
+    let status = send_request(&connect(address).await?, "Maintenance/Status", Bytes::new()).await?;
     let (_, header) = field(&status, 1).ok_or("no header")?;
     let leader = field(&status, 4).map(|(leader, _)| leader);
     Ok(leader.is_some() && leader == field(header, 2).map(|(member, _)| member))
@@ -137,7 +137,7 @@ async fn write(address: &str, writers: usize, seconds: Duration) -> Result<Strin
                 let mut times = Vec::new();
                 loop {
                     let before = Instant::now();
-                    ask(&sender, "KV/Put", request.clone()).await?;
+                    send_request(&sender, "KV/Put", request.clone()).await?;
                     let after = Instant::now();
                     if after >= end {
                         return Ok::<_, Failure>(times);

@@ -44,11 +44,11 @@ fn may_delay_takeover(fault: &FaultSeen, at_us: u64) -> bool {
 /// When each actor has sent its first and its last command, for any user.
 fn commands(history: &History) -> BTreeMap<Actor, Acts> {
     let mut commands = BTreeMap::new();
-    for (at_us, asked) in
-        history.asked().filter(|(_, asked)| asked.user.is_some() && !alone::is_reading(&asked.service))
+    for (at_us, request) in
+        history.pbx_requests().filter(|(_, request)| request.user.is_some() && !alone::is_reading(&request.service))
     {
         let first = Acts { first_us: at_us, last_us: at_us };
-        commands.entry((asked.node, asked.incarnation)).or_insert(first).last_us = at_us;
+        commands.entry((request.node, request.incarnation)).or_insert(first).last_us = at_us;
     }
     commands
 }
@@ -112,12 +112,12 @@ pub fn check(history: &History) -> Checked {
     let on_page: BTreeSet<&str> = page_calls.map(|(_, operation)| operation.user.as_str()).collect();
 
     for &Entry { at_us, ref kind } in &history.entries {
-        let asked = match kind {
+        let request = match kind {
             EntryKind::Watched(WatchedSeen::Visited { user }) => {
                 only_watched.remove(user.as_str());
                 continue;
             }
-            EntryKind::Asked(asked) => asked,
+            EntryKind::PbxRequest(request) => request,
             // A new session may start at any node.
             EntryKind::SignedIn { user, .. } | EntryKind::SignedOut { user } => {
                 sessions.remove(&(user.as_str(), None));
@@ -125,36 +125,36 @@ pub fn check(history: &History) -> Checked {
             }
             _ => continue,
         };
-        let Some(user) = asked.user.as_deref() else { continue };
+        let Some(user) = request.user.as_deref() else { continue };
 
         // The PBX's record does not show which of a phone's two sessions has sent a service.
         let may_be_of_watch =
-            has_watches && !only_watched.contains(user) && OF_WATCHES.contains(&asked.service.as_str());
+            has_watches && !only_watched.contains(user) && OF_WATCHES.contains(&request.service.as_str());
         // A node that serves alone opens a session of its own for each person who is signed in to the page.
-        let is_reading = alone::is_reading(&asked.service);
-        let may_be_of_page = on_page.contains(user) && is_reading && alone::was_alone(history, asked.node, at_us);
-        let may_be_of_spare_monitor = has_spare_monitors && asked.session.is_none() && is_reading;
+        let is_reading = alone::is_reading(&request.service);
+        let may_be_of_page = on_page.contains(user) && is_reading && alone::was_alone(history, request.node, at_us);
+        let may_be_of_spare_monitor = has_spare_monitors && request.session.is_none() && is_reading;
         if may_be_of_watch || may_be_of_page || may_be_of_spare_monitor {
             continue;
         }
 
         observed += 1;
-        let actor = (asked.node, asked.incarnation);
-        let is_monitor = asked.service == "MonitorStart";
-        let is_other_gone = is_other_node_gone(&commands, asked.node, at_us);
-        let may_return_at = |at_us| may_get_sessions(history, &faults, asked.node, at_us, is_other_gone);
+        let actor = (request.node, request.incarnation);
+        let is_monitor = request.service == "MonitorStart";
+        let is_other_gone = is_other_node_gone(&commands, request.node, at_us);
+        let may_return_at = |at_us| may_get_sessions(history, &faults, request.node, at_us, is_other_gone);
         if is_monitor && may_return_at(at_us) {
             for (_, actors) in sessions.iter_mut().filter(|((own, _), _)| *own == user) {
                 actors.remove(&actor);
             }
         }
-        let actors = sessions.entry((user, asked.session.as_deref())).or_default();
+        let actors = sessions.entry((user, request.session.as_deref())).or_default();
         // At a switchover the next owner first starts its monitor and takes one snapshot. These have no session yet.
-        if is_monitor && asked.session.is_none() && !actors.contains_key(&actor) {
+        if is_monitor && request.session.is_none() && !actors.contains_key(&actor) {
             preparing.insert((user, actor));
             continue;
         }
-        if preparing.remove(&(user, actor)) && asked.session.is_none() && asked.service == "SnapshotDevice" {
+        if preparing.remove(&(user, actor)) && request.session.is_none() && request.service == "SnapshotDevice" {
             continue;
         }
         // With a spare monitor, no MonitorStart shows that the session has returned. A fault explains one return.
@@ -163,7 +163,7 @@ pub fn check(history: &History) -> Checked {
             && actors.get(&actor).is_some_and(|own| own.last_us < last_us)
             && faults.iter().any(|fault| may_return_at((fault.began_us + 1).clamp(last_us, at_us)))
         {
-            let count = returns.entry((user, asked.session.as_deref(), actor)).or_default();
+            let count = returns.entry((user, request.session.as_deref(), actor)).or_default();
             *count += 1;
             if *count <= faults.iter().filter(|fault| fault.began_us < at_us).count() {
                 actors.remove(&actor);
@@ -174,7 +174,7 @@ pub fn check(history: &History) -> Checked {
         let is_just_replaced = actors.get(&actor).is_some_and(|own| {
             actors.values().any(|other| other.first_us > own.first_us && at_us <= other.first_us + LEASE_US)
         });
-        if is_reading && is_just_replaced && is_unheard(&faults, asked.node, at_us) {
+        if is_reading && is_just_replaced && is_unheard(&faults, request.node, at_us) {
             continue;
         }
 
@@ -190,7 +190,7 @@ pub fn check(history: &History) -> Checked {
                 at_us,
                 format!(
                     "{} for user {user} came from node {} (incarnation {}) after node {node} (incarnation {incarnation}) had acted",
-                    asked.service, asked.node, asked.incarnation
+                    request.service, request.node, request.incarnation
                 ),
             ));
         }

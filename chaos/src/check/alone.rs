@@ -173,7 +173,7 @@ pub fn with_lost_dialogs_excused(history: &History) -> Cow<'_, History> {
             }
             EntryKind::Message(message) if message.status == Some(481) => continue,
             // A replicated session resumes until the node that has its successor has rejoined. It only reads.
-            EntryKind::Asked(asked) if asked.session.is_none() && is_reading(&asked.service) => continue,
+            EntryKind::PbxRequest(request) if request.session.is_none() && is_reading(&request.service) => continue,
             _ => None,
         };
         entries.extend(lost_by.map(|user| Entry { at_us, kind: EntryKind::SignedOut { user } }));
@@ -244,12 +244,12 @@ pub fn is_last_resort(history: &History) -> Checked {
             _ => continue,
         };
         let settled = period.from_us + BALANCER_US..period.to_us;
-        for (at_us, asked) in history.asked().filter(|(at_us, asked)| settled.contains(at_us) && asked.number.is_some())
+        for (at_us, request) in history.pbx_requests().filter(|(at_us, request)| settled.contains(at_us) && request.number.is_some())
         {
             observed += 1;
-            if asked.node == unused {
+            if request.node == unused {
                 let description =
-                    format!("{} came from node {unused}, while the nodes were {:?}", asked.service, period.nodes);
+                    format!("{} came from node {unused}, while the nodes were {:?}", request.service, period.nodes);
                 breaches.push(Breach::at(at_us, description));
             }
         }

@@ -38,8 +38,8 @@ fn requests(history: &History) -> Vec<(&str, u64, usize)> {
 /// Each operation dials a unique number, which identifies it in the PBX's record.
 pub fn check(history: &History) -> Checked {
     let mut made: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
-    for (at_us, asked) in history.asked() {
-        if let Some(number) = asked.number.as_deref().filter(|_| asked.was_done) {
+    for (at_us, request) in history.pbx_requests() {
+        if let Some(number) = request.number.as_deref().filter(|_| request.was_done) {
             made.entry(number).or_default().push(at_us);
         }
     }

@@ -54,8 +54,8 @@ fn commands(history: &History, cut_us: u64, breaches: &mut Vec<Breach>) -> usize
         .filter_map(|(_, operation)| Some((operation.number.as_deref()?, operation)))
         .collect();
     let mut done: BTreeSet<&str> = BTreeSet::new();
-    for (at_us, asked) in history.asked().filter(|(_, asked)| asked.was_done) {
-        let Some((number, operation)) = asked.number.as_deref().and_then(|number| acknowledged.get_key_value(number))
+    for (at_us, request) in history.pbx_requests().filter(|(_, request)| request.was_done) {
+        let Some((number, operation)) = request.number.as_deref().and_then(|number| acknowledged.get_key_value(number))
         else {
             continue;
         };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{Asked, FaultSeen, History, EntryKind};
+use crate::history::{PbxRequest, FaultSeen, History, EntryKind};
 
 /// A fault excuses missing events until this long after its end, if later events cover them.
 const EXCUSED_US: u64 = 5_000_000;
@@ -61,7 +61,7 @@ pub fn check(history: &History) -> Checked {
             EntryKind::Event { user, event, call, .. } if !call.is_empty() || FEATURES.contains(&event.as_str()) => {
                 calls.entry((user, call)).or_default().received.push((entry.at_us, event));
             }
-            EntryKind::Asked(Asked { user: Some(user), service, .. })
+            EntryKind::PbxRequest(PbxRequest { user: Some(user), service, .. })
                 if service == "GetForwarding" && has_previous_release =>
             {
                 calls.entry((user, "")).or_default().readings.push(entry.at_us);

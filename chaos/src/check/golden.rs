@@ -3,7 +3,7 @@
 use super::Checked;
 use crate::fault::Kind;
 use crate::history::{
-    Asked, By, Difference, Done, Entry, FaultTurn, History, Message, OPERATOR, Operation, Phase, Run, StoreOp,
+    PbxRequest, By, Difference, Done, Entry, FaultTurn, History, Message, OPERATOR, Operation, Phase, Run, StoreOp,
     StoreResult, EntryKind,
 };
 
@@ -137,7 +137,7 @@ impl Golden {
     }
 
     pub fn pbx_dials(self, node: u32, user: &str, number: &str) -> Self {
-        self.add(EntryKind::Asked(Asked {
+        self.add(EntryKind::PbxRequest(PbxRequest {
             node,
             incarnation: 1,
             user: Some(user.to_owned()),
@@ -155,7 +155,7 @@ impl Golden {
     pub fn pbx_asked_in(self, (node, incarnation): (u32, u32), user: &str, session: Option<&str>) -> Self {
         let (user, session) = (Some(user.to_owned()), session.map(str::to_owned));
         let service = "HoldCall".to_owned();
-        self.add(EntryKind::Asked(Asked { node, incarnation, user, session, service, number: None, was_done: true }))
+        self.add(EntryKind::PbxRequest(PbxRequest { node, incarnation, user, session, service, number: None, was_done: true }))
     }
 
     pub fn looked(self, actor: (u32, u32), user: &str) -> Self {
@@ -172,7 +172,7 @@ impl Golden {
 
     fn pbx_received(self, service: &str, (node, incarnation): (u32, u32), user: &str) -> Self {
         let (user, service) = (Some(user.to_owned()), service.to_owned());
-        self.add(EntryKind::Asked(Asked { node, incarnation, user, session: None, service, number: None, was_done: true }))
+        self.add(EntryKind::PbxRequest(PbxRequest { node, incarnation, user, session: None, service, number: None, was_done: true }))
     }
 
     pub fn pbx_event(self, user: &str, event: &str, call: &str) -> Self {
@@ -236,7 +236,7 @@ impl Golden {
             to_tag: to_tag.to_owned(),
             digest,
             is_for_now: status == Some(503),
-            is_question: false,
+            is_query: false,
             do_not_disturb: None,
         }))
     }
@@ -271,11 +271,11 @@ impl Golden {
     }
 
     /// GetDoNotDisturb over one connection.
-    pub fn question_out(self, call_id: &str, cseq: u32, flow: u64) -> Self {
-        self.info_out(call_id, cseq, flow).last_message(|question| question.is_question = true)
+    pub fn query_out(self, call_id: &str, cseq: u32, flow: u64) -> Self {
+        self.info_out(call_id, cseq, flow).last_message(|query| query.is_query = true)
     }
 
-    pub fn question_answer(self, call_id: &str, cseq: u32, on: bool) -> Self {
+    pub fn query_answer(self, call_id: &str, cseq: u32, on: bool) -> Self {
         self.answer(call_id, cseq, (200, u64::from(on))).last_message(|answer| answer.do_not_disturb = Some(on))
     }
 

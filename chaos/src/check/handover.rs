@@ -61,8 +61,8 @@ impl During<'_> {
                 EntryKind::SignedIn { user, .. } if entry.at_us < *began_us => drop(signed_in.insert(user)),
                 EntryKind::SignedOut { user } => drop(signed_in.remove(user)),
                 // The next owner starts its monitor before it has the session.
-                EntryKind::Asked(asked) if asked.service != "MonitorStart" => {
-                    acting.extend(asked.user.as_ref().map(|user| (user, asked.node)));
+                EntryKind::PbxRequest(request) if request.service != "MonitorStart" => {
+                    acting.extend(request.user.as_ref().map(|user| (user, request.node)));
                 }
                 _ => {}
             }
@@ -97,11 +97,11 @@ impl During<'_> {
                 EntryKind::SignedIn { user, .. } => {
                     let Some(since_us) = invited.remove(user) else { continue };
                     *observed += 1;
-                    let mut asked = self
+                    let mut requests = self
                         .history
-                        .asked()
+                        .pbx_requests()
                         .filter(|(at_us, _)| (since_us..entry.at_us + SKEW_US).contains(&(at_us + 1_000)));
-                    if !asked.any(|(_, asked)| asked.service == "MonitorStart" && asked.user.as_ref() == Some(user)) {
+                    if !requests.any(|(_, request)| request.service == "MonitorStart" && request.user.as_ref() == Some(user)) {
                         breach(entry.at_us, format!("user {user} was signed in at a node without a link"));
                     }
                 }
@@ -117,10 +117,10 @@ impl During<'_> {
         for entry in self.history.entries.iter().take_while(|entry| entry.at_us < self.until_us) {
             match &entry.kind {
                 EntryKind::SignedIn { user, .. } | EntryKind::SignedOut { user } => _ = sessions.remove(&(user.as_str(), None)),
-                EntryKind::Asked(asked) if asked.service != "MonitorStart" => {
-                    let Some(user) = asked.user.as_deref() else { continue };
-                    let (node, moves) = sessions.entry((user, asked.session.as_deref())).or_insert((asked.node, 0));
-                    if std::mem::replace(node, asked.node) == asked.node || entry.at_us < self.fault.began_us {
+                EntryKind::PbxRequest(request) if request.service != "MonitorStart" => {
+                    let Some(user) = request.user.as_deref() else { continue };
+                    let (node, moves) = sessions.entry((user, request.session.as_deref())).or_insert((request.node, 0));
+                    if std::mem::replace(node, request.node) == request.node || entry.at_us < self.fault.began_us {
                         continue;
                     }
                     *moves += 1;

@@ -46,8 +46,8 @@ pub fn check(history: &History) -> Checked {
                     breach(format!("user {user} has {count} sessions"));
                 }
             }
-            EntryKind::Asked(asked) => {
-                let Some(start_us) = asked.number.as_ref().and_then(|number| clicked.get(number)) else { continue };
+            EntryKind::PbxRequest(request) => {
+                let Some(start_us) = request.number.as_ref().and_then(|number| clicked.get(number)) else { continue };
                 let after_us = entry.at_us.saturating_sub(*start_us);
                 if after_us > DIALLED_WITHIN_US {
                     breach(format!("a number was dialled {} ms after the click", after_us / 1000));

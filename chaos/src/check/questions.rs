@@ -13,13 +13,13 @@ pub fn check(history: &History) -> Checked {
     let mut users: BTreeMap<&str, &str> = BTreeMap::new();
     let mut changes: BTreeMap<&str, Vec<(u64, bool)>> = BTreeMap::new();
     // The time of the first copy.
-    let mut asked: BTreeMap<(&str, u32), u64> = BTreeMap::new();
+    let mut request: BTreeMap<(&str, u32), u64> = BTreeMap::new();
     for entry in &history.entries {
         match &entry.kind {
             EntryKind::SignedIn { user, call_id, .. } => drop(users.insert(call_id, user)),
             EntryKind::PbxEvent { user, on: Some(on), .. } => changes.entry(user).or_default().push((entry.at_us, *on)),
-            EntryKind::Message(message) if message.is_question => {
-                asked.entry((message.call_id.as_str(), message.cseq)).or_insert(entry.at_us);
+            EntryKind::Message(message) if message.is_query => {
+                request.entry((message.call_id.as_str(), message.cseq)).or_insert(entry.at_us);
             }
             _ => {}
         }
@@ -28,7 +28,7 @@ pub fn check(history: &History) -> Checked {
     for entry in &history.entries {
         let EntryKind::Message(answer) = &entry.kind else { continue };
         let Some(on) = answer.do_not_disturb else { continue };
-        let Some(asked_us) = asked.get(&(answer.call_id.as_str(), answer.cseq)) else { continue };
+        let Some(asked_us) = request.get(&(answer.call_id.as_str(), answer.cseq)) else { continue };
         let Some(user) = users.get(answer.call_id.as_str()) else { continue };
         let Some(changes) = changes.get(user) else { continue };
         observed += 1;
@@ -57,18 +57,18 @@ mod tests {
 
     #[test]
     fn an_answer_that_was_true_meanwhile_is_good() {
-        holds(check, &signed_in().question_out("a", 3, 1).question_answer("a", 3, true));
+        holds(check, &signed_in().query_out("a", 3, 1).query_answer("a", 3, true));
         let changed =
-            || signed_in().question_out("a", 3, 1).wait_ms(100).sets_do_not_disturb("10001", false).wait_ms(100);
-        holds(check, &changed().question_answer("a", 3, true));
-        holds(check, &changed().question_answer("a", 3, false));
+            || signed_in().query_out("a", 3, 1).wait_ms(100).sets_do_not_disturb("10001", false).wait_ms(100);
+        holds(check, &changed().query_answer("a", 3, true));
+        holds(check, &changed().query_answer("a", 3, false));
     }
 
     #[test]
     fn an_answer_from_before_the_question_is_seen() {
         let old = "which was not true";
-        broken(check, &signed_in().question_out("a", 3, 1).question_answer("a", 3, false), old);
-        let changed = signed_in().sets_do_not_disturb("10001", false).wait_ms(100).question_out("a", 3, 1);
-        broken(check, &changed.question_answer("a", 3, true), old);
+        broken(check, &signed_in().query_out("a", 3, 1).query_answer("a", 3, false), old);
+        let changed = signed_in().sets_do_not_disturb("10001", false).wait_ms(100).query_out("a", 3, 1);
+        broken(check, &changed.query_answer("a", 3, true), old);
     }
 }

@@ -8,7 +8,7 @@ use crate::history::{History, EntryKind};
 #[derive(Default)]
 struct Request {
     flows: BTreeSet<u64>,
-    is_question: bool,
+    is_query: bool,
     answers: Vec<(u64, u16, u64)>,
 }
 
@@ -35,7 +35,7 @@ pub fn check(history: &History) -> Checked {
             None if message.is_from_client => {
                 let request = requests.entry(request()).or_default();
                 request.flows.insert(message.flow);
-                request.is_question |= message.is_question;
+                request.is_query |= message.is_query;
             }
             Some(status) if status >= 200 && !message.is_from_client => {
                 let status = if message.is_for_now { LATER } else { status };
@@ -63,7 +63,7 @@ pub fn check(history: &History) -> Checked {
             let description = format!("the repeated BYE of dialog {call_id} was answered {DENIED}: it was forgotten");
             breaches.push(Breach::at(*at_us, description));
         }
-        if !request.is_question
+        if !request.is_query
             && let Some(pair) = answers.windows(2).find(|pair| (pair[0].1, pair[0].2) != (pair[1].1, pair[1].2))
         {
             breaches.push(Breach::at(
@@ -106,7 +106,7 @@ mod tests {
 
     #[test]
     fn a_question_may_get_another_answer_the_second_time_but_must_get_one() {
-        let repeated = || Golden::default().question_out("a", 3, 1).question_out("a", 3, 2);
+        let repeated = || Golden::default().query_out("a", 3, 1).query_out("a", 3, 2);
         holds(check, &repeated().answer("a", 3, (200, 7)).answer("a", 3, (200, 8)));
         broken(check, &repeated().answer("a", 3, (500, 0)), "its answer is forgotten");
     }

@@ -44,8 +44,8 @@ fn disturbances(history: &History, fault: &FaultSeen) -> Vec<Breach> {
             EntryKind::Process { node, .. } if has_begun && breaches.is_empty() => {
                 breaches.push(Breach::at(entry.at_us, format!("{name}: node {node} has exited")));
             }
-            EntryKind::Asked(asked) => {
-                let (Some(user), owner) = (&asked.user, (asked.node, asked.incarnation)) else { continue };
+            EntryKind::PbxRequest(request) => {
+                let (Some(user), owner) = (&request.user, (request.node, request.incarnation)) else { continue };
                 if owners.insert(user, owner).is_some_and(|previous| previous != owner) && has_begun {
                     moved.entry(user).or_insert(entry.at_us);
                 }

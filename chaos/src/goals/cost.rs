@@ -20,7 +20,7 @@ const CALLERS: usize = 64;
 #[derive(Clone, Copy)]
 enum Work {
     /// GetDoNotDisturb.
-    Question,
+    Query,
     /// SetDoNotDisturb, and its event.
     Command,
     /// Dial, ring, answer and hang up, between two users.
@@ -57,7 +57,7 @@ async fn repeat(work: Work, users: &[RccUser], until: Instant) -> Result<f64> {
     // An even number, so that the next round's first command changes the phone, too.
     while Instant::now() < until || !count.is_multiple_of(2) {
         let reply = match work {
-            Work::Question => users[0].do_not_disturb().await?,
+            Work::Query => users[0].do_not_disturb().await?,
             Work::Command => users[0].set_do_not_disturb(count.is_multiple_of(2)).await?,
             Work::Call => users[0].hang_up(&talk(&users[0], &users[1], PATIENCE).await?.0).await?,
         };
@@ -82,7 +82,7 @@ pub async fn measure(builds: &[Build], table: &mut Table) -> Result<()> {
     for (work, one, many, time_goal) in [
         (Work::Command, "command with its event", "commands", Goal::None),
         (Work::Call, "call between two users", "calls", Goal::NOT_WORSE),
-        (Work::Question, "question", "questions", Goal::None),
+        (Work::Query, "question", "questions", Goal::None),
     ] {
         let mut costs: Vec<Vec<Cost>> = vec![Vec::new(); places.len()];
         for _ in 0..ROUNDS {

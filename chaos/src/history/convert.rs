@@ -4,7 +4,7 @@
 use lyncpin_node::client::{self, OperationResult};
 use lyncpin_proto::csta::{EventBody, MonitorObject, Service};
 
-use super::{Asked, Done, Entry, Operation, EntryKind};
+use super::{PbxRequest, Done, Entry, Operation, EntryKind};
 
 /// Services that send a call to a number.
 const DIALS: [&str; 4] = ["MakeCall", "ConsultationCall", "SingleStepTransferCall", "DeflectCall"];
@@ -71,7 +71,7 @@ impl Done {
     }
 }
 
-impl Asked {
+impl PbxRequest {
     pub(crate) fn of(node: u32, incarnation: u32, service: &Service, was_done: bool) -> Self {
         let number = match service {
             Service::MakeCall { called, .. } => own_number(called),

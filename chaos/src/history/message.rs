@@ -27,8 +27,8 @@ pub struct Message {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_for_now: bool,
     /// A request that changes nothing, so each copy may get another answer.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_question: bool,
+    #[serde(rename = "is_question", default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_query: bool,
     /// The answer to GetDoNotDisturb.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub do_not_disturb: Option<bool>,
@@ -43,7 +43,7 @@ impl Message {
             address.ok().and_then(|address| address.tag().map(str::to_owned)).unwrap_or_default()
         };
         let payload = decode(&message.body).map(|document| document.payload);
-        let is_question = matches!(&payload, Ok(Payload::Service(service)) if service.is_question());
+        let is_query = matches!(&payload, Ok(Payload::Service(service)) if service.is_query());
         let do_not_disturb = match payload {
             Ok(Payload::Outcome(Outcome::GetDoNotDisturb { on })) => Some(on),
             _ => None,
@@ -53,7 +53,7 @@ impl Message {
             is_from_client: direction == Direction::Out,
             flow,
             // The system status in an INVITE is part of its session.
-            is_question: is_question && cseq.method == "INFO",
+            is_query: is_query && cseq.method == "INFO",
             method: cseq.method,
             cseq: cseq.number,
             status: message.status(),

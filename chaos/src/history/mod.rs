@@ -166,7 +166,8 @@ pub enum EntryKind {
     /// Client: a message of a dialog, as sent or received on a connection.
     Message(Message),
     /// PBX: received a service from this process of this node.
-    Asked(Asked),
+    #[serde(rename = "asked")]
+    PbxRequest(PbxRequest),
     /// PBX: sent an event to the monitors of this device.
     #[serde(rename = "told")]
     PbxEvent {
@@ -313,7 +314,7 @@ pub enum Done {
 
 /// A service that reached the PBX, and the node that sent it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Asked {
+pub struct PbxRequest {
     pub node: u32,
     #[serde(rename = "life")]
     pub incarnation: u32,
@@ -417,9 +418,9 @@ impl History {
         })
     }
 
-    pub(crate) fn asked(&self) -> impl Iterator<Item = (u64, &Asked)> {
+    pub(crate) fn pbx_requests(&self) -> impl Iterator<Item = (u64, &PbxRequest)> {
         self.entries.iter().filter_map(|entry| match &entry.kind {
-            EntryKind::Asked(asked) => Some((entry.at_us, asked)),
+            EntryKind::PbxRequest(request) => Some((entry.at_us, request)),
             _ => None,
         })
     }

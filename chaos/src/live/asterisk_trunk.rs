@@ -15,7 +15,7 @@ use super::network::ASTERISK;
 use super::recorder::Recorder;
 use crate::history::{TrunkSeen, EntryKind};
 use crate::trunk::TrunkLab;
-use crate::trunk::patience::{GIVES_UP, comes, does};
+use crate::trunk::patience::{GIVES_UP, wait_until, does};
 
 const PHONES: Range<usize> = 5_000..5_002;
 const PAUSE_MS: u64 = 500;
@@ -56,8 +56,8 @@ impl AsteriskTrunk {
         recorder: Arc<Recorder>,
     ) -> Result<Self, LiveError> {
         let exchange = Exchange::with_phones(folder, Some(ASTERISK.into()), PHONES)?;
-        exchange.ask(&format!("cli dialplan set global LYNC {gateway}"))?;
-        exchange.ask("cli pjsip set logger on")?;
+        exchange.request(&format!("cli dialplan set global LYNC {gateway}"))?;
+        exchange.request("cli pjsip set logger on")?;
         Ok(Self { exchange, lab, recorder, log: folder.join("asterisk-trunk.log") })
     }
 
@@ -79,7 +79,7 @@ impl AsteriskTrunk {
             }
             shift.pause(PAUSE_MS).await;
         }
-        comes(Instant::now() + GIVES_UP, || self.lab.node(0).is_some()).await;
+        wait_until(Instant::now() + GIVES_UP, || self.lab.node(0).is_some()).await;
         self.hold_and_resume(&call).await;
         let is_ended_by_lync = call.phone == PHONES.start;
         self.end(&call, is_ended_by_lync).await;
@@ -99,12 +99,12 @@ impl AsteriskTrunk {
 
     async fn call(&self, phone: usize) -> Option<AsteriskCall> {
         let (lync, number, start_us) = (&self.lab.sides.lync, self.lab.number(), self.recorder.now_us());
-        self.exchange.ask(&format!("{phone} dial **{number}")).ok()?;
-        comes(Instant::now() + GIVES_UP, || !lync.called(&number).is_empty()).await;
+        self.exchange.request(&format!("{phone} dial **{number}")).ok()?;
+        wait_until(Instant::now() + GIVES_UP, || !lync.called(&number).is_empty()).await;
         let id = lync.called(&number).pop().map(|call| call.id);
         id.into_iter().for_each(|id| lync.answer(id, 200));
         let talks = || self.states(phone) == ["up"] && id.and_then(|id| self.phase(id)) == Some(Phase::Talking);
-        let is_up = comes(Instant::now() + GIVES_UP, talks).await;
+        let is_up = wait_until(Instant::now() + GIVES_UP, talks).await;
         let failed = (!is_up).then(|| format!("Asterisk's phone showed {:?}", self.states(phone)));
         self.recorder.add(EntryKind::Trunk(TrunkSeen::SetUp { number: number.clone(), start_us, failed }));
         Some(AsteriskCall { phone, number, id: id.filter(|_| is_up)? })
@@ -116,7 +116,7 @@ impl AsteriskTrunk {
                 self.lab.sides.lync.hang_up(call.id).await;
             } else {
                 // Err: the phone has hung up before.
-                let _ = self.exchange.ask(&format!("{} hangup", call.phone));
+                let _ = self.exchange.request(&format!("{} hangup", call.phone));
             }
         };
         let has_ended = || self.states(call.phone).is_empty() && matches!(self.phase(call.id), Some(Phase::Ended(_)));

@@ -22,7 +22,7 @@ use self::lab::Lab;
 use super::LiveError;
 use super::config::{BRANCH_CALLS, BRANCH_PHONES};
 use super::recorder::{Recorder, device_of};
-use crate::history::{Asked, Difference, EntryKind};
+use crate::history::{PbxRequest, Difference, EntryKind};
 use crate::random::Rng;
 
 #[path = "../../../tests/support/asterisk_lab.rs"]
@@ -68,7 +68,7 @@ impl Exchange {
         let count = phones.len().to_string();
         arguments.extend(["--numbers", &count]);
         let lab = Lab::start(Command::new("python3"), &script, &arguments, &folder.join("asterisk.log"))?;
-        lab.ask(&format!("phones {} {count}", phones.start))?;
+        lab.request(&format!("phones {} {count}", phones.start))?;
         Ok(Self { lab })
     }
 
@@ -82,35 +82,35 @@ impl Exchange {
     }
 
     /// Runs a command of `tests/asterisk/lab.py`.
-    pub fn ask(&self, command: &str) -> Result<Value, LiveError> {
-        Ok(self.lab.ask(command)?)
+    pub fn request(&self, command: &str) -> Result<Value, LiveError> {
+        Ok(self.lab.request(command)?)
     }
 
     /// The state of each call at this phone.
     pub fn states_of(&self, phone: usize) -> Result<Vec<String>, LiveError> {
-        Ok(strings(&self.lab.ask("states")?[phone.to_string()]))
+        Ok(strings(&self.lab.request("states")?[phone.to_string()]))
     }
 
     /// The last time at which this phone began to ring, since 1970.
     pub fn rang_at(&self, phone: &str) -> Result<Duration, LiveError> {
-        Ok(Duration::from_secs_f64(self.lab.ask(&format!("{phone} state"))?["rang"].as_f64().unwrap_or_default()))
+        Ok(Duration::from_secs_f64(self.lab.request(&format!("{phone} state"))?["rang"].as_f64().unwrap_or_default()))
     }
 
     /// Whether each of these phones has a call.
     pub fn are_in_calls(&self, mut phones: Range<usize>) -> Result<bool, LiveError> {
-        let calls = self.lab.ask("states")?;
+        let calls = self.lab.request("states")?;
         Ok(phones.all(|phone| !strings(&calls[phone.to_string()]).is_empty()))
     }
 
     /// Makes these phones call each other directly, all at the same moment.
     pub fn storm(&self, first: usize, count: usize) -> Result<(), LiveError> {
-        self.lab.ask(&format!("storm {first} {count}"))?;
+        self.lab.request(&format!("storm {first} {count}"))?;
         Ok(())
     }
 
     /// Ends the calls of the storm.
     pub fn end_storm(&self) -> Result<(), LiveError> {
-        self.lab.ask("calm")?;
+        self.lab.request("calm")?;
         Ok(())
     }
 }
@@ -208,7 +208,7 @@ impl BranchOffice {
 
     /// Compares clients, phones and Asterisk. Returns users whose view differs, and missing calls.
     pub fn differences(&self) -> Vec<Difference> {
-        let (Ok(phones), Ok(channels)) = (self.exchange.lab.ask("states"), self.exchange.lab.ask("channels")) else {
+        let (Ok(phones), Ok(channels)) = (self.exchange.lab.request("states"), self.exchange.lab.request("channels")) else {
             let user = "all of the branch".to_owned();
             return vec![Difference {
                 user,
@@ -247,10 +247,10 @@ impl BranchOffice {
 
     /// Records how often each outside number was called, as counted at the far end.
     pub fn account(&self) -> Result<(), LiveError> {
-        let dialled = self.exchange.lab.ask("dialled")?;
+        let dialled = self.exchange.lab.request("dialled")?;
         for (number, times) in dialled.as_object().into_iter().flatten() {
             for _ in 0..times.as_u64().unwrap_or_default() {
-                self.recorder.add(EntryKind::Asked(Asked {
+                self.recorder.add(EntryKind::PbxRequest(PbxRequest {
                     node: 0,
                     incarnation: 0,
                     user: None,

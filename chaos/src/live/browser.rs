@@ -51,8 +51,8 @@ impl BrowserUser {
         let (input, output) = child.stdin.take().zip(child.stdout.take()).ok_or(io::ErrorKind::BrokenPipe)?;
         let served = ServedTimes::new(IN_BROWSER, recorder.clone());
         let mut user = Self { input, output: BufReader::new(output), session: None, recorder, served, dialled: 0 };
-        let page = user.ask("Target.createTarget", json!({ "url": format!("https://{PAIR}:{PORT}/") })).await?;
-        let attached = user.ask("Target.attachToTarget", json!({ "targetId": page["targetId"], "flatten": true }));
+        let page = user.request("Target.createTarget", json!({ "url": format!("https://{PAIR}:{PORT}/") })).await?;
+        let attached = user.request("Target.attachToTarget", json!({ "targetId": page["targetId"], "flatten": true }));
         user.session = Some(attached.await?["sessionId"].take());
         let enter = format!(
             "one('#phone-enter').checkVisibility() && (one('#phone-account').value = 'u{IN_BROWSER}', \
@@ -95,7 +95,7 @@ impl BrowserUser {
     /// Returns whether the page has shown a new call, and its end.
     async fn call(&mut self) -> io::Result<bool> {
         let has_ended = "(one('#calls [data-do=end]')?.click(), !one('#calls li'))";
-        if !self.comes(has_ended).await? {
+        if !self.wait_until(has_ended).await? {
             return Ok(false);
         }
         self.dialled += 1;
@@ -103,15 +103,15 @@ impl BrowserUser {
         let start_us = self.recorder.now_us();
         self.evaluate(&format!("one('#dial-text').value = '+{number}', one('#dial-call').click()")).await?;
         let is_shown =
-            self.comes(&format!(r"one('#calls').textContent.replace(/\D/g, '').includes('{number}')")).await?;
+            self.wait_until(&format!(r"one('#calls').textContent.replace(/\D/g, '').includes('{number}')")).await?;
         let result = if is_shown { Done::Ok } else { Done::Unknown("the page shows no such call".to_owned()) };
         let (user, op, number) = (IN_BROWSER.to_string(), PAGE_CALL.to_owned(), Some(number));
         self.recorder.add(EntryKind::Operation(Operation { user, op, number, call: None, cseq: 0, start_us, result }));
-        Ok(self.comes(has_ended).await? && is_shown)
+        Ok(self.wait_until(has_ended).await? && is_shown)
     }
 
     /// Waits until the page is ready and the condition holds. False: the person gives up.
-    async fn comes(&mut self, condition: &str) -> io::Result<bool> {
+    async fn wait_until(&mut self, condition: &str) -> io::Result<bool> {
         let started_at = Instant::now();
         while started_at.elapsed() < REPORTED_WITHIN {
             if self.is_so(IS_READY).await? {
@@ -136,10 +136,10 @@ impl BrowserUser {
     /// Null if the script fails, as it does while the page loads.
     async fn evaluate(&mut self, script: &str) -> io::Result<Value> {
         let expression = format!("((one) => ({script}))((selector) => document.querySelector(selector))");
-        Ok(self.ask("Runtime.evaluate", json!({ "expression": expression })).await?["result"]["value"].take())
+        Ok(self.request("Runtime.evaluate", json!({ "expression": expression })).await?["result"]["value"].take())
     }
 
-    async fn ask(&mut self, method: &str, params: Value) -> io::Result<Value> {
+    async fn request(&mut self, method: &str, params: Value) -> io::Result<Value> {
         let mut request = json!({ "id": 1, "method": method, "params": params });
         if let Some(session) = &self.session {
             request["sessionId"] = session.clone();

@@ -246,7 +246,7 @@ fn shim(folder: &Path) -> Result<String, LiveError> {
 fn clock(library: &Path, folder: &Path) -> Result<String, LiveError> {
     let file = folder.join("clock-told");
     std::fs::write(&file, "+100000s")?;
-    let ask = |preload: Option<&Path>| -> Result<i64, LiveError> {
+    let request = |preload: Option<&Path>| -> Result<i64, LiveError> {
         let mut command = Command::new("date");
         command.arg("+%s");
         if let Some(library) = preload {
@@ -255,7 +255,7 @@ fn clock(library: &Path, folder: &Path) -> Result<String, LiveError> {
         let output = command.output()?;
         Ok(String::from_utf8_lossy(&output.stdout).trim().parse().unwrap_or(0))
     };
-    let ahead = ask(Some(library))? - ask(None)?;
+    let ahead = request(Some(library))? - request(None)?;
     match (99_000..101_000).contains(&ahead) {
         true => Ok(format!("a process was {ahead} s ahead")),
         false => Err(LiveError::Unavailable("a preloaded clock: it was not used")),

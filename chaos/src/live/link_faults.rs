@@ -75,7 +75,7 @@ async fn refuse(pbx: &PbxControl, node: u32, on: bool) -> Result<(), LiveError> 
     for link in [1, 2].map(|link| format!("n{node}cm{link}")) {
         let close = on.then(|| Request::Drop { link: link.clone() });
         for request in [Request::Refuse { link, on }].into_iter().chain(close) {
-            if !pbx.ask(&request).await?.is_ok() {
+            if !pbx.request(&request).await?.is_ok() {
                 return Err(LiveError::Unavailable("a fault of the PBX: it refused"));
             }
         }

@@ -8,7 +8,7 @@ use std::time::Instant;
 use lyncpin_lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionTurn};
 
 use super::recorder::Recorder;
-use crate::history::{Asked, WATCHED_PREFIX, WatchedSeen, EntryKind};
+use crate::history::{PbxRequest, WATCHED_PREFIX, WatchedSeen, EntryKind};
 
 const PAGE: usize = 10_000;
 
@@ -86,11 +86,11 @@ impl PbxHistory {
                 self.seen.unanswered += u64::from(!is_answered);
                 let node = node_of(&link);
                 let incarnation = self.incarnations.get(&peer).copied().unwrap_or_else(|| incarnation(node));
-                let asked = Asked::of(node, incarnation, &service, !matches!(did, Did::Refused(_)));
-                if let Some(user) = &asked.user {
+                let request = PbxRequest::of(node, incarnation, &service, !matches!(did, Did::Refused(_)));
+                if let Some(user) = &request.user {
                     self.acting.insert(user.clone(), node);
                 }
-                self.recorder.add_at(at_us, EntryKind::Asked(asked));
+                self.recorder.add_at(at_us, EntryKind::PbxRequest(request));
             }
             Occurrence::Event { device, event } => {
                 self.recorder.add_at(at_us, EntryKind::pbx_event(&device, &event));

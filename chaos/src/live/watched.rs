@@ -106,12 +106,12 @@ impl WatchedLab {
                 true => Request::Dial { device: phone.clone(), to: number.clone() },
                 false => Request::Ring { device: phone.clone(), from: Some(number.clone()) },
             };
-            let Ok(Reply::Call { call }) = pbx.ask(&request).await else { return };
+            let Ok(Reply::Call { call }) = pbx.request(&request).await else { return };
             self.calls.fetch_add(1, Ordering::Relaxed);
             sleep(drawn(&mut rng, RING_MS)).await;
             if is_answered {
                 // It is refused if an outside party has answered by itself.
-                let _ = pbx.ask(&Request::Answer { device: None, call: Some(call.clone()) }).await;
+                let _ = pbx.request(&Request::Answer { device: None, call: Some(call.clone()) }).await;
             }
             sleep(drawn(&mut rng, CALL_MS) * self.stretch).await;
             let was_shown = is_shown();

@@ -77,8 +77,8 @@ impl Lanes {
                     open.into_iter().for_each(|(_, span)| span.to_us = at_us);
                     lanes.leading.extend(node.map(|node| (node, Span { from_us: at_us, to_us: end_us })));
                 }
-                EntryKind::Asked(asked) if (1..=2).contains(&asked.node) => {
-                    lanes.acting[bin(at_us)][asked.node as usize - 1] += 1;
+                EntryKind::PbxRequest(request) if (1..=2).contains(&request.node) => {
+                    lanes.acting[bin(at_us)][request.node as usize - 1] += 1;
                 }
                 EntryKind::Operation(operation) => {
                     let kind = match operation.result {

@@ -219,7 +219,7 @@ fn user_of(kind: &EntryKind) -> Option<&str> {
         EntryKind::SignedIn { user, .. } | EntryKind::SignedOut { user } | EntryKind::Event { user, .. } => Some(user),
         EntryKind::Broke { user, .. } | EntryKind::PbxEvent { user, .. } => Some(user),
         EntryKind::Operation(operation) => Some(&operation.user),
-        EntryKind::Asked(asked) => asked.user.as_deref(),
+        EntryKind::PbxRequest(request) => request.user.as_deref(),
         _ => None,
     }
 }
@@ -263,9 +263,9 @@ fn sentence(kind: &EntryKind) -> (&'static str, String) {
             ("client", format!("{user} received {event} of call {call} (CSeq {cseq})"))
         }
         EntryKind::Broke { user, detail, .. } => ("client", format!("{user}: the gateway broke a rule: {detail}")),
-        EntryKind::Asked(asked) => {
-            let done = if asked.was_done { "done" } else { "refused" };
-            ("PBX", format!("node {} (incarnation {}) sent {}: {done}", asked.node, asked.incarnation, asked.service))
+        EntryKind::PbxRequest(request) => {
+            let done = if request.was_done { "done" } else { "refused" };
+            ("PBX", format!("node {} (incarnation {}) sent {}: {done}", request.node, request.incarnation, request.service))
         }
         EntryKind::PbxEvent { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
         EntryKind::HealthStatus(seen) => ("operator", seen.to_string()),

@@ -147,7 +147,7 @@ impl World {
                 return;
             }
             Fault::CutLog { node } => {
-                let asked = self.machine(node).borrow().ask(|running| async move {
+                let asked = self.machine(node).borrow().request(|running| async move {
                     // Err: it has stopped.
                     let _ = running.replica.raft().trigger().snapshot().await;
                 });
@@ -224,7 +224,7 @@ impl World {
         let Some((from, to)) = self.move_leadership().await else { return };
         let Some(node) = self.gateways.node(from) else { return };
         let trunk = self.gateways.trunks.as_ref().and_then(|trunks| trunks.of(from));
-        let asked = self.machine(from).borrow().ask(move |_| async move {
+        let asked = self.machine(from).borrow().request(move |_| async move {
             // Err: there is no leader yet, and the sessions stay.
             let _ = node.records.store().catch_up().await;
             let moved = switchover::hand_over(&node, &voter(to).name, || true).await.moved;
@@ -242,7 +242,7 @@ impl World {
         let leader = self.leader()?;
         let successor = if leader == 1 { 2 } else { 1 };
         let to = self.machine(successor).borrow().id;
-        let asked = self.machine(leader).borrow().ask(move |running| async move {
+        let asked = self.machine(leader).borrow().request(move |running| async move {
             // Err: it no longer leads.
             let _ = running.replica.raft().trigger().transfer_leader(to).await;
         });

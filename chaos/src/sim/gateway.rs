@@ -32,7 +32,7 @@ use super::alone;
 use super::clocks::Clocks;
 use super::host::{Running, voter};
 use super::link;
-use super::net::{Answer, Net, Question, machine_of};
+use super::net::{Answer, Net, PeerRequest, machine_of};
 use super::pbx::{Origin, Pbx, Route};
 use super::plan::{DATA, Plan};
 use super::trunk::Trunks;
@@ -189,7 +189,7 @@ impl Peers for SimulatedPeers {
         let to = self.local.named(to);
         Box::pin(async move {
             let to = to.ok_or("no such voter")?;
-            match net.ask(own, to, Question::PeerMessage(message), timeout).await {
+            match net.request(own, to, PeerRequest::PeerMessage(message), timeout).await {
                 Ok(Answer::PeerMessage(reply)) => Ok(reply),
                 _ => Err("no reply".to_owned()),
             }

@@ -50,7 +50,7 @@ impl World {
                 continue;
             }
             let voter = machine.borrow().voter.clone();
-            let asked = self.machine(leader).borrow().ask(move |running| async move {
+            let asked = self.machine(leader).borrow().request(move |running| async move {
                 let raft = running.replica.raft();
                 raft.add_learner(id, voter, true).await.ok()?;
                 raft.change_membership(ChangeMembers::AddVoterIds([id].into()), false).await.ok()?;
@@ -87,7 +87,7 @@ impl World {
     async fn takes_commands(&self) -> bool {
         for number in DATA {
             let asked =
-                self.machine(number).borrow().ask(|running| async move { running.replica.catch_up().await.is_ok() });
+                self.machine(number).borrow().request(|running| async move { running.replica.catch_up().await.is_ok() });
             if asked.await != Some(true) {
                 return false;
             }

@@ -304,7 +304,7 @@ impl Machine {
     }
 
     /// Runs work on the node's own task set. `None`: the node does not run, or stopped before the work was done.
-    pub(crate) fn ask<T: 'static, F: Future<Output = T> + 'static>(
+    pub(crate) fn request<T: 'static, F: Future<Output = T> + 'static>(
         &self,
         work: impl FnOnce(Rc<Running>) -> F + 'static,
     ) -> LocalBoxFuture<'static, Option<T>> {

@@ -70,7 +70,7 @@ impl Plan {
 impl World {
     /// Writes `IMPORT_KB` as this many records.
     pub(super) async fn import(&self, records: u64) {
-        let writing = self.machine(1).borrow().ask(move |running| async move {
+        let writing = self.machine(1).borrow().request(move |running| async move {
             for number in 0..records {
                 let (writer, key) = (running.incarnation.get()?, format!("import/{number}").into());
                 let body = vec![7; (IMPORT_KB * 1_000 / records) as usize].into();

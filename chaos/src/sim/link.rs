@@ -18,7 +18,7 @@ use lyncpin_node::actor::record;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::{Moment, SessionId};
-use lyncpin_proto::machine::link::{LinkRequest, Received, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, Received, InvokeId};
 use lyncpin_proto::machine::session::Session;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -114,12 +114,12 @@ impl Driver for WireDriver {
         self.wire.write(ToPbx::Own(request))
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
-        self.wire.write(ToPbx::Service { ticket, service: service.clone(), caller: None })
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
+        self.wire.write(ToPbx::Service { invoke_id, service: service.clone(), caller: None })
     }
 
-    /// The link ignores the answer to a ticket that it has settled.
-    fn abandon(&mut self, _: Ticket, _: Moment) {}
+    /// The link ignores the answer to an invoke id that it has settled.
+    fn abandon(&mut self, _: InvokeId, _: Moment) {}
 
     fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) {
         self.origins = PartyOrigins::new(is_ambiguous);

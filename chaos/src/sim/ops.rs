@@ -77,7 +77,7 @@ impl Client {
     async fn read(&self, key: String) {
         let start_us = self.notes.now_us();
         let own = key.clone();
-        let asked = self.machine.borrow().ask(move |running: Rc<Running>| async move {
+        let asked = self.machine.borrow().request(move |running: Rc<Running>| async move {
             running.replica.catch_up().await.ok()?;
             Some(seen_at(&running, &own))
         });
@@ -96,7 +96,7 @@ impl Client {
         let seen = Rc::new(Cell::new((0, 0)));
         let observed = seen.clone();
         let late = random::happens(80).then(|| self.writers.once.borrow().get(&key).copied()).flatten();
-        let asked = self.machine.borrow().ask(move |running: Rc<Running>| async move {
+        let asked = self.machine.borrow().request(move |running: Rc<Running>| async move {
             let Some(writer) = running.incarnation.get() else { return StoreResult::Refused };
             let held = running.replica.read(&own).map_or(0, |record| record.version);
             let expected = late.unwrap_or(held);

@@ -10,7 +10,7 @@ use std::time::Duration;
 use lyncpin_lab::pbx::RequestLimit;
 use lyncpin_lab::pbx::{Due, Model, ModelOptions};
 use lyncpin_proto::csta::{DeviceRef, Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
-use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, sleep_until};
@@ -19,7 +19,7 @@ use super::notes::Notes;
 use super::plan::{DATA, SERVERS};
 use super::random;
 use super::run_log::{RunLog, log_line};
-use crate::history::{Asked, EntryKind};
+use crate::history::{PbxRequest, EntryKind};
 
 /// The two ends of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +41,7 @@ pub enum ToPbx {
     Own(LinkRequest),
     /// `caller`: `None` for a service of the link itself.
     Service {
-        ticket: Ticket,
+        invoke_id: InvokeId,
         service: Service,
         caller: Option<Caller>,
     },
@@ -554,12 +554,12 @@ impl State {
                 let answer = match request {
                     // The CTI server keeps its sessions while its switch restarts.
                     LinkRequest::Login => Received::Granted { duration_ms: 0, resumed: self.restart.is_some() },
-                    LinkRequest::AskStatus => Received::Status(self.status()),
+                    LinkRequest::QueryStatus => Received::Status(self.status()),
                     _ => return,
                 };
                 self.back(link, answer, Duration::ZERO, agenda);
             }
-            ToPbx::Service { ticket, service, caller } => {
+            ToPbx::Service { invoke_id, service, caller } => {
                 let (session, device) = caller.map(|Caller { session, device }| (session, device)).unzip();
                 let (outcome, events) = self.serve(link, device.as_deref(), &service, agenda);
                 let is_done = !matches!(outcome, Outcome::Failed(_));
@@ -572,9 +572,9 @@ impl State {
                 );
                 // Recorded with the time at which the node sent it: that is the order of acts,
                 // whatever the links' delays.
-                let asked = Asked::of(machine as u32, incarnation as u32, &service, is_done);
-                self.notes.add_at(at, EntryKind::Asked(Asked { session, ..asked }));
-                self.back(link, Received::Answer { ticket, outcome: outcome.clone() }, self.delay() / 4, agenda);
+                let asked = PbxRequest::of(machine as u32, incarnation as u32, &service, is_done);
+                self.notes.add_at(at, EntryKind::PbxRequest(PbxRequest { session, ..asked }));
+                self.back(link, Received::Answer { invoke_id, outcome: outcome.clone() }, self.delay() / 4, agenda);
                 if let (Outcome::MonitorStart { xref, .. }, Some(_)) = (outcome, self.defect_at(link)) {
                     self.report_service(xref, agenda);
                 }

@@ -125,7 +125,7 @@ impl Machines for World {
 
     fn accept(&self, machine: u64, stream: DuplexStream) {
         let gateways = self.gateways.clone();
-        drop(self.machine(machine).borrow().ask(move |_| async move { gateways.accept(machine, stream).await }));
+        drop(self.machine(machine).borrow().request(move |_| async move { gateways.accept(machine, stream).await }));
     }
 }
 

@@ -191,7 +191,7 @@ impl World {
                 let address = SocketAddr::new(peer_address(side).ip(), 49_152);
                 let peer = Peer { address, via: address, names: Vec::new(), secure: false };
                 let accepted = Accepted { stream: at_node.into(), peer };
-                drop(self.machine(machine).borrow().ask(move |_| trunk.accept(accepted)));
+                drop(self.machine(machine).borrow().request(move |_| trunk.accept(accepted)));
                 drop(opened.send(at_peer));
             }
             spawn_local(self.clone().carry(near, far, machine));

@@ -235,15 +235,15 @@ impl Person {
                 // profiles' runs do not change.
                 _ if self.leaves_permille > 0 && random::happens(self.leaves_permille) => self.sign_out_and_in().await,
                 _ if self.may_lose_dialog && self.number.is_multiple_of(2) => {
-                    self.ask(Service::GetDoNotDisturb { device: self.client.line() }, "").await;
+                    self.request(Service::GetDoNotDisturb { device: self.client.line() }, "").await;
                 }
                 None if random::happens(850) => self.make_call().await,
                 Some((call, local)) => self.work_on(call, *local).await,
                 None => {
                     let device = self.client.line();
                     let on = random::happens(500);
-                    self.ask(Service::SetDoNotDisturb { device: device.clone(), on }, "").await;
-                    self.ask(Service::GetDoNotDisturb { device }, "").await;
+                    self.request(Service::SetDoNotDisturb { device: device.clone(), on }, "").await;
+                    self.request(Service::GetDoNotDisturb { device }, "").await;
                 }
             }
         }
@@ -275,7 +275,7 @@ impl Person {
         let number = self.numbers.next();
         let called = format!("tel:{number}");
         let (calling, auto_originate) = (self.client.line(), Some("doNotPrompt".into()));
-        self.ask(Service::MakeCall { calling, called, auto_originate, correlator: None }, &number).await;
+        self.request(Service::MakeCall { calling, called, auto_originate, correlator: None }, &number).await;
     }
 
     async fn work_on(&self, call: &str, local: LocalState) {
@@ -285,11 +285,11 @@ impl Person {
             LocalState::Hold if random::happens(600) => Service::RetrieveCall { call: connection },
             _ => Service::ClearConnection { connection, reason: None },
         };
-        self.ask(service, call).await;
+        self.request(service, call).await;
     }
 
     /// Sends a service. The history records its outcome.
-    async fn ask(&self, service: Service, about: &str) {
+    async fn request(&self, service: Service, about: &str) {
         let name = service.name();
         let answer = self.client.invoke(service).await;
         let is_lost = self.may_lose_dialog && matches!(answer, Err(Unanswered::Sip { status: 481, .. }));
@@ -308,6 +308,6 @@ impl Person {
             return;
         }
         let device = self.client.line();
-        self.ask(Service::GetDoNotDisturb { device }, "").await;
+        self.request(Service::GetDoNotDisturb { device }, "").await;
     }
 }

@@ -48,7 +48,7 @@ impl Did {
                     did.answered += usize::from(!is_unknown);
                     did.calls += usize::from(operation.number.is_some());
                 }
-                EntryKind::Asked(asked) => {
+                EntryKind::PbxRequest(asked) => {
                     let before = asked.session.as_deref().and_then(|session| owners.insert(session, asked.incarnation));
                     did.takeovers += usize::from(before.is_some_and(|before| before != asked.incarnation));
                 }

@@ -7,7 +7,7 @@ use lyncpin_lab::trunk::{Phase, TrunkPeer};
 use lyncpin_lab::workload::Shift;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::patience::{GIVES_UP, LOOK, TRIES_AGAIN, comes, does};
+use super::patience::{GIVES_UP, LOOK, TRIES_AGAIN, wait_until, does};
 use super::{Observer, TrunkLab};
 use crate::history::{TrunkSeen, EntryKind};
 use crate::random::Rng;
@@ -101,14 +101,14 @@ impl TrunkCaller {
             Ok(id) => {
                 let caller = Party { side: from, id };
                 let arrived = || to.called(&number).pop().map(|call| Party { side: to, id: call.id });
-                if comes(gives_up_at, || arrived().is_some() || caller.has_ended()).await
+                if wait_until(gives_up_at, || arrived().is_some() || caller.has_ended()).await
                     && let Some(called) = arrived()
                 {
                     sleep(rings).await;
                     to.answer(called.id, 200);
                     let parties = [caller, called];
                     let talk = || parties.iter().all(|party| party.phase() == Some(Phase::Talking));
-                    if comes(gives_up_at, || talk() || caller.has_ended()).await && talk() {
+                    if wait_until(gives_up_at, || talk() || caller.has_ended()).await && talk() {
                         self.recorder.add(EntryKind::Trunk(TrunkSeen::SetUp {
                             number: number.clone(),
                             start_us,

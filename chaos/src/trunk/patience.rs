@@ -10,7 +10,7 @@ pub const TRIES_AGAIN: Duration = Duration::from_secs(3);
 pub const GIVES_UP: Duration = Duration::from_secs(15);
 
 /// Waits until it is so. False: the deadline has passed.
-pub async fn comes(deadline: Instant, is_so: impl Fn() -> bool) -> bool {
+pub async fn wait_until(deadline: Instant, is_so: impl Fn() -> bool) -> bool {
     while !is_so() {
         if Instant::now() >= deadline {
             return false;
@@ -27,7 +27,7 @@ pub async fn does<F: Future<Output = ()>>(act: impl Fn() -> F, has_effect: impl 
         let again_at = Instant::now() + TRIES_AGAIN;
         // Err: no node accepts a connection now.
         let _ = timeout(TRIES_AGAIN, act()).await;
-        if comes(again_at, &has_effect).await {
+        if wait_until(again_at, &has_effect).await {
             return true;
         }
     }

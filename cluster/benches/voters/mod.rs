@@ -110,7 +110,7 @@ impl Remote {
         Self { process, to, from }
     }
 
-    pub fn ask(&mut self, arguments: &str) -> String {
+    pub fn request(&mut self, arguments: &str) -> String {
         self.send_line(arguments);
         self.read_line()
     }
@@ -151,7 +151,7 @@ impl Cluster {
         (0..3).for_each(|at| cluster.launch(at));
         (0..3).for_each(|at| assert_eq!(cluster.voter(at).read_line(), "started"));
         cluster.leader();
-        (0..2).for_each(|at| assert_eq!(cluster.voter(at).ask("join"), "true"));
+        (0..2).for_each(|at| assert_eq!(cluster.voter(at).request("join"), "true"));
         cluster
     }
 
@@ -173,7 +173,7 @@ impl Cluster {
     /// The data node that leads.
     pub fn leader(&mut self) -> usize {
         loop {
-            if let Some(leader) = (0..2).find(|at| self.voter(*at).ask("leads") == "true") {
+            if let Some(leader) = (0..2).find(|at| self.voter(*at).request("leads") == "true") {
                 return leader;
             }
             std::thread::sleep(Duration::from_millis(20));

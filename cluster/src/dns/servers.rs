@@ -81,7 +81,7 @@ fn in_hosts_file(file: &[u8], host: &str) -> Vec<SocketAddr> {
 
 /// The first positive answer. Earlier servers have a head start, because a later one may be a public one that has
 /// other records.
-async fn first_answer<T, F>(given: &[SocketAddr], ask: impl Fn(TokioResolver) -> F) -> Result<T, DnsError>
+async fn first_answer<T, F>(given: &[SocketAddr], query: impl Fn(TokioResolver) -> F) -> Result<T, DnsError>
 where
     F: Future<Output = Result<T, NetError>>,
 {
@@ -95,19 +95,19 @@ where
     let of_system =
         system.name_servers().iter().take(SYSTEM_SERVERS_MAX).map(|server| SocketAddr::new(server.ip, PORT));
     let servers = if given.is_empty() { of_system.collect() } else { given.to_vec() };
-    let (ask, system, options) = (&ask, &system, &options);
-    let mut questions = FuturesUnordered::new();
+    let (query, system, options) = (&query, &system, &options);
+    let mut queries = FuturesUnordered::new();
     for (place, server) in (0..).zip(servers) {
-        questions.push(async move {
+        queries.push(async move {
             sleep(HEAD_START * place).await;
             let answer =
-                timeout(RESPONSE_TIMEOUT, async { ask(resolver(server, system, options.clone())?).await }).await;
+                timeout(RESPONSE_TIMEOUT, async { query(resolver(server, system, options.clone())?).await }).await;
             (server, answer.unwrap_or(Err(NetError::Timeout)))
         });
     }
     let mut is_denied = false;
     let mut failure = None;
-    while let Some((server, answer)) = questions.next().await {
+    while let Some((server, answer)) = queries.next().await {
         match answer {
             Ok(found) => return Ok(found),
             Err(error) if error.is_no_records_found() => is_denied = true,

@@ -72,7 +72,7 @@ pub(super) async fn finish_changes(node: Node) {
 
 /// Asks the other voters until the membership lists this node as a voter.
 pub(super) async fn request_membership(node: Node, discovery: Discovery, local_voter: Voter) {
-    let question = wire::encode(&Change::Admit { id: node.id(), voter: local_voter });
+    let request = wire::encode(&Change::Admit { id: node.id(), voter: local_voter });
     let mut last_logged = String::new();
     loop {
         for link in discovery.links() {
@@ -80,7 +80,7 @@ pub(super) async fn request_membership(node: Node, discovery: Discovery, local_v
                 tracing::info!(id = node.id(), "this node has joined and votes");
                 return;
             }
-            if let Err(reason) = link.ask(Kind::Membership, &question, Duration::from_millis(TAKEN_IN_MS)).await {
+            if let Err(reason) = link.request(Kind::Membership, &request, Duration::from_millis(TAKEN_IN_MS)).await {
                 let reason = reason.to_string();
                 if reason != last_logged {
                     tracing::info!(node = link.to(), why = reason, "not joined yet");

@@ -178,7 +178,7 @@ impl Node {
         let listener = ClusterListener::open(&options, &opened.identity, boot_nonce).await?;
         let links = Links::new(options.security.clone(), listener.hello.clone(), mpsc::channel(1).0);
         let discovery = Discovery::to(&links, &options.voters, options.id);
-        match discovery.ask(opened.damaged.is_some() || note.is_some()).await {
+        match discovery.request(opened.damaged.is_some() || note.is_some()).await {
             Discovered::AllBlank { boot_nonces, understand } => {
                 links.close();
                 let mode = StartMode::Bootstrap { boot_nonces, feature_level: understand.min(FEATURE_LEVEL) };

@@ -153,7 +153,7 @@ impl Discovery {
 
     /// Waits until one of them takes part, or all are known to be empty. With `must_live` it
     /// waits until one takes part.
-    pub(super) async fn ask(&self, must_live: bool) -> Discovered {
+    pub(super) async fn request(&self, must_live: bool) -> Discovered {
         for turn in 0_u32.. {
             let peer_hello: Vec<Option<Hello>> = self.0.iter().map(Link::peer_hello).collect();
             if let Some(hello) = peer_hello.iter().flatten().find(|hello| hello.has_state) {

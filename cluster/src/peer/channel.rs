@@ -8,7 +8,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout_at};
 
-use super::link::AskError;
+use super::link::RequestError;
 use crate::wire::{self, Frame, Kind};
 
 /// Frames queued for a connection; beyond that it counts as down.
@@ -47,8 +47,8 @@ impl Channel {
     }
 
     /// The response as received. `to`: only for errors.
-    pub async fn ask(&self, to: u64, kind: Kind, body: &[u8], deadline: Instant) -> Result<Frame, AskError> {
-        let not_sent = |reason: &str| AskError::NotSent { to, why: reason.to_owned() };
+    pub async fn request(&self, to: u64, kind: Kind, body: &[u8], deadline: Instant) -> Result<Frame, RequestError> {
+        let not_sent = |reason: &str| RequestError::NotSent { to, why: reason.to_owned() };
         let id = self.pending.next_id.fetch_add(1, Ordering::Relaxed);
         let (reply, receiver) = oneshot::channel();
         match &mut *self.pending.by_id() {
@@ -61,10 +61,10 @@ impl Channel {
         }
         match timeout_at(deadline, receiver).await {
             Ok(Ok(frame)) => Ok(frame),
-            Ok(Err(_)) => Err(AskError::Lost(to)),
+            Ok(Err(_)) => Err(RequestError::Lost(to)),
             Err(_) => {
                 self.pending.forget(id);
-                Err(AskError::TimedOut(to))
+                Err(RequestError::TimedOut(to))
             }
         }
     }

@@ -87,7 +87,7 @@ impl Attempts {
 
 /// Why there is no response.
 #[derive(Debug, thiserror::Error)]
-pub enum AskError {
+pub enum RequestError {
     /// Definite: nothing was sent.
     #[error("node {to} cannot be reached: {why}")]
     NotSent { to: u64, why: String },
@@ -193,9 +193,9 @@ impl Link {
         self.0.channel().take();
     }
 
-    pub async fn ask(&self, kind: Kind, body: &[u8], within: Duration) -> Result<Vec<u8>, AskError> {
+    pub async fn request(&self, kind: Kind, body: &[u8], within: Duration) -> Result<Vec<u8>, RequestError> {
         let to = self.to();
-        let not_sent = |reason: String| AskError::NotSent { to, why: reason };
+        let not_sent = |reason: String| RequestError::NotSent { to, why: reason };
         if body.len() > wire::FRAME_BYTES_MAX - 64 {
             return Err(not_sent(format!("{} bytes are too many", body.len())));
         }
@@ -204,13 +204,13 @@ impl Link {
             Ok(channel) => channel.map_err(|error| not_sent(error.to_string()))?,
             Err(_) => return Err(not_sent("no connection in time".to_owned())),
         };
-        let answer = channel.ask(to, kind, body, deadline).await?;
+        let answer = channel.request(to, kind, body, deadline).await?;
         match Kind::of(answer.kind) {
             Some(Kind::Answer) => Ok(answer.body),
             Some(Kind::Failed) => {
-                Err(AskError::Refused { to, why: String::from_utf8_lossy(&answer.body).into_owned() })
+                Err(RequestError::Refused { to, why: String::from_utf8_lossy(&answer.body).into_owned() })
             }
-            _ => Err(AskError::Refused { to, why: "it does not support this request".to_owned() }),
+            _ => Err(RequestError::Refused { to, why: "it does not support this request".to_owned() }),
         }
     }
 }

@@ -18,7 +18,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::{mpsc, watch};
 
 use super::inbound::Inbound;
-use super::link::{AskError, Link, LinkOptions};
+use super::link::{RequestError, Link, LinkOptions};
 use super::security::Security;
 use crate::health::{PROBE_TIMEOUT, Probe};
 use crate::machine::Command;
@@ -245,11 +245,11 @@ impl Peers for Links {
         let link = self.to(leader);
         Box::pin(async move {
             let Some(link) = link else { return Proposed::Elsewhere { leader: None } };
-            match link.ask(Kind::Propose, &wire::encode(&command), Duration::from_millis(PROPOSAL_MS)).await {
+            match link.request(Kind::Propose, &wire::encode(&command), Duration::from_millis(PROPOSAL_MS)).await {
                 Ok(body) => wire::decode(&body).unwrap_or(Proposed::Failed(CommitError::Lost)),
-                Err(AskError::NotSent { .. }) => Proposed::Failed(CommitError::NoQuorum),
-                Err(AskError::TimedOut(_)) => Proposed::Failed(CommitError::TimedOut),
-                Err(AskError::Lost(_) | AskError::Refused { .. }) => Proposed::Failed(CommitError::Lost),
+                Err(RequestError::NotSent { .. }) => Proposed::Failed(CommitError::NoQuorum),
+                Err(RequestError::TimedOut(_)) => Proposed::Failed(CommitError::TimedOut),
+                Err(RequestError::Lost(_) | RequestError::Refused { .. }) => Proposed::Failed(CommitError::Lost),
             }
         })
     }
@@ -258,7 +258,7 @@ impl Peers for Links {
         let link = self.to(leader);
         Box::pin(async move {
             let link = link.ok_or(CommitError::NoQuorum)?;
-            match link.ask(Kind::ReadIndex, &[], Duration::from_millis(PROPOSAL_MS)).await {
+            match link.request(Kind::ReadIndex, &[], Duration::from_millis(PROPOSAL_MS)).await {
                 Ok(body) => wire::decode(&body).unwrap_or(Err(CommitError::Lost)),
                 Err(_) => Err(CommitError::NoQuorum),
             }
@@ -268,7 +268,7 @@ impl Peers for Links {
     fn compare(&self, voter: u64, voter_state: VoterState) -> BoxFuture<'static, Option<VoterState>> {
         let link = self.to(voter);
         Box::pin(async move {
-            wire::decode(&link?.ask(Kind::VoterState, &wire::encode(&voter_state), COMPARE_TIMEOUT).await.ok()?).ok()
+            wire::decode(&link?.request(Kind::VoterState, &wire::encode(&voter_state), COMPARE_TIMEOUT).await.ok()?).ok()
         })
     }
 
@@ -278,12 +278,12 @@ impl Peers for Links {
         let link = is_known.then(|| self.link(voter, purpose));
         Box::pin(async move {
             let Some(link) = link else { return false };
-            let answer = link.ask(Kind::Probe, &wire::encode(&probe), PROBE_TIMEOUT).await;
-            if probe.is_large() && matches!(answer, Err(AskError::TimedOut(_))) {
+            let answer = link.request(Kind::Probe, &wire::encode(&probe), PROBE_TIMEOUT).await;
+            if probe.is_large() && matches!(answer, Err(RequestError::TimedOut(_))) {
                 // The next probe must not wait behind this one.
                 link.hang_up();
             }
-            matches!(answer, Ok(_) | Err(AskError::Refused { .. }))
+            matches!(answer, Ok(_) | Err(RequestError::Refused { .. }))
         })
     }
 }
@@ -310,15 +310,15 @@ pub struct Network {
 }
 
 impl Network {
-    async fn ask<Q: Serialize, A: DeserializeOwned>(
+    async fn request<Q: Serialize, A: DeserializeOwned>(
         &self,
         kind: Kind,
-        question: &Q,
+        request: &Q,
         within: Duration,
     ) -> Result<A, RPCError<Types>> {
-        let answered = self.link.ask(kind, &wire::encode(question), within).await;
+        let answered = self.link.request(kind, &wire::encode(request), within).await;
         let body = answered.map_err(|error| match error {
-            AskError::NotSent { .. } => RPCError::Unreachable(Unreachable::new(&error)),
+            RequestError::NotSent { .. } => RPCError::Unreachable(Unreachable::new(&error)),
             other => RPCError::Network(NetworkError::new(&other)),
         })?;
         wire::decode(&body).map_err(|error| RPCError::Network(NetworkError::new(&error)))
@@ -334,7 +334,7 @@ impl RaftNetworkV2<Types> for Network {
         option: RPCOption,
     ) -> Result<AppendResult<Types>, RPCError<Types>> {
         let within = option.hard_ttl().max(APPEND_TIMEOUT);
-        let answer: AppendAnswer = self.ask(Kind::Append, &request, within).await?;
+        let answer: AppendAnswer = self.request(Kind::Append, &request, within).await?;
         Ok(answer.into_result(request.prev_log_id, request.last_log_id()))
     }
 
@@ -343,7 +343,7 @@ impl RaftNetworkV2<Types> for Network {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.ask(Kind::Vote, &request, option.hard_ttl()).await
+        self.request(Kind::Vote, &request, option.hard_ttl()).await
     }
 
     async fn pre_vote(
@@ -351,7 +351,7 @@ impl RaftNetworkV2<Types> for Network {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.ask(Kind::PreVote, &request, option.hard_ttl()).await
+        self.request(Kind::PreVote, &request, option.hard_ttl()).await
     }
 
     async fn full_snapshot(
@@ -361,15 +361,15 @@ impl RaftNetworkV2<Types> for Network {
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
-        let lost = |error: AskError| StreamingError::Unreachable(Unreachable::new(&error));
+        let lost = |error: RequestError| StreamingError::Unreachable(Unreachable::new(&error));
         let sending = async {
             let chunk = Duration::from_millis(CHUNK_MS);
-            self.link.ask(Kind::SnapshotBegin, &wire::encode(&(&vote, &snapshot.meta)), chunk).await.map_err(lost)?;
+            self.link.request(Kind::SnapshotBegin, &wire::encode(&(&vote, &snapshot.meta)), chunk).await.map_err(lost)?;
             for bytes in snapshot.snapshot.chunks() {
                 let bytes = bytes.map_err(|error| StreamingError::Network(NetworkError::new(&error)))?;
-                self.link.ask(Kind::SnapshotChunk, &bytes, chunk).await.map_err(lost)?;
+                self.link.request(Kind::SnapshotChunk, &bytes, chunk).await.map_err(lost)?;
             }
-            let ended = self.link.ask(Kind::SnapshotEnd, &[], Duration::from_millis(INSTALL_MS)).await.map_err(lost)?;
+            let ended = self.link.request(Kind::SnapshotEnd, &[], Duration::from_millis(INSTALL_MS)).await.map_err(lost)?;
             wire::decode(&ended).map_err(|error| StreamingError::Network(NetworkError::new(&error)))
         };
         tokio::select! {
@@ -383,7 +383,7 @@ impl RaftNetworkV2<Types> for Network {
         request: TransferLeaderRequest<Types>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
-        self.ask(Kind::TransferLeader, &request, option.hard_ttl()).await
+        self.request(Kind::TransferLeader, &request, option.hard_ttl()).await
     }
 
     fn backoff(&self) -> Option<Backoff> {

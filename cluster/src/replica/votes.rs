@@ -54,7 +54,7 @@ pub(super) async fn recover(
         let request = VoteRequest::new(Vote::new(0, NO_CANDIDATE), Some(newest));
         requests.push(async move { timeout(within, client.pre_vote(request, RPCOption::new(within))).await });
     }
-    let asked = requests.len();
+    let requested = requests.len();
     // A network without pre-votes grants them without asking.
     let answers = join_all(requests).await.into_iter().flatten().flatten().filter(|answer| !answer.vote_granted);
     let answers: Vec<VoteResponse<Types>> = answers.collect();
@@ -64,19 +64,19 @@ pub(super) async fn recover(
     let highest = votes.fold(at_least, |highest, vote| if vote > highest { vote } else { highest });
     let is_exact = at_least == at_most;
     // A voter without a membership is joining, and does not campaign.
-    let is_recovered = (!answers.is_empty() && (is_exact || answers.len() == asked)) || (nodes.is_empty() && is_exact);
-    if asked > 0 && !(is_recovered && highest.committed) {
+    let is_recovered = (!answers.is_empty() && (is_exact || answers.len() == requested)) || (nodes.is_empty() && is_exact);
+    if requested > 0 && !(is_recovered && highest.committed) {
         sleep_until(promised_until).await;
     }
     if is_recovered {
         return Some(highest);
     }
-    if !is_exact && asked > 0 {
+    if !is_exact && requested > 0 {
         tracing::info!("this voter was not stopped in order, and another one does not answer: an election follows");
     }
     let skipped = 1 + runtime::random().unwrap_or_default() % SKIPPED_TERMS;
     // A single voter is elected without a time-out only if it has voted for itself.
-    let candidate = if asked == 0 && !nodes.is_empty() { id } else { NO_CANDIDATE };
+    let candidate = if requested == 0 && !nodes.is_empty() { id } else { NO_CANDIDATE };
     Some(Vote::new(highest.leader_id.term.max(at_most.leader_id.term) + skipped, candidate))
 }
 

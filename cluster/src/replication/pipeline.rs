@@ -132,7 +132,7 @@ impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
                 answer = self.answers.next() => {
                     let (lane, outcome) = answer?;
                     self.idle_lanes.push(lane);
-                    if let Some(outcome) = self.settle(outcome?) {
+                    if let Some(outcome) = self.complete(outcome?) {
                         return Some(outcome);
                     }
                 }
@@ -200,7 +200,7 @@ impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
     }
 
     /// Takes the outcome of the oldest request. `None`: it is not reported.
-    fn settle(&mut self, outcome: Outcome) -> Option<Outcome> {
+    fn complete(&mut self, outcome: Outcome) -> Option<Outcome> {
         let sent = self.unanswered.pop_front()?;
         if outcome.is_ok() {
             self.route.distance.record_answer(sent.at);

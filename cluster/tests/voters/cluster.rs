@@ -31,7 +31,7 @@ async fn a_command_put_to_any_voter_is_applied_on_all() {
     assert_eq!(put(lab.node(1), a, "session/2", version).await, Err(Refusal::NotOwner { owner: b }));
     // Messages between gateways.
     let link = lab.node(1).links().to(2).unwrap();
-    let reply = link.ask(lyncpin_cluster::wire::Kind::Relay, b"INFO", PATIENCE).await.unwrap();
+    let reply = link.request(lyncpin_cluster::wire::Kind::Relay, b"INFO", PATIENCE).await.unwrap();
     assert_eq!(reply, b"1>2:INFO");
 }
 

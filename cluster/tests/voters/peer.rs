@@ -14,7 +14,7 @@ use lyncpin_cluster::log::memory::MemoryDisk;
 use lyncpin_cluster::log::{Log, Mode};
 use lyncpin_cluster::node::{Node, NodeOptions, StartError};
 use lyncpin_cluster::peer::{
-    Acceptor, AskError, Inbound, Link, LinkOptions, Links, Relay, Security, Service, node_name,
+    Acceptor, RequestError, Inbound, Link, LinkOptions, Links, Relay, Security, Service, node_name,
 };
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
@@ -156,8 +156,8 @@ impl Shared {
     }
 }
 
-async fn request(link: &Link, payload: &[u8]) -> Result<Vec<u8>, AskError> {
-    link.ask(Kind::Relay, payload, PATIENCE).await
+async fn request(link: &Link, payload: &[u8]) -> Result<Vec<u8>, RequestError> {
+    link.request(Kind::Relay, payload, PATIENCE).await
 }
 
 #[tokio::test]
@@ -174,9 +174,9 @@ async fn voters_of_one_authority_connect_and_replies_match_their_requests() {
     for (n, answer) in many.await {
         assert_eq!(answer, [&[2][..], &n.to_be_bytes()].concat());
     }
-    assert!(matches!(request(&link, b"fail").await, Err(AskError::Refused { why, .. }) if why == "no"));
-    let unknown = link.ask(Kind::Answer, b"", PATIENCE).await;
-    assert!(matches!(unknown, Err(AskError::Refused { .. })), "an unknown kind gets this reply: {unknown:?}");
+    assert!(matches!(request(&link, b"fail").await, Err(RequestError::Refused { why, .. }) if why == "no"));
+    let unknown = link.request(Kind::Answer, b"", PATIENCE).await;
+    assert!(matches!(unknown, Err(RequestError::Refused { .. })), "an unknown kind gets this reply: {unknown:?}");
     assert_eq!(link.peer_hello().unwrap().from, 1);
     listening.acceptor.stop().await;
 }
@@ -190,7 +190,7 @@ async fn an_outdated_voter_is_rejected_with_the_remedy_whichever_side_connects()
         {
             let listening = Shared::open_as(Security::Loopback, local).await;
             let link = listening.link(Security::Loopback, remote);
-            let Err(AskError::NotSent { why, .. }) = request(&link, b"x").await else { panic!("{shown} is accepted") };
+            let Err(RequestError::NotSent { why, .. }) = request(&link, b"x").await else { panic!("{shown} is accepted") };
             assert_eq!(
                 why,
                 format!("node {old} runs {shown}, which is too old for 0.9.0 on node {new}; {OUTDATED_REMEDY}")
@@ -233,7 +233,7 @@ async fn no_request_of_two_hundred_intruders_is_handled() {
     for _ in 0..23 {
         for (who, (_, security), hello) in &others {
             let reply = request(&listening.link(security.clone(), hello.clone()), b"let me in").await;
-            assert!(matches!(reply, Err(AskError::NotSent { .. })), "{who}: {reply:?}");
+            assert!(matches!(reply, Err(RequestError::NotSent { .. })), "{who}: {reply:?}");
         }
     }
     assert_eq!(listening.peer_hello(), 0);
@@ -271,11 +271,11 @@ async fn invalid_frames_close_only_their_connection() {
     }
     // Malformed bodies get a response, and the connection stays open.
     for kind in [Kind::Append, Kind::Vote, Kind::PreVote, Kind::TransferLeader, Kind::Propose, Kind::SnapshotBegin] {
-        let refused = good.ask(kind, &[0xc1; 100], PATIENCE).await;
-        assert!(matches!(refused, Err(AskError::Refused { .. })), "{kind:?}: {refused:?}");
+        let refused = good.request(kind, &[0xc1; 100], PATIENCE).await;
+        assert!(matches!(refused, Err(RequestError::Refused { .. })), "{kind:?}: {refused:?}");
     }
     for kind in [Kind::SnapshotChunk, Kind::SnapshotEnd] {
-        assert!(good.ask(kind, &[], PATIENCE).await.is_err(), "{kind:?} before a snapshot began");
+        assert!(good.request(kind, &[], PATIENCE).await.is_err(), "{kind:?} before a snapshot began");
     }
     request(&good, b"after").await.unwrap();
     assert_eq!(listening.peer_hello(), 2);
@@ -305,7 +305,7 @@ async fn a_stop_notice_names_its_incarnation_and_is_attributed_to_its_connection
     let stop_notice = StopNotice { incarnation: Some(Incarnation(7)) };
     listening
         .link(Security::Loopback, hello(2, 1))
-        .ask(Kind::StopNotice, &wire::encode(&stop_notice), PATIENCE)
+        .request(Kind::StopNotice, &wire::encode(&stop_notice), PATIENCE)
         .await
         .unwrap();
     assert_eq!(listening.stop_notices.recv().await, Some((2, stop_notice)));
@@ -319,12 +319,12 @@ async fn closed_links_answer_nothing_even_if_a_request_was_in_progress() {
     let way_back = listening.service().links.inbound().from(2).unwrap();
     let deadline = tokio::time::Instant::now() + PATIENCE;
     let closing = async {
-        way_back.ask(2, Kind::Status, &[], deadline).await.unwrap();
+        way_back.request(2, Kind::Status, &[], deadline).await.unwrap();
         links.close();
-        assert!(way_back.ask(2, Kind::Status, &[], deadline).await.is_err());
+        assert!(way_back.request(2, Kind::Status, &[], deadline).await.is_err());
     };
-    let (in_progress, ()) = tokio::join!(biased; way_back.ask(2, Kind::Relay, b"hang", deadline), closing);
-    assert!(matches!(in_progress, Err(AskError::Lost(2))));
+    let (in_progress, ()) = tokio::join!(biased; way_back.request(2, Kind::Relay, b"hang", deadline), closing);
+    assert!(matches!(in_progress, Err(RequestError::Lost(2))));
 }
 
 #[tokio::test]
@@ -333,7 +333,7 @@ async fn closed_links_do_not_connect_again() {
     let links = listening.links_of_peer().await;
     links.close();
     let answer = request(&links.to(1).unwrap(), b"x").await;
-    assert!(matches!(answer, Err(AskError::NotSent { .. })), "{answer:?}");
+    assert!(matches!(answer, Err(RequestError::NotSent { .. })), "{answer:?}");
 }
 
 #[test]

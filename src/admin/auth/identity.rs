@@ -194,8 +194,8 @@ pub(crate) fn is_still_valid(backend: &dyn Backend, signed_in: FindSignIn, ident
 
 pub fn unauthorized(reason: &str) -> Response {
     let mut refused = error_response(StatusCode::UNAUTHORIZED, reason);
-    let ask = HeaderValue::from_static("Basic realm=\"Lyncpin\", charset=\"UTF-8\"");
-    refused.headers_mut().insert(header::WWW_AUTHENTICATE, ask);
+    let challenge = HeaderValue::from_static("Basic realm=\"Lyncpin\", charset=\"UTF-8\"");
+    refused.headers_mut().insert(header::WWW_AUTHENTICATE, challenge);
     refused
 }
 

@@ -58,7 +58,7 @@ pub enum Failure {
     #[error("there is no randomness")]
     NoRandomness,
     #[error("it is not known whether it was done: {0}")]
-    Unsettled(Box<dyn Error + Send + Sync>),
+    Unresolved(Box<dyn Error + Send + Sync>),
     #[error("the certificates are rejected, the old ones stay in use: {0}")]
     Certificates(TlsError),
     #[error("the certificate of the admin API is rejected, the old one stays in use: {0}")]

@@ -23,10 +23,10 @@ impl Engines {
         let is_used = |security| config.sip.listen.iter().any(|address| address.security == security);
         let engine = |security, clients| if is_used(security) { tls_engine(config, clients, copies) } else { Ok(None) };
         let mutual = engine(config::Security::Mtls, ClientCertificates::Required)?;
-        let plain = engine(config::Security::Tls, ClientCertificates::NotAsked)?;
+        let plain = engine(config::Security::Tls, ClientCertificates::NotRequested)?;
         let has_none = mutual.is_none() && plain.is_none();
         // Connections to front ends may use TLS although we listen on plain TCP behind a load balancer.
-        let plain = if has_none { tls_engine(config, ClientCertificates::NotAsked, copies)? } else { plain };
+        let plain = if has_none { tls_engine(config, ClientCertificates::NotRequested, copies)? } else { plain };
         Ok(Self { plain, mutual })
     }
 

@@ -68,7 +68,7 @@ async fn readyz(State(state): Shared, uri: Uri) -> Response {
 )]
 async fn health(State(state): Shared) -> Response {
     let backend = state.backend();
-    Json(HealthStatus::ask(&*backend).await).into_response()
+    Json(HealthStatus::request(&*backend).await).into_response()
 }
 
 /// Counters and gauges for Prometheus.

@@ -45,7 +45,7 @@ pub(super) fn phone_guard_refusals() -> Responses {
     responses
 }
 
-/// A query is rejected with plain text. A JSON body, and `dry_run` in a query, are rejected with a `Diagnostic`.
+/// A query is rejected with plain text. A JSON body, and `dry_run` in a query, are rejected with an `ErrorBody`.
 pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses {
     let mut responses = Responses::new();
     let mut invalid = Response::new("The request is invalid; the response names what was expected.");

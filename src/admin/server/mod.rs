@@ -257,7 +257,7 @@ pub fn engine(
     let copies = copies.map(|last_good| Copies { last_good, name });
     let make = move |files| -> Result<Arc<dyn TlsEngine>, TlsError> {
         // Administrators authenticate with a token, not with a certificate.
-        let options = TlsOptions { clients: ClientCertificates::NotAsked, ..TlsOptions::new(files) };
+        let options = TlsOptions { clients: ClientCertificates::NotRequested, ..TlsOptions::new(files) };
         Ok(Arc::new(RustlsEngine::preferring(options, preferred.clone())?))
     };
     Ok(Some(Arc::new(KeptEngine::new(files, copies, make)?)))

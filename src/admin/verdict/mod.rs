@@ -25,7 +25,7 @@ use super::view::{ClusterView, NodeView, SeenNode, ServiceView};
 
 impl HealthStatus {
     /// Asks all nodes for their reports.
-    pub async fn ask(backend: &dyn Backend) -> Self {
+    pub async fn request(backend: &dyn Backend) -> Self {
         let cluster = backend.cluster().await;
         Self::new(&backend.node(), cluster.as_ref())
     }

@@ -46,7 +46,7 @@ pub fn read(function: &str) -> Action {
 }
 
 /// `channel`: its name or its id. Asterisk finds a name in a hash table, but an id only by locking each channel in turn.
-/// So a question that is asked in every call uses the name.
+/// So a query that is asked in every call uses the name.
 pub fn read_on(channel: &str, variable: &str) -> Action {
     Action::new("Getvar").with("Channel", channel).with("Variable", variable)
 }

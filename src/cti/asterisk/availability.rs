@@ -28,7 +28,7 @@ impl AsteriskDriver {
             "" if !block.get("Response").is_empty() && (block.get("Message") == SHUTTING_DOWN) != was_stopping => {
                 self.monitors.set_server_stopping(!was_stopping, outputs);
                 if was_stopping {
-                    outputs.extend(self.dial_context.ask());
+                    outputs.extend(self.dial_context.query());
                 }
             }
             // A link that gets events sends no heartbeat. The channel may also be older than the stop.

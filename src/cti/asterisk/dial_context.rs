@@ -9,7 +9,7 @@ use lyncpin_proto::id::Moment;
 use super::Output;
 use super::actions::read;
 
-/// ActionID of the question, and name of the fault.
+/// ActionID of the query, and name of the fault.
 pub const DIAL_CONTEXT: &str = AlertKind::DialContext.code();
 pub const CONTEXT_REMEDY: &str = "correct dial_context, or remove it so that each phone dials in its own context";
 
@@ -26,7 +26,7 @@ pub struct DialContext {
 impl DialContext {
     /// `None`: each phone dials in its own context.
     pub fn new(name: Option<&str>) -> Self {
-        // A comma would add an extension to the question, and Asterisk would evaluate the switches for it.
+        // A comma would add an extension to the query, and Asterisk would evaluate the switches for it.
         let is_plain = |name: &&str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
         Self { name: name.filter(is_plain).map(str::to_owned), ..Self::default() }
     }
@@ -37,12 +37,12 @@ impl DialContext {
     }
 
     /// Asterisk must have started, or it may not have read its dial plan yet.
-    pub fn ask(&self) -> Option<Output> {
+    pub fn query(&self) -> Option<Output> {
         let action = read(&format!("DIALPLAN_EXISTS({})", self.name.as_deref()?));
         Some(Output::Write(action.written(DIAL_CONTEXT)))
     }
 
-    /// Without `func_dialplan` the value is empty, and Asterisk logs an error. So that question is not repeated.
+    /// Without `func_dialplan` the value is empty, and Asterisk logs an error. So that query is not repeated.
     pub fn answered(&mut self, value: &str, now: Moment) {
         self.is_missing = value == "0";
         self.due = (!value.is_empty()).then(|| now.after_ms(AGAIN_AFTER_MS));
@@ -64,7 +64,7 @@ impl DialContext {
 
     pub fn tick(&mut self, now: Moment) -> Option<Output> {
         self.due.take_if(|due| *due <= now)?;
-        self.ask()
+        self.query()
     }
 }
 
@@ -75,17 +75,17 @@ mod tests {
     #[test]
     fn a_context_is_missing_only_while_asterisk_denies_it() {
         let mut context = DialContext::new(Some("office"));
-        for (value, is_fault, is_asked_again) in [("0", true, true), ("1", false, true), ("", false, false)] {
+        for (value, is_fault, is_queried_again) in [("0", true, true), ("1", false, true), ("", false, false)] {
             context.answered(value, Moment(0));
             assert_eq!(context.centre_fault().is_some(), is_fault, "{value:?}");
-            assert_eq!(context.tick(Moment(AGAIN_AFTER_MS)).is_some(), is_asked_again, "{value:?}");
+            assert_eq!(context.tick(Moment(AGAIN_AFTER_MS)).is_some(), is_queried_again, "{value:?}");
         }
     }
 
     #[test]
     fn the_question_never_has_an_extension() {
         for name in [None, Some(""), Some("office,100"), Some("${SHELL(id)}")] {
-            assert!(DialContext::new(name).ask().is_none(), "{name:?}");
+            assert!(DialContext::new(name).query().is_none(), "{name:?}");
         }
     }
 }

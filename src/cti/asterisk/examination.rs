@@ -105,7 +105,7 @@ impl Examination {
     /// Examines the phone of a monitor that is about to start.
     pub fn of_service(&self, planner: &Planner<'_>, service: &Service) -> Planned<()> {
         let Service::MonitorStart { object: MonitorObject::Device(device), .. } = service else { return Ok(()) };
-        // All questions come first, because each one makes the plan start again.
+        // All queries come first, because each one makes the plan start again.
         let device_context = planner.endpoint_context(device)?;
         let contacts = planner.contacts(device)?;
         let obeys = match contacts.first() {

@@ -13,7 +13,7 @@ use super::channels::Channels;
 use super::job::Job;
 use super::originated::interrupts;
 use super::plan::device_of;
-use super::{AsteriskDriver, Output, Ticket};
+use super::{AsteriskDriver, Output, InvokeId};
 
 /// Many phones resume the call by themselves within this time.
 const CHECK_AFTER_MS: u64 = 200;
@@ -22,7 +22,7 @@ const CHECK_AFTER_MS: u64 = 200;
 pub struct Interruptions {
     /// When to check which call of which device. An entry lasts only while its call is on hold.
     due: BTreeSet<(Moment, Arc<str>, ChannelId)>,
-    /// The tickets of these jobs count down from the last one, which the link never reaches.
+    /// The invoke ids of these jobs count down from the last one, which the link never reaches.
     jobs: u64,
 }
 
@@ -71,8 +71,8 @@ impl AsteriskDriver {
                 continue;
             }
             self.interruptions.jobs += 1;
-            let ticket = Ticket(u64::MAX - self.interruptions.jobs);
-            self.begin(ticket, Job::resuming(ConnectionId::new(&*call, &*device)), now, outputs);
+            let invoke_id = InvokeId(u64::MAX - self.interruptions.jobs);
+            self.begin(invoke_id, Job::resuming(ConnectionId::new(&*call, &*device)), now, outputs);
         }
     }
 }

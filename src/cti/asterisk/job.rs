@@ -1,4 +1,4 @@
-//! A service that takes several exchanges: first the questions of its plan, then its steps.
+//! A service that takes several exchanges: first the queries of its plan, then its steps.
 //!
 //! A service is done whole or refused whole. The plan refuses what it can foresee before the first step. If a step
 //! fails or the service times out, the job ends the channels that it has opened, and resumes the calls that it has held.
@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 
 use super::Output;
 use super::block::Action;
@@ -165,7 +165,7 @@ pub enum Finish {
     },
 }
 
-/// Asterisk's answers to the questions of a plan.
+/// Asterisk's answers to the queries of a plan.
 pub type Answers = BTreeMap<Action, String>;
 
 #[derive(Debug)]
@@ -289,16 +289,16 @@ impl Job {
     }
 
     /// Writes the actions, and waits for their responses.
-    pub fn send(&mut self, ticket: Ticket, actions: Vec<Action>, now: Moment) -> Output {
+    pub fn send(&mut self, invoke_id: InvokeId, actions: Vec<Action>, now: Moment) -> Output {
         let mut bytes = Vec::new();
         for action in &actions {
             self.sent += 1;
-            bytes.extend(action.clone().written(&format!("{}.{}", ticket.0, self.sent)));
+            bytes.extend(action.clone().written(&format!("{}.{}", invoke_id.0, self.sent)));
             self.open.insert(self.sent, action.clone());
         }
         self.last_sent = actions;
         if !self.is_abandoned {
-            return Output::WriteFor { ticket, bytes };
+            return Output::WriteFor { invoke_id, bytes };
         }
         // The time-out of the service no longer ends this job.
         self.until = Some(now.after_ms(STEP_TIMEOUT_MS));
@@ -318,8 +318,8 @@ impl Job {
     }
 }
 
-/// The ticket and the number of the action in an ActionID.
-pub fn ticket_of(action_id: &str) -> Option<(Ticket, u32)> {
-    let (ticket, number) = action_id.split_once('.')?;
-    Some((Ticket(ticket.parse().ok()?), number.parse().ok()?))
+/// The invoke id and the number of the action in an ActionID.
+pub fn invoke_id_of(action_id: &str) -> Option<(InvokeId, u32)> {
+    let (invoke_id, number) = action_id.split_once('.')?;
+    Some((InvokeId(invoke_id.parse().ok()?), number.parse().ok()?))
 }

@@ -7,43 +7,43 @@ use super::actions::{ANSWERS, read};
 use super::availability::SHUTTING_DOWN;
 use super::block::Block;
 use super::channel::{ChannelId, Stage};
-use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, REPEATS_MAX, STEP_TIMEOUT_MS, Step, ticket_of};
+use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, REPEATS_MAX, STEP_TIMEOUT_MS, Step, invoke_id_of};
 use super::monitors::Endpoint;
 use super::parking_lots::ParkingLots;
 use super::plan::{Planner, Stop, device_of};
 use super::refusal::Refusal;
 use super::setting_changes::Occasion;
-use super::{AsteriskDriver, Output, Received, Ticket};
+use super::{AsteriskDriver, Output, Received, InvokeId};
 
 impl AsteriskDriver {
-    pub(super) fn begin(&mut self, ticket: Ticket, job: Job, now: Moment, outputs: &mut Vec<Output>) {
-        outputs.extend(ParkingLots::question_for(&job.service));
-        self.jobs.insert(ticket, job);
-        self.advance(ticket, now, outputs);
+    pub(super) fn begin(&mut self, invoke_id: InvokeId, job: Job, now: Moment, outputs: &mut Vec<Output>) {
+        outputs.extend(ParkingLots::query_for(&job.service));
+        self.jobs.insert(invoke_id, job);
+        self.advance(invoke_id, now, outputs);
     }
 
     /// Continues the services that wait for a change of one of these channels.
     pub(super) fn continue_jobs(&mut self, channels: &[ChannelId], now: Moment, outputs: &mut Vec<Output>) {
         let waits = |job: &Job| job.goal().is_some_and(|goal| channels.iter().any(|channel| goal.concerns(channel)));
-        let waiting: Vec<Ticket> = self.jobs.iter().filter(|(_, job)| waits(job)).map(|(ticket, _)| *ticket).collect();
-        waiting.into_iter().for_each(|ticket| self.advance(ticket, now, outputs));
+        let waiting: Vec<InvokeId> = self.jobs.iter().filter(|(_, job)| waits(job)).map(|(invoke_id, _)| *invoke_id).collect();
+        waiting.into_iter().for_each(|invoke_id| self.advance(invoke_id, now, outputs));
     }
 
     /// Executes steps until one has to wait.
-    fn advance(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
-        while let Some(job) = self.jobs.get_mut(&ticket).filter(|job| job.open.is_empty()) {
-            let Some(step) = job.steps.front_mut() else { return self.finish(ticket, now, outputs) };
+    fn advance(&mut self, invoke_id: InvokeId, now: Moment, outputs: &mut Vec<Output>) {
+        while let Some(job) = self.jobs.get_mut(&invoke_id).filter(|job| job.open.is_empty()) {
+            let Some(step) = job.steps.front_mut() else { return self.finish(invoke_id, now, outputs) };
             let timeout_ms = match step {
                 Step::Send(actions) | Step::Try(actions) if !actions.is_empty() => {
                     let actions = std::mem::take(actions);
-                    return outputs.push(job.send(ticket, actions, now));
+                    return outputs.push(job.send(invoke_id, actions, now));
                 }
                 Step::Command(action, ..) => {
                     let actions = vec![action.clone()];
-                    return outputs.push(job.send(ticket, actions, now));
+                    return outputs.push(job.send(invoke_id, actions, now));
                 }
                 Step::Replan => {
-                    self.plan(ticket, now, outputs);
+                    self.plan(invoke_id, now, outputs);
                     continue;
                 }
                 Step::Pause(ms) => {
@@ -77,20 +77,20 @@ impl AsteriskDriver {
                 }
                 None => {
                     let refusal = goal.refusal(&self.channels, false);
-                    return self.fail(ticket, refusal, now, outputs);
+                    return self.fail(invoke_id, refusal, now, outputs);
                 }
             }
         }
     }
 
     /// Replaces the step `Replan`, which is the only one left, by the plan or by what the plan waits for.
-    fn plan(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
-        let Some(job) = self.jobs.get(&ticket) else { return };
+    fn plan(&mut self, invoke_id: InvokeId, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(job) = self.jobs.get(&invoke_id) else { return };
         let (link, channels, phones, answers) = (&self.link, &self.channels, &self.phones, &job.answers);
         let missing = &self.login.missing_modules;
         let takes_one_call = job.busy_after.is_some();
         let planner =
-            Planner { link, channels, phones, missing, answers, held: &job.held, takes_one_call, ticket, now };
+            Planner { link, channels, phones, missing, answers, held: &job.held, takes_one_call, invoke_id, now };
         let plan = match (&job.failure, &job.occasion) {
             (Some(failure), _) => planner.undo(failure),
             (None, Occasion::Copy(extension)) => planner.copy(&job.service, extension),
@@ -102,7 +102,7 @@ impl AsteriskDriver {
             }
             Ok(plan)
         });
-        let Some(job) = self.jobs.get_mut(&ticket) else { return };
+        let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
         match plan {
             Ok((mut steps, finish)) => {
                 // A phone with a call here has not left this server.
@@ -114,22 +114,22 @@ impl AsteriskDriver {
                 }
                 (job.steps, job.finish) = (steps.into(), Some(finish));
             }
-            Err(Stop::Ask(questions)) => job.insert(vec![Step::Send(questions)]),
+            Err(Stop::Query(queries)) => job.insert(vec![Step::Send(queries)]),
             Err(Stop::Await(goal)) => job.insert(vec![Step::Until(goal)]),
-            Err(Stop::Refuse(refusal)) => self.fail(ticket, refusal, now, outputs),
+            Err(Stop::Refuse(refusal)) => self.fail(invoke_id, refusal, now, outputs),
         }
     }
 
     /// Handles the response to the action with this number: its value, or the message of its refusal.
     pub(super) fn job_answered(
         &mut self,
-        ticket: Ticket,
+        invoke_id: InvokeId,
         number: u32,
         value: Result<&str, &str>,
         now: Moment,
         outputs: &mut Vec<Output>,
     ) {
-        let Some(job) = self.jobs.get_mut(&ticket) else { return };
+        let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
         let Some(action) = job.open.remove(&number) else { return };
         match value {
             Ok(value) if job.finish.is_none() => drop(job.answers.insert(action, value.to_owned())),
@@ -140,7 +140,7 @@ impl AsteriskDriver {
             // A client whose first monitor is refused does not ask again, and the phone may have a call here.
             Err(SHUTTING_DOWN) if matches!(job.service, Service::MonitorStart { .. }) => {
                 job.finish = Some(Finish::Monitor(Endpoint { is_unread: true, ..Endpoint::default() }));
-                return self.finish(ticket, now, outputs);
+                return self.finish(invoke_id, now, outputs);
             }
             Err(message) => drop(job.refusal.get_or_insert_with(|| Refusal::of_message(message))),
         }
@@ -151,15 +151,15 @@ impl AsteriskDriver {
         match (job.steps.pop_front(), job.refusal.take()) {
             (Some(Step::Command(_, goal, fallback)), None) => job.insert(vec![Step::AwaitPhone(goal, fallback)]),
             (Some(Step::Command(_, goal, fallback)), Some(_)) if goal.is_reached(&self.channels).is_some() => {
-                return self.fall_back(ticket, fallback, now, outputs);
+                return self.fall_back(invoke_id, fallback, now, outputs);
             }
             (Some(Step::Try(_)), _) | (_, None) => {}
-            (_, Some(refusal)) => return self.fail(ticket, refusal, now, outputs),
+            (_, Some(refusal)) => return self.fail(invoke_id, refusal, now, outputs),
         }
-        self.advance(ticket, now, outputs);
+        self.advance(invoke_id, now, outputs);
     }
 
-    /// A monitor begins several exchanges after the question for its phone's state, and the phone may register meanwhile.
+    /// A monitor begins several exchanges after the query for its phone's state, and the phone may register meanwhile.
     pub(super) fn correct_answers(&mut self, device_name: &str, state: &str) {
         for job in self.jobs.values_mut().filter(|job| matches!(job.service, Service::MonitorStart { .. })) {
             if let Some(answer) = job.answers.get_mut(&read(&format!("DEVICE_STATE({device_name})"))) {
@@ -176,11 +176,11 @@ impl AsteriskDriver {
 
     /// Handles `OriginateResponse`. If it reports a failure and the channel does not exist, there is no call.
     pub(super) fn originated(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
-        let Some((ticket, number)) = ticket_of(block.get("ActionID")) else { return };
+        let Some((invoke_id, number)) = invoke_id_of(block.get("ActionID")) else { return };
         let id = ChannelId::from(block.get("Uniqueid"));
         let is_missing = block.get("Response") != "Success" && self.channels.get(&id).is_none();
         // The event may come before the response to the action, and after the channel has begun and ended.
-        let Some(job) = self.jobs.get_mut(&ticket).filter(|job| job.awaits(&Goal::Begun(id.clone()))) else { return };
+        let Some(job) = self.jobs.get_mut(&invoke_id).filter(|job| job.awaits(&Goal::Begun(id.clone()))) else { return };
         let is_made_again = job.busy_after.is_some_and(|earlier| number <= earlier);
         if !is_missing || is_made_again {
             return;
@@ -189,65 +189,65 @@ impl AsteriskDriver {
         if job.survives_busy(&id) {
             job.has_failed_call = true;
         } else {
-            self.fail(ticket, Failure::calling_device_out_of_service().into(), now, outputs);
+            self.fail(invoke_id, Failure::calling_device_out_of_service().into(), now, outputs);
         }
     }
 
     pub(super) fn jobs_overdue(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         let is_due = |job: &Job| job.until.is_some_and(|until| until <= now);
-        let due: Vec<Ticket> = self.jobs.iter().filter(|(_, job)| is_due(job)).map(|(ticket, _)| *ticket).collect();
-        for ticket in due {
-            let Some(job) = self.jobs.get_mut(&ticket) else { continue };
+        let due: Vec<InvokeId> = self.jobs.iter().filter(|(_, job)| is_due(job)).map(|(invoke_id, _)| *invoke_id).collect();
+        for invoke_id in due {
+            let Some(job) = self.jobs.get_mut(&invoke_id) else { continue };
             if !job.open.is_empty() {
-                self.jobs.remove(&ticket);
+                self.jobs.remove(&invoke_id);
                 continue;
             }
             job.until = None;
             match job.steps.pop_front() {
-                Some(Step::AwaitPhone(_, fallback)) => self.fall_back(ticket, fallback, now, outputs),
+                Some(Step::AwaitPhone(_, fallback)) => self.fall_back(invoke_id, fallback, now, outputs),
                 Some(Step::Until(Goal::Begun(_))) if job.has_failed_call => {
-                    self.fail(ticket, Failure::calling_device_out_of_service().into(), now, outputs);
+                    self.fail(invoke_id, Failure::calling_device_out_of_service().into(), now, outputs);
                 }
-                Some(Step::Until(goal)) => self.fail(ticket, goal.refusal(&self.channels, true), now, outputs),
-                _ => self.advance(ticket, now, outputs),
+                Some(Step::Until(goal)) => self.fail(invoke_id, goal.refusal(&self.channels, true), now, outputs),
+                _ => self.advance(invoke_id, now, outputs),
             }
         }
     }
 
-    fn fall_back(&mut self, ticket: Ticket, fallback: Fallback, now: Moment, outputs: &mut Vec<Output>) {
-        match (fallback, self.jobs.get_mut(&ticket)) {
+    fn fall_back(&mut self, invoke_id: InvokeId, fallback: Fallback, now: Moment, outputs: &mut Vec<Output>) {
+        match (fallback, self.jobs.get_mut(&invoke_id)) {
             (Ok(steps), Some(job)) => job.insert(steps),
-            (Err(refusal), _) => self.fail(ticket, refusal, now, outputs),
+            (Err(refusal), _) => self.fail(invoke_id, refusal, now, outputs),
             (Ok(_), None) => {}
         }
-        self.advance(ticket, now, outputs);
+        self.advance(invoke_id, now, outputs);
     }
 
     /// Refuses the service, after undoing the steps that it has taken.
-    fn fail(&mut self, ticket: Ticket, refusal: Refusal, now: Moment, outputs: &mut Vec<Output>) {
-        let Some(job) = self.jobs.get_mut(&ticket) else { return };
+    fn fail(&mut self, invoke_id: InvokeId, refusal: Refusal, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
         outputs.extend(refusal.advice.map(Output::Advise));
         if job.failure.is_none() && job.has_steps_to_undo() {
             return job.undo(refusal.failure, now);
         }
         let failure = job.failure.take().unwrap_or(refusal.failure);
         job.finish = Some(Finish::Is(Outcome::Failed(failure)));
-        self.finish(ticket, now, outputs);
+        self.finish(invoke_id, now, outputs);
     }
 
     /// The service has timed out. The last action that was sent may still take effect.
-    pub(super) fn give_up(&mut self, ticket: Ticket, now: Moment) {
-        match self.jobs.get_mut(&ticket) {
+    pub(super) fn give_up(&mut self, invoke_id: InvokeId, now: Moment) {
+        match self.jobs.get_mut(&invoke_id) {
             Some(job) if job.has_steps_to_undo() => {
                 job.is_abandoned = true;
                 job.undo(Failure::device_out_of_service(), now);
             }
-            _ => drop(self.jobs.remove(&ticket)),
+            _ => drop(self.jobs.remove(&invoke_id)),
         }
     }
 
-    fn finish(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
-        let Some(Job { service, occasion, finish: Some(finish), is_abandoned: false, .. }) = self.jobs.remove(&ticket)
+    fn finish(&mut self, invoke_id: InvokeId, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(Job { service, occasion, finish: Some(finish), is_abandoned: false, .. }) = self.jobs.remove(&invoke_id)
         else {
             return;
         };
@@ -258,7 +258,7 @@ impl AsteriskDriver {
             return;
         }
         let device = device_of(&service);
-        let mut answer = |outcome| outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+        let mut answer = |outcome| outputs.push(Output::Received(Received::Answer { invoke_id, outcome }));
         match finish {
             Finish::Is(outcome) => answer(outcome),
             Finish::Monitor(endpoint) => {

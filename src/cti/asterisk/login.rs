@@ -24,9 +24,9 @@ pub const BRIDGES: &str = "bridges";
 const PING: &str = "ping";
 const LOGOFF: &str = "logoff";
 
-/// ActionID of the ping after all questions about the listed channels. Its answer completes the log-in.
+/// ActionID of the ping after all queries about the listed channels. Its answer completes the log-in.
 pub const LISTED: &str = "listed";
-/// ActionID of the ping after all questions about modules.
+/// ActionID of the ping after all queries about modules.
 pub const MODULES_CHECKED: &str = "modules";
 
 /// Time-out of `FullyBooted`. An Asterisk that has started sends it at once, but only to users who may read `system`.
@@ -67,7 +67,7 @@ impl Login {
                 self.boots_until = (!self.reports_boot).then(|| now.after_ms(BOOT_TIMEOUT_MS));
                 (Action::new("Challenge").with("AuthType", "MD5"), CHALLENGE)
             }
-            LinkRequest::AskStatus => (Action::new("Ping"), PING),
+            LinkRequest::QueryStatus => (Action::new("Ping"), PING),
             LinkRequest::Logout => (Action::new("Logoff"), LOGOFF),
             // The session does not expire, and Asterisk sends no requests of its own.
             LinkRequest::ResetTimer | LinkRequest::AnswerStatus { .. } => return None,
@@ -127,7 +127,7 @@ impl Login {
         self.check_modules()
     }
 
-    /// Asterisk has loaded its modules by now. A ping follows the questions about them.
+    /// Asterisk has loaded its modules by now. A ping follows the queries about them.
     fn check_modules(&mut self) -> Output {
         self.boots_until = None;
         self.missing_modules.clear();

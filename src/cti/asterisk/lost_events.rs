@@ -9,13 +9,13 @@ use super::actions::{NORMAL_CLEARING, read_on};
 use super::block::Block;
 use super::channel::ChannelId;
 use super::channels::Channels;
-use super::watch::ask;
+use super::watch::query;
 use super::{AsteriskDriver, Output};
 
 /// Prefixes of ActionIDs. The id of the channel follows.
 pub const NAME_EXISTS: &str = "name-exists";
 pub const ID_EXISTS: &str = "exists";
-/// Shortest time between two regular rounds of questions.
+/// Shortest time between two regular rounds of queries.
 const ROUND_MS: u64 = 45_000;
 /// An answer can overtake the channel's last events, so they get this time to arrive.
 const HANGUP_WITHIN_MS: u64 = 10_000;
@@ -24,9 +24,9 @@ const HANGUP_WITHIN_MS: u64 = 10_000;
 #[derive(Debug, Default)]
 pub struct MissingChannels {
     next_round: Option<Moment>,
-    /// The rest of this round. One question is open at a time, so that no service waits behind many.
-    unasked: Vec<ChannelId>,
-    is_asking: bool,
+    /// The rest of this round. One query is open at a time, so that no service waits behind many.
+    unrequested: Vec<ChannelId>,
+    is_querying: bool,
     /// The channels that Asterisk no longer has, and when each ends.
     ends_at: BTreeMap<ChannelId, Moment>,
 }
@@ -37,14 +37,14 @@ impl MissingChannels {
     }
 
     /// Asks by name, because Asterisk finds an id only by locking each channel in turn.
-    fn ask_next(&mut self, channels: &Channels) -> Option<Output> {
-        while let Some(id) = self.unasked.pop() {
+    fn query_next(&mut self, channels: &Channels) -> Option<Output> {
+        while let Some(id) = self.unrequested.pop() {
             if let Some(channel) = channels.get(&id) {
-                self.is_asking = true;
-                return Some(ask(read_on(&channel.name, "UNIQUEID"), NAME_EXISTS, &id));
+                self.is_querying = true;
+                return Some(query(read_on(&channel.name, "UNIQUEID"), NAME_EXISTS, &id));
             }
         }
-        self.is_asking = false;
+        self.is_querying = false;
         None
     }
 }
@@ -66,37 +66,37 @@ pub fn unreadable(event: &str, block: &Block) -> Option<Output> {
 
 impl AsteriskDriver {
     /// Called for all that arrives. On an idle link that is the heartbeat's answer.
-    pub(super) fn ask_for_channels_if_due(&mut self, now: Moment) -> Option<Output> {
+    pub(super) fn query_channels_if_due(&mut self, now: Moment) -> Option<Output> {
         let due = *self.missing_channels.next_round.get_or_insert(now.after_ms(ROUND_MS));
-        if now < due { None } else { self.ask_for_channels(now) }
+        if now < due { None } else { self.query_channels(now) }
     }
 
-    fn ask_for_channels(&mut self, now: Moment) -> Option<Output> {
+    fn query_channels(&mut self, now: Moment) -> Option<Output> {
         let missing = &mut self.missing_channels;
-        if missing.is_asking {
+        if missing.is_querying {
             return None;
         }
         missing.next_round = Some(now.after_ms(ROUND_MS));
-        missing.unasked = self.channels.all().map(|channel| channel.id.clone()).collect();
-        missing.unasked.sort();
-        missing.ask_next(&self.channels)
+        missing.unrequested = self.channels.all().map(|channel| channel.id.clone()).collect();
+        missing.unrequested.sort();
+        missing.query_next(&self.channels)
     }
 
     /// A `Hangup` without an id begins a round at once.
     pub(super) fn note_hangup(&mut self, id: &str, now: Moment) -> Option<Output> {
         self.missing_channels.ends_at.remove(id);
-        if id.is_empty() { self.ask_for_channels(now) } else { None }
+        if id.is_empty() { self.query_channels(now) } else { None }
     }
 
     pub(super) fn existence_answered(&mut self, kind: &str, id: &str, block: &Block, now: Moment) -> Option<Output> {
         // The channel may have been renamed, or another one may have its name.
         if kind == NAME_EXISTS && block.get("Value") != id {
-            return Some(ask(read_on(id, "UNIQUEID"), ID_EXISTS, id));
+            return Some(query(read_on(id, "UNIQUEID"), ID_EXISTS, id));
         }
         if block.get("Message") == "No such channel" && self.channels.get(id).is_some() {
             self.missing_channels.ends_at.entry(id.into()).or_insert(now.after_ms(HANGUP_WITHIN_MS));
         }
-        self.missing_channels.ask_next(&self.channels)
+        self.missing_channels.query_next(&self.channels)
     }
 
     pub(super) fn end_missing_channels(&mut self, now: Moment, outputs: &mut Vec<Output>) {

@@ -4,7 +4,7 @@
 //! bytes ─▶ block ─▶ channels (bridges, Local pairs, dials) ─▶ view (calls of a device) ─▶ report (CSTA events)
 //!                      ├─▶ watch (asks for what no event reports)
 //!                      └─▶ whole_calls (every call, for the journals; parked calls and queues)
-//! service ─▶ plan (questions, then steps) ─▶ job: actions, then the event that proves them ─▶ outcome
+//! service ─▶ plan (queries, then steps) ─▶ job: actions, then the event that proves them ─▶ outcome
 //! ```
 //!
 //! `Response: Success` mostly means "queued". Only the channels show that a service has taken effect.
@@ -57,7 +57,7 @@ use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::{Cti, Secret, TalkEvents};
 use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId};
 use lyncpin_proto::machine::whole_call::CallNews;
 use tokio::sync::mpsc;
 
@@ -86,12 +86,12 @@ use self::silent_phones::SilentPhones;
 use self::snapshot::{Doubt, SNAPSHOT};
 use self::stand_in::StandIns;
 use self::survey::{SURVEY, Survey};
-use self::watch::{Checks, UNANSWERED, ask};
+use self::watch::{Checks, UNANSWERED, query};
 use self::whole_calls::{FRONT_DESK, WholeCalls};
 use super::party_origins::IsAmbiguous;
 use super::{Driver, EncodeError, LinkBroken, Output, SettingChange};
 
-/// Prefixes of the ActionIDs of the three questions about a phone in a call: its address, its events and its user agent.
+/// Prefixes of the ActionIDs of the three queries about a phone in a call: its address, its events and its user agent.
 /// The last one has the answer before it in it.
 const PHONE_ADDRESS: &str = "address";
 const ANSWER_ADDRESS: &str = "answer-address";
@@ -125,7 +125,7 @@ pub struct AsteriskDriver {
     /// The faults that the link has taken last.
     reported_faults: Vec<Alert>,
     doubt: Doubt,
-    jobs: BTreeMap<Ticket, Job>,
+    jobs: BTreeMap<InvokeId, Job>,
     examination: Option<Examination>,
     list: Option<RequestedList>,
     /// `None`: only monitored phones are followed.
@@ -301,7 +301,7 @@ impl AsteriskDriver {
             self.read_settings(device, event != "Newchannel", now, outputs);
         }
         if let Some((ended, cause)) = &change.ended {
-            self.monitors.ask_for_targets(ended, outputs);
+            self.monitors.query_targets(ended, outputs);
             if *cause == USER_BUSY {
                 self.refused_as_busy(&ended.id, now);
             }
@@ -309,7 +309,7 @@ impl AsteriskDriver {
         if let "Newchannel" | "Hangup" = event
             && let Kind::Pjsip(device) = Kind::from_name(block.get("Channel"))
         {
-            outputs.extend(self.monitors.ask_for_user(&device));
+            outputs.extend(self.monitors.query_user(&device));
         }
 
         self.changed(&change, now, outputs);
@@ -317,7 +317,7 @@ impl AsteriskDriver {
             && let Some(whole_calls) = &mut self.whole_calls
             && let Some(channel) = self.channels.get(block.get("Uniqueid"))
         {
-            outputs.extend(whole_calls.ask_for_queue(channel));
+            outputs.extend(whole_calls.query_queue(channel));
         }
         if event == "OriginateResponse" {
             self.originated(block, now, outputs);
@@ -360,7 +360,7 @@ impl AsteriskDriver {
         }
     }
 
-    /// A phone's INVITE shows whether it has remote control. Before the answer, the question would delay the ringing.
+    /// A phone's INVITE shows whether it has remote control. Before the answer, the query would delay the ringing.
     fn on_own_call_answered(&self, block: &Block) -> Option<Output> {
         let channel = self.channels.get(block.get("Uniqueid"))?;
         let device = channel.device()?;
@@ -372,7 +372,7 @@ impl AsteriskDriver {
         if !is_wanted {
             return None;
         }
-        Some(ask(read_on(&channel.name, phones::ADDRESS), PHONE_ADDRESS, &channel.id))
+        Some(query(read_on(&channel.name, phones::ADDRESS), PHONE_ADDRESS, &channel.id))
     }
 
     /// A phone's `200 OK` may show that it has remote control. Asterisk answers nothing else until its SIP threads have
@@ -386,17 +386,17 @@ impl AsteriskDriver {
         if self.link.talk_events != TalkEvents::Auto || !self.monitors.is_served(device) {
             return None;
         }
-        Some(ask(read_on(&channel.name, phones::ADDRESS), ANSWER_ADDRESS, &channel.id))
+        Some(query(read_on(&channel.name, phones::ADDRESS), ANSWER_ADDRESS, &channel.id))
     }
 
-    /// The first list of channels is complete. The ping after the questions about them completes the log-in.
+    /// The first list of channels is complete. The ping after the queries about them completes the log-in.
     fn listed(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         let listed = self.channels.end_list();
         for id in &listed.channels {
             self.check_later(id, now);
         }
         for id in &listed.possible_holders {
-            outputs.push(ask(read_on(id, "CHANNEL(rtp,hold)"), watch::HOLDER, id));
+            outputs.push(query(read_on(id, "CHANNEL(rtp,hold)"), watch::HOLDER, id));
         }
         if let Some(whole_calls) = &mut self.whole_calls {
             whole_calls.listed(&self.link, &self.channels, now, outputs);
@@ -411,7 +411,7 @@ impl AsteriskDriver {
         }
     }
 
-    /// A question of the survey is answered or refused.
+    /// A query of the survey is answered or refused.
     fn surveyed(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         if let Some(listed) = self.survey.answered(now) {
             // An old Asterisk lists no phones of its own SIP driver.
@@ -421,7 +421,7 @@ impl AsteriskDriver {
         }
     }
 
-    /// Routes a response by its ActionID. That of a question is its kind, a slash, and its channel or device.
+    /// Routes a response by its ActionID. That of a query is its kind, a slash, and its channel or device.
     fn answered(&mut self, id: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         if id == login::BRIDGES {
             return self.channels.begin_list();
@@ -436,19 +436,19 @@ impl AsteriskDriver {
                 if let Some(device) = self.channels.device_at(channel)
                     && self.phones.begins_to_read(device, address, header, now)
                 {
-                    outputs.push(ask(read_on(channel, header), next, channel));
+                    outputs.push(query(read_on(channel, header), next, channel));
                 }
             }
             (Some((PHONE_EVENTS, channel)), Ok(events)) => {
                 let kind = if phones::allows_talk(events) { PHONE_OBEYS } else { PHONE_IS_PLAIN };
                 if let Some(device) = self.channels.device_at(channel) {
-                    outputs.push(ask(read_on(channel, phones::USER_AGENT), kind, device));
+                    outputs.push(query(read_on(channel, phones::USER_AGENT), kind, device));
                 }
             }
             // Many phones list their events in requests only, so an answer without them shows nothing.
             (Some((ANSWER_EVENTS, channel)), Ok(events)) if phones::allows_talk(events) => {
                 if let Some(device) = self.channels.device_at(channel) {
-                    outputs.push(ask(read_on(channel, phones::ANSWER_USER_AGENT), PHONE_OBEYS, device));
+                    outputs.push(query(read_on(channel, phones::ANSWER_USER_AGENT), PHONE_OBEYS, device));
                 }
             }
             (Some((kind @ (PHONE_OBEYS | PHONE_IS_PLAIN), device)), Ok(user_agent)) => {
@@ -456,7 +456,7 @@ impl AsteriskDriver {
                     outputs.push(Output::WriteToAct(store.written(UNANSWERED)));
                 }
             }
-            (Some((SNAPSHOT, ticket)), _) => outputs.extend(self.confirm_snapshot(ticket, now)),
+            (Some((SNAPSHOT, invoke_id)), _) => outputs.extend(self.confirm_snapshot(invoke_id, now)),
             (Some((silent_phones::RESPONSES, channel)), Ok(keys)) => outputs.extend(self.responses_read(channel, keys)),
             (Some((silent_phones::REGISTRATION, device)), _) => {
                 self.registration_read(device, value.ok(), now, outputs)
@@ -473,7 +473,7 @@ impl AsteriskDriver {
             (Some((monitors::FORWARDING, device)), Ok(to)) => {
                 self.monitors.forwards(device, FORWARDING_TYPES[0], to, outputs)
             }
-            (Some((kind, channel)), _) if WholeCalls::is_question(kind) => {
+            (Some((kind, channel)), _) if WholeCalls::is_query(kind) => {
                 let Self { link, channels, phones, login, whole_calls: Some(whole_calls), .. } = self else { return };
                 let missing = &login.missing_modules;
                 let answers = &Answers::new();
@@ -485,7 +485,7 @@ impl AsteriskDriver {
                     answers,
                     held: &[],
                     takes_one_call: false,
-                    ticket: Ticket(0),
+                    invoke_id: InvokeId(0),
                     now,
                 };
                 outputs.extend(whole_calls.answered(kind, channel, block, value.unwrap_or_default(), site));
@@ -501,8 +501,8 @@ impl AsteriskDriver {
                 }
                 self.surveyed(now, outputs);
             }
-            (None, _) => match job::ticket_of(id) {
-                Some((ticket, number)) => self.job_answered(ticket, number, value, now, outputs),
+            (None, _) => match job::invoke_id_of(id) {
+                Some((invoke_id, number)) => self.job_answered(invoke_id, number, value, now, outputs),
                 None => self.login_answered(id, block, now, outputs),
             },
         }
@@ -511,8 +511,8 @@ impl AsteriskDriver {
     fn login_answered(&mut self, id: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         outputs.extend(self.login.answered(id, block, now));
         if id == login::MODULES_CHECKED {
-            outputs.extend(self.dial_context.ask());
-            outputs.extend(self.list.as_ref().map(RequestedList::question));
+            outputs.extend(self.dial_context.query());
+            outputs.extend(self.list.as_ref().map(RequestedList::query));
             if let Some(examination) = &mut self.examination {
                 outputs.push(examination.begin(&self.login.missing_modules, now));
             }
@@ -559,13 +559,13 @@ impl Driver for AsteriskDriver {
 
     fn send_copy(
         &mut self,
-        ticket: Ticket,
+        invoke_id: InvokeId,
         service: &Service,
         extension: &str,
         now: Moment,
     ) -> Result<Vec<Output>, EncodeError> {
         let mut outputs = Vec::new();
-        self.begin(ticket, Job::new(service.clone()).on(Occasion::Copy(extension.to_owned())), now, &mut outputs);
+        self.begin(invoke_id, Job::new(service.clone()).on(Occasion::Copy(extension.to_owned())), now, &mut outputs);
         Ok(self.finish_outputs(outputs))
     }
 
@@ -587,7 +587,7 @@ impl Driver for AsteriskDriver {
             self.interpret(&block, now, &mut outputs);
         }
         outputs.extend(self.survey.begin_if_due(now));
-        outputs.extend(self.ask_for_channels_if_due(now));
+        outputs.extend(self.query_channels_if_due(now));
         Ok(self.finish_outputs(outputs))
     }
 
@@ -595,7 +595,7 @@ impl Driver for AsteriskDriver {
         Ok(self.login.send_own(request, now).into_iter().collect())
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let outcome = match service {
             Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },
             Service::GetCstaFeatures { line: None } => {
@@ -609,23 +609,23 @@ impl Driver for AsteriskDriver {
                 }
             }
             Service::SnapshotDevice { device } => {
-                let output = self.begin_snapshot(ticket, device, now);
+                let output = self.begin_snapshot(invoke_id, device, now);
                 return Ok(self.finish_outputs(vec![output]));
             }
             Service::SnapshotCall { call } => self.snapshot_call(call, now),
             // The driver cannot answer any other service from its own state.
             service => {
                 let mut outputs = Vec::new();
-                self.begin(ticket, Job::new(service.clone()), now, &mut outputs);
+                self.begin(invoke_id, Job::new(service.clone()), now, &mut outputs);
                 return Ok(self.finish_outputs(outputs));
             }
         };
-        Ok(self.finish_outputs(vec![Output::Received(Received::Answer { ticket, outcome })]))
+        Ok(self.finish_outputs(vec![Output::Received(Received::Answer { invoke_id, outcome })]))
     }
 
-    fn abandon(&mut self, ticket: Ticket, now: Moment) {
-        self.doubt.timed_out(ticket);
-        self.give_up(ticket, now);
+    fn abandon(&mut self, invoke_id: InvokeId, now: Moment) {
+        self.doubt.timed_out(invoke_id);
+        self.give_up(invoke_id, now);
     }
 
     fn take_changed_faults(&mut self) -> Option<Vec<Alert>> {

@@ -16,8 +16,8 @@ const LOTS_MAX: usize = 1_000;
 pub struct ParkingLots(Vec<RangeInclusive<u32>>);
 
 impl ParkingLots {
-    /// Send it before the service's own questions. Asterisk answers in order, so the list is current for the plan.
-    pub fn question_for(service: &Service) -> Option<Output> {
+    /// Send it before the service's own queries. Asterisk answers in order, so the list is current for the plan.
+    pub fn query_for(service: &Service) -> Option<Output> {
         let sends_caller = matches!(
             service,
             Service::SingleStepTransferCall { .. } | Service::TransferCall { .. } | Service::DeflectCall { .. }

@@ -66,7 +66,7 @@ fn key(device: &str, user_agent: &str) -> String {
     format!("remote-control/{device}/{:x}", fingerprint(user_agent.as_bytes()))
 }
 
-/// The question for what is stored of a phone.
+/// The query for what is stored of a phone.
 pub fn read_stored(device: &str, user_agent: &str) -> Action {
     read_database(FAMILY, &key(device, user_agent))
 }

@@ -31,7 +31,7 @@ impl RequestedList {
         Self { of, rows: Vec::new(), reply }
     }
 
-    pub fn question(&self) -> Output {
+    pub fn query(&self) -> Output {
         let action = match self.of {
             ListOf::Queues => "QueueStatus",
             ListOf::Mailboxes => "VoicemailUsersList",

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use lyncpin_proto::config::AstDb;
 use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 
 use super::AsteriskDriver;
 use super::channel::Channel;
@@ -17,7 +17,7 @@ use super::job::{Finish, Job};
 use super::plan::device_of;
 use crate::{Output, SettingChange};
 
-/// The tickets of the readings begin here, far from those of the link.
+/// The invoke ids of the readings begin here, far from those of the link.
 const FIRST_TICKET: u64 = 1 << 62;
 /// The four settings of 100,000 extensions.
 const KNOWN_MAX: usize = 400_000;
@@ -121,9 +121,9 @@ impl AsteriskDriver {
         for service in [Service::GetForwarding { device: device.clone() }, Service::GetDoNotDisturb { device }] {
             let Some(changes) = &mut self.setting_changes else { return };
             changes.readings += 1;
-            let ticket = Ticket(FIRST_TICKET + changes.readings);
+            let invoke_id = InvokeId(FIRST_TICKET + changes.readings);
             let occasion = if is_baseline { Occasion::Baseline } else { Occasion::Code };
-            self.begin(ticket, Job::new(service).on(occasion), now, outputs);
+            self.begin(invoke_id, Job::new(service).on(occasion), now, outputs);
         }
     }
 }

@@ -23,8 +23,8 @@ use super::job::{Answers, Goal, PHONE_TIMEOUT_MS};
 use super::monitors::{Endpoint, SETTLE_MS};
 use super::originated::Purpose;
 use super::plan::{Planner, Stop};
-use super::watch::{UNANSWERED, ask};
-use super::{AsteriskDriver, Output, Ticket};
+use super::watch::{UNANSWERED, query};
+use super::{AsteriskDriver, Output, InvokeId};
 
 /// Prefixes of ActionIDs. The id of the channel follows the first one, and the device the second.
 pub const RESPONSES: &str = "responses";
@@ -49,11 +49,11 @@ pub struct SilentPhones {
     next_round: Option<Moment>,
 }
 
-/// The reading of one silent phone's registrations. It has one open question at a time.
+/// The reading of one silent phone's registrations. It has one open query at a time.
 #[derive(Debug, Default)]
 struct Registrations {
     answers: Answers,
-    question: Option<Action>,
+    query: Option<Action>,
     /// Their expiry times and round-trip times, as first read.
     signs: Option<Vec<String>>,
 }
@@ -138,7 +138,7 @@ impl AsteriskDriver {
         {
             // A `100 Trying` causes no event, but `chan_pjsip` stores each response as a cause.
             if let Some(channel) = self.awaited_channel(&id) {
-                outputs.push(ask(read_on(&channel.name, "HANGUPCAUSE_KEYS()"), RESPONSES, &id));
+                outputs.push(query(read_on(&channel.name, "HANGUPCAUSE_KEYS()"), RESPONSES, &id));
             }
         }
 
@@ -163,18 +163,18 @@ impl AsteriskDriver {
         Some(Output::WriteToAct(hang_up(&channel.name, NO_USER_RESPONDING).written(UNANSWERED)))
     }
 
-    /// `None`: Asterisk has refused the question. The next round repeats it.
+    /// `None`: Asterisk has refused the query. The next round repeats it.
     pub(super) fn registration_read(&mut self, device: &str, value: Option<&str>, now: Moment, out: &mut Vec<Output>) {
         let Some(registrations) = self.silent_phones.phones.get_mut(device) else { return };
-        if let Some((question, value)) = registrations.question.take().zip(value) {
-            registrations.answers.insert(question, value.to_owned());
+        if let Some((query, value)) = registrations.query.take().zip(value) {
+            registrations.answers.insert(query, value.to_owned());
             self.read_registrations(device, now, out);
         }
     }
 
-    /// Asks the next question, or compares the answers with the first ones.
+    /// Sends the next query, or compares the answers with the first ones.
     fn read_registrations(&mut self, device: &str, now: Moment, outputs: &mut Vec<Output>) {
-        let Some(registrations) = self.silent_phones.phones.get_mut(device).filter(|one| one.question.is_none()) else {
+        let Some(registrations) = self.silent_phones.phones.get_mut(device).filter(|one| one.query.is_none()) else {
             return;
         };
         let planner = Planner {
@@ -185,20 +185,20 @@ impl AsteriskDriver {
             answers: &registrations.answers,
             held: &[],
             takes_one_call: false,
-            ticket: Ticket(0),
+            invoke_id: InvokeId(0),
             now,
         };
-        let questions = match planner.signs_of_life(device) {
-            Ok(questions) | Err(Stop::Ask(questions)) => questions,
+        let queries = match planner.signs_of_life(device) {
+            Ok(queries) | Err(Stop::Query(queries)) => queries,
             Err(Stop::Await(_) | Stop::Refuse(_)) => return,
         };
-        if let Some(question) = questions.iter().find(|question| !registrations.answers.contains_key(question)) {
-            registrations.question = Some(question.clone());
-            return outputs.push(ask(question.clone(), REGISTRATION, device));
+        if let Some(next_query) = queries.iter().find(|next_query| !registrations.answers.contains_key(next_query)) {
+            registrations.query = Some(next_query.clone());
+            return outputs.push(query(next_query.clone(), REGISTRATION, device));
         }
 
         // The next round keeps the names of the contacts, and asks only for these.
-        let signs = Vec::from_iter(questions.iter().filter_map(|question| registrations.answers.remove(question)));
+        let signs = Vec::from_iter(queries.iter().filter_map(|next_query| registrations.answers.remove(next_query)));
         let first = registrations.signs.get_or_insert_with(|| signs.clone());
         if signs.iter().any(|sign| sign.parse::<u64>().is_ok() && !first.contains(sign)) {
             self.end_silence(device, outputs);

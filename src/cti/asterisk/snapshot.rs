@@ -8,8 +8,8 @@ use lyncpin_proto::id::Moment;
 use super::block::Action;
 use super::originated::Purpose;
 use super::view::{Legs, view};
-use super::watch::ask;
-use super::{AsteriskDriver, Output, Received, Ticket};
+use super::watch::query;
+use super::{AsteriskDriver, Output, Received, InvokeId};
 
 /// Prefix of the ActionID of the ping for which a snapshot waits.
 pub const SNAPSHOT: &str = "snapshot";
@@ -20,13 +20,13 @@ pub const SNAPSHOT: &str = "snapshot";
 pub struct Doubt {
     has_timed_out: bool,
     /// The device of each snapshot that waits.
-    waiting: BTreeMap<Ticket, String>,
+    waiting: BTreeMap<InvokeId, String>,
 }
 
 impl Doubt {
-    pub fn timed_out(&mut self, ticket: Ticket) {
+    pub fn timed_out(&mut self, invoke_id: InvokeId) {
         self.has_timed_out = true;
-        self.waiting.remove(&ticket);
+        self.waiting.remove(&invoke_id);
     }
 }
 
@@ -37,20 +37,20 @@ impl AsteriskDriver {
     }
 
     /// Returns the answer, or the ping for which it waits.
-    pub(super) fn begin_snapshot(&mut self, ticket: Ticket, device: &str, now: Moment) -> Output {
+    pub(super) fn begin_snapshot(&mut self, invoke_id: InvokeId, device: &str, now: Moment) -> Output {
         if self.doubt.has_timed_out {
-            self.doubt.waiting.insert(ticket, device.to_owned());
-            return ask(Action::new("Ping"), SNAPSHOT, &ticket.0.to_string());
+            self.doubt.waiting.insert(invoke_id, device.to_owned());
+            return query(Action::new("Ping"), SNAPSHOT, &invoke_id.0.to_string());
         }
-        Output::Received(Received::Answer { ticket, outcome: self.snapshot_device(device, now) })
+        Output::Received(Received::Answer { invoke_id, outcome: self.snapshot_device(device, now) })
     }
 
-    /// Asterisk has answered the ping of the snapshot with this ticket. `None`: that snapshot has timed out.
-    pub(super) fn confirm_snapshot(&mut self, ticket: &str, now: Moment) -> Option<Output> {
-        let ticket = Ticket(ticket.parse().ok()?);
-        let device = self.doubt.waiting.remove(&ticket)?;
+    /// Asterisk has answered the ping of the snapshot with this invoke id. `None`: that snapshot has timed out.
+    pub(super) fn confirm_snapshot(&mut self, invoke_id: &str, now: Moment) -> Option<Output> {
+        let invoke_id = InvokeId(invoke_id.parse().ok()?);
+        let device = self.doubt.waiting.remove(&invoke_id)?;
         self.doubt.has_timed_out = false;
-        Some(self.begin_snapshot(ticket, &device, now))
+        Some(self.begin_snapshot(invoke_id, &device, now))
     }
 
     pub(super) fn snapshot_device(&self, device: &str, now: Moment) -> Outcome {

@@ -10,7 +10,7 @@ use super::Output;
 use super::block::{Action, Block};
 use super::plan::setting;
 
-/// ActionID of all questions.
+/// ActionID of all queries.
 pub const SURVEY: &str = "survey";
 
 /// After the log-in, the users' monitors start first.
@@ -27,11 +27,11 @@ const PHONES_MAX: usize = 20_000;
 pub struct Survey {
     /// When the next round may begin.
     due: Option<Moment>,
-    /// A question is open until `until`, or else the next one follows then.
+    /// A query is open until `until`, or else the next one follows then.
     is_pending: bool,
     until: Option<Moment>,
     waiting: Vec<Arc<str>>,
-    /// The phone of the open question.
+    /// The phone of the open query.
     pending: Option<Arc<str>>,
     /// The phones of this round.
     listed: BTreeSet<Arc<str>>,
@@ -55,10 +55,10 @@ impl Survey {
     pub fn begin_if_due(&mut self, now: Moment) -> Option<Output> {
         self.due.filter(|due| *due <= now)?;
         (self.due, self.pending) = (None, None);
-        Some(self.ask(Action::new("PJSIPShowEndpoints"), now))
+        Some(self.query(Action::new("PJSIPShowEndpoints"), now))
     }
 
-    fn ask(&mut self, action: Action, now: Moment) -> Output {
+    fn query(&mut self, action: Action, now: Moment) -> Output {
         (self.is_pending, self.until) = (true, Some(now.after_ms(RESPONSE_TIMEOUT_MS)));
         Output::Write(action.written(SURVEY))
     }
@@ -72,7 +72,7 @@ impl Survey {
         }
     }
 
-    /// A question is answered or refused. Returns the phones of this round if it has ended.
+    /// A query is answered or refused. Returns the phones of this round if it has ended.
     pub fn answered(&mut self, now: Moment) -> Option<BTreeSet<Arc<str>>> {
         let is_over = self.waiting.is_empty() && self.is_pending;
         self.is_pending = false;
@@ -98,7 +98,7 @@ impl Survey {
         }
         let phone = self.waiting.pop()?;
         self.pending = Some(phone.clone());
-        Some(self.ask(setting(&phone, "callerid"), now))
+        Some(self.query(setting(&phone, "callerid"), now))
     }
 
     /// The phone that an answer is about.

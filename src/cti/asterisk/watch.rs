@@ -14,7 +14,7 @@ use super::{AsteriskDriver, Output};
 
 /// Delay of the first check of a channel, so that the events of one step can arrive.
 const FIRST_CHECK_MS: u64 = 50;
-/// Interval between two questions for the application that a channel runs.
+/// Interval between two queries for the application that a channel runs.
 const CHECK_EVERY_MS: u64 = 200;
 /// If a hold still exists this long after the phone has resumed the call, no node serves the phone.
 const UNSERVED_AFTER_MS: u64 = 500;
@@ -54,8 +54,8 @@ impl Checks {
     }
 }
 
-pub fn ask(question: Action, kind: &str, id: &str) -> Output {
-    Output::Write(question.written(&format!("{kind}/{id}")))
+pub fn query(query: Action, kind: &str, id: &str) -> Output {
+    Output::Write(query.written(&format!("{kind}/{id}")))
 }
 
 fn act(action: Action) -> Output {
@@ -89,7 +89,7 @@ impl AsteriskDriver {
                 self.request_presentation(id, now, out);
             }
             if event == "DialEnd" && self.channels.get(id).is_some_and(Channel::lacks_dialled) {
-                out.push(ask(read_on(id, "LYNCPIN_DIALLED"), DIALLED, id));
+                out.push(query(read_on(id, "LYNCPIN_DIALLED"), DIALLED, id));
             }
             self.check_later(id, now);
         }
@@ -194,11 +194,11 @@ impl AsteriskDriver {
             && dial.presentation == Presentation::Unknown
         {
             dial.presentation = Presentation::Requested(now);
-            outputs.push(ask(read_on(&channel.name, "CONNECTEDLINE(num-pres)"), SENT_NUMBER, id));
+            outputs.push(query(read_on(&channel.name, "CONNECTEDLINE(num-pres)"), SENT_NUMBER, id));
         }
         if channel.presentation == Presentation::Unknown {
             channel.presentation = Presentation::Requested(now);
-            outputs.push(ask(read_on(&channel.name, "CALLERID(num-pres)"), OWN_NUMBER, id));
+            outputs.push(query(read_on(&channel.name, "CALLERID(num-pres)"), OWN_NUMBER, id));
         }
     }
 
@@ -232,7 +232,7 @@ impl AsteriskDriver {
                     continue;
                 }
                 Some(channel) if is_progress_hidden(channel) => {
-                    outputs.push(ask(Action::new("Status").with("Channel", &channel.name), APPLICATION, &id));
+                    outputs.push(query(Action::new("Status").with("Channel", &channel.name), APPLICATION, &id));
                     continue;
                 }
                 // The next hold has the same id, but another name.
@@ -257,7 +257,7 @@ impl AsteriskDriver {
         hold.bridge.is_some() && (channel.bridge != hold.bridge || self.channels.bridged_with(channel).all(is_hold))
     }
 
-    /// Handles an answer to a question about a channel. `None`: it is none, or it changes nothing.
+    /// Handles an answer to a query about a channel. `None`: it is none, or it changes nothing.
     pub(super) fn channel_answered(&mut self, kind: &str, id: &str, block: &Block, now: Moment) -> Option<Change> {
         // The channel has ended meanwhile. If not, its number stays hidden.
         let is_error = block.get("Response") == "Error";

@@ -13,7 +13,7 @@ pub(crate) const QUARANTINE_MS: u64 = 600_000;
 /// Every id is in use or in quarantine; the service was not sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("all invoke ids of the connection are in use")]
-pub struct NoInvokeId;
+pub struct InvokeTableFull;
 
 /// The purpose of each open request, by invoke id. Ids are assigned in a circle, so a free one is reused as
 /// late as possible. Each connection has its own table.
@@ -34,7 +34,7 @@ impl<P> Default for InvokeTable<P> {
 }
 
 impl<P> InvokeTable<P> {
-    pub(crate) fn open(&mut self, purpose: P, now: Moment) -> Result<u16, NoInvokeId> {
+    pub(crate) fn open(&mut self, purpose: P, now: Moment) -> Result<u16, InvokeTableFull> {
         while let Some((_, invoke)) = self.releases.first().copied().filter(|(until, _)| *until <= now) {
             self.release(invoke);
         }
@@ -46,7 +46,7 @@ impl<P> InvokeTable<P> {
                 return Ok(invoke);
             }
         }
-        Err(NoInvokeId)
+        Err(InvokeTableFull)
     }
 
     /// Returns the purpose of the request that was answered; `None` if it was abandoned or never existed. A
@@ -115,7 +115,7 @@ mod tests {
         for _ in 0..9997 {
             assert_ne!(table.open("other", Moment(QUARANTINE_MS - 1)).unwrap(), invoke);
         }
-        assert_eq!(table.open("one more", Moment(QUARANTINE_MS - 1)), Err(NoInvokeId));
+        assert_eq!(table.open("one more", Moment(QUARANTINE_MS - 1)), Err(InvokeTableFull));
         assert_eq!(table.open("one more", Moment(QUARANTINE_MS)), Ok(invoke));
     }
 }

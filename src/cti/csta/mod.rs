@@ -11,7 +11,7 @@ mod status;
 use lyncpin_proto::config::{ApplicationSession, Cti, Secret};
 use lyncpin_proto::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket, Unreadable};
+use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, InvokeId, Unreadable};
 use lyncpin_proto::machine::whole_call::CallNews;
 
 use self::app_session::{AppSession, LoginInfo};
@@ -61,12 +61,12 @@ impl CstaDriver {
     }
 
     fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Decoded::Answer { purpose: RequestKind::Service(ticket), content: Content::Outcome(outcome) } = &decoded
-            && let Some(service) = self.parameters.again(*ticket, outcome)
+        if let Decoded::Answer { purpose: RequestKind::Service(invoke_id), content: Content::Outcome(outcome) } = &decoded
+            && let Some(service) = self.parameters.again(*invoke_id, outcome)
         {
-            let bytes = self.connection.ask(RequestKind::Service(*ticket), service, now)?;
+            let bytes = self.connection.send_request(RequestKind::Service(*invoke_id), service, now)?;
             // `Noise`: the refusal also proves that the phone system responds.
-            return Ok(vec![Output::WriteFor { ticket: *ticket, bytes }, Output::Received(Received::Noise)]);
+            return Ok(vec![Output::WriteFor { invoke_id: *invoke_id, bytes }, Output::Received(Received::Noise)]);
         }
 
         let output = match decoded {
@@ -146,10 +146,10 @@ impl Driver for CstaDriver {
         Ok(vec![Output::Write(bytes)])
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
-        let service = self.parameters.first(ticket, for_the_switch(service));
-        let bytes = self.connection.ask(RequestKind::Service(ticket), service, now)?;
-        Ok(vec![Output::WriteFor { ticket, bytes }])
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
+        let service = self.parameters.first(invoke_id, for_the_switch(service));
+        let bytes = self.connection.send_request(RequestKind::Service(invoke_id), service, now)?;
+        Ok(vec![Output::WriteFor { invoke_id, bytes }])
     }
 
     fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) {
@@ -160,9 +160,9 @@ impl Driver for CstaDriver {
         std::mem::take(&mut self.news)
     }
 
-    fn abandon(&mut self, ticket: Ticket, now: Moment) {
-        self.parameters.abandon(ticket);
-        self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
+    fn abandon(&mut self, invoke_id: InvokeId, now: Moment) {
+        self.parameters.abandon(invoke_id);
+        self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(invoke_id));
     }
 }
 
@@ -194,9 +194,9 @@ pub(super) fn encode_own(
             connection.invokes.abandon(now, |purpose| *purpose == RequestKind::ResetTimer);
             connection.request(RequestKind::ResetTimer, &app_session::write(&reset), now)
         }
-        LinkRequest::AskStatus => {
+        LinkRequest::QueryStatus => {
             connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Status);
-            connection.ask(RequestKind::Status, Service::RequestSystemStatus { line: None }, now)
+            connection.send_request(RequestKind::Status, Service::RequestSystemStatus { line: None }, now)
         }
         LinkRequest::AnswerStatus { invoke } => connection.answer(invoke, Outcome::SystemStatus),
         LinkRequest::Logout => {
@@ -234,12 +234,12 @@ fn answered(status: &mut StatusReader, purpose: RequestKind, content: Content) -
         status.monitor_granted();
     }
     match (purpose, content) {
-        (RequestKind::Service(ticket), Content::Outcome(outcome)) => Received::Answer { ticket, outcome },
-        (RequestKind::Service(ticket), Content::Unreadable(error)) => {
-            Received::Unreadable { ticket: Some(ticket), error }
+        (RequestKind::Service(invoke_id), Content::Outcome(outcome)) => Received::Answer { invoke_id, outcome },
+        (RequestKind::Service(invoke_id), Content::Unreadable(error)) => {
+            Received::Unreadable { invoke_id: Some(invoke_id), error }
         }
-        (RequestKind::Service(ticket), Content::Session(_) | Content::Other(_)) => {
-            Received::Unreadable { ticket: Some(ticket), error: odd("the answer belongs to another service") }
+        (RequestKind::Service(invoke_id), Content::Session(_) | Content::Other(_)) => {
+            Received::Unreadable { invoke_id: Some(invoke_id), error: odd("the answer belongs to another service") }
         }
         (RequestKind::Status, Content::Outcome(Outcome::RequestSystemStatus { system_status })) => {
             Received::Status(status.answer(&system_status))
@@ -248,7 +248,7 @@ fn answered(status: &mut StatusReader, purpose: RequestKind, content: Content) -
         (RequestKind::Status, Content::Unreadable(error)) if error.is_well_formed => {
             Received::Status(SystemStatus::Usable)
         }
-        (_, Content::Unreadable(error)) => Received::Unreadable { ticket: None, error },
+        (_, Content::Unreadable(error)) => Received::Unreadable { invoke_id: None, error },
         // A switch that refuses this request still responds, and has no other way to report that it serves.
         (RequestKind::Status, Content::Outcome(Outcome::Failed(_))) => Received::Status(SystemStatus::Usable),
         (RequestKind::ResetTimer, Content::Session(AppSession::TimerReset { duration_s })) => {
@@ -312,7 +312,7 @@ mod tests {
     fn the_status_is_understood_asked_for_or_not() {
         let mut driver = logged_in();
         for (word, status) in [("normal", SystemStatus::Usable), ("disabled", SystemStatus::Unusable)] {
-            let (invoke, _) = document(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
+            let (invoke, _) = document(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap());
             let body = format!(
                 "<RequestSystemStatusResponse><systemStatus>{word}</systemStatus></RequestSystemStatusResponse>"
             );
@@ -325,20 +325,20 @@ mod tests {
     #[test]
     fn an_answer_without_a_known_status_is_one_and_an_unreadable_one_is_not() {
         let mut driver = logged_in();
-        let mut ask = |body: &str| {
-            let (invoke, _) = document(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
+        let mut request = |body: &str| {
+            let (invoke, _) = document(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap());
             reply(&mut driver, invoke, body).remove(0)
         };
         for empty in [
             "<RequestSystemStatusResponse/>",
             "<RequestSystemStatusResponse><systemStatus/></RequestSystemStatusResponse>",
         ] {
-            assert_eq!(ask(empty), Output::Received(Received::Status(SystemStatus::Usable)), "{empty}");
+            assert_eq!(request(empty), Output::Received(Received::Status(SystemStatus::Usable)), "{empty}");
         }
         let word = "<RequestSystemStatusResponse><systemStatus>fine</systemStatus></RequestSystemStatusResponse>";
-        assert_eq!(ask(word), Output::Received(Received::Status(SystemStatus::Usable)));
-        let torn = ask("<RequestSystemStatusResponse>");
-        let Output::Received(Received::Unreadable { ticket: None, error }) = &torn else { panic!("{torn:?}") };
+        assert_eq!(request(word), Output::Received(Received::Status(SystemStatus::Usable)));
+        let torn = request("<RequestSystemStatusResponse>");
+        let Output::Received(Received::Unreadable { invoke_id: None, error }) = &torn else { panic!("{torn:?}") };
         assert!(!error.is_well_formed, "{}", error.why);
     }
 
@@ -346,7 +346,7 @@ mod tests {
     fn an_answer_that_lacks_an_element_names_it() {
         let mut driver = logged_in();
         let service = Service::SnapshotDevice { device: "5101".into() };
-        let (invoke, _) = document(&driver.send(Ticket(4), &service, NOW).unwrap());
+        let (invoke, _) = document(&driver.send(InvokeId(4), &service, NOW).unwrap());
         let received = reply(
             &mut driver,
             invoke,
@@ -354,7 +354,7 @@ mod tests {
         );
         let reason = "SnapshotDeviceResponse lacks its mandatory crossRefIDorSnapshotData".into();
         let error = Unreadable { why: reason, is_well_formed: true };
-        assert_eq!(received, [Output::Received(Received::Unreadable { ticket: Some(Ticket(4)), error })]);
+        assert_eq!(received, [Output::Received(Received::Unreadable { invoke_id: Some(InvokeId(4)), error })]);
     }
 
     #[test]
@@ -404,7 +404,7 @@ mod tests {
     fn an_unanswered_question_does_not_keep_its_number_in_use() {
         let mut driver = logged_in();
         for _ in 0..10 {
-            driver.send_own(LinkRequest::AskStatus, NOW).unwrap();
+            driver.send_own(LinkRequest::QueryStatus, NOW).unwrap();
         }
         assert_eq!(driver.connection.invokes.open_count(), 1);
     }
@@ -417,7 +417,7 @@ mod tests {
     }
 
     /// The call is still placed at most once, because the second request follows a refusal. It carries the
-    /// ticket, so it is written only while this node may act.
+    /// invoke id, so it is written only while this node may act.
     #[test]
     fn a_call_refused_for_its_correlator_is_placed_without_it() {
         let mut driver = logged_in();
@@ -427,11 +427,11 @@ mod tests {
             auto_originate: Some("doNotPrompt".into()),
             correlator: Some("3336".into()),
         };
-        let (invoke, first) = document(&driver.send(Ticket(7), &call, NOW).unwrap());
+        let (invoke, first) = document(&driver.send(InvokeId(7), &call, NOW).unwrap());
         assert!(first.contains("<correlatorData><string>3336</string></correlatorData>"), "{first}");
         let refusal = "<CSTAErrorCode><operation>parameterNotSupported</operation></CSTAErrorCode>";
         let outputs = reply(&mut driver, invoke, refusal);
-        let [again @ Output::WriteFor { ticket: Ticket(7), .. }, Output::Received(Received::Noise)] = &outputs[..]
+        let [again @ Output::WriteFor { invoke_id: InvokeId(7), .. }, Output::Received(Received::Noise)] = &outputs[..]
         else {
             panic!("{outputs:?}")
         };
@@ -441,16 +441,16 @@ mod tests {
         let outcome = Outcome::MakeCall { calling: lyncpin_proto::csta::ConnectionId::new("1", "") };
         assert_eq!(
             reply(&mut driver, invoke, placed),
-            [Output::Received(Received::Answer { ticket: Ticket(7), outcome })]
+            [Output::Received(Received::Answer { invoke_id: InvokeId(7), outcome })]
         );
-        assert_eq!(document(&driver.send(Ticket(8), &call, NOW).unwrap()).1, second, "the link remembers");
+        assert_eq!(document(&driver.send(InvokeId(8), &call, NOW).unwrap()).1, second, "the link remembers");
     }
 
     #[test]
     fn the_clients_line_does_not_reach_the_pbx() {
         let object = lyncpin_proto::csta::MonitorObject::Device("5101".into());
         let service = Service::MonitorStart { object, line: Some("tel:+14255550101".into()) };
-        let (_, monitor) = document(&logged_in().send(Ticket(1), &service, NOW).unwrap());
+        let (_, monitor) = document(&logged_in().send(InvokeId(1), &service, NOW).unwrap());
         assert!(monitor.contains("<deviceObject>5101</deviceObject>") && !monitor.contains("tel:"), "{monitor}");
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use lyncpin_proto::csta::{Outcome, Service};
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 
 /// An optional parameter that a service can go without.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl Parameter {
 pub(crate) struct Parameters {
     taken: Vec<Parameter>,
     refused: Vec<Parameter>,
-    open: HashMap<Ticket, Open>,
+    open: HashMap<InvokeId, Open>,
 }
 
 /// A service with a parameter that the system has neither accepted nor refused yet.
@@ -52,19 +52,19 @@ struct Open {
 
 impl Parameters {
     /// The service for the first attempt, without the parameters that the system has refused.
-    pub(crate) fn first(&mut self, ticket: Ticket, mut service: Service) -> Service {
+    pub(crate) fn first(&mut self, invoke_id: InvokeId, mut service: Service) -> Service {
         for parameter in &self.refused {
             parameter.leave_out(&mut service);
         }
         if self.next_unknown(&mut service.clone()).is_some() {
-            self.open.insert(ticket, Open { service: service.clone(), left_out: None });
+            self.open.insert(invoke_id, Open { service: service.clone(), left_out: None });
         }
         service
     }
 
     /// The service to send instead of reporting this outcome; `None` if the outcome is final.
-    pub(crate) fn again(&mut self, ticket: Ticket, outcome: &Outcome) -> Option<Service> {
-        let Open { mut service, left_out } = self.open.remove(&ticket)?;
+    pub(crate) fn again(&mut self, invoke_id: InvokeId, outcome: &Outcome) -> Option<Service> {
+        let Open { mut service, left_out } = self.open.remove(&invoke_id)?;
         match outcome {
             Outcome::Failed(failure) if failure.is_uncertain() => {
                 // Some systems refuse a parameter in this way, so the user's next attempt goes without it.
@@ -77,7 +77,7 @@ impl Parameters {
             }
             Outcome::Failed(failure) if failure.may_mean_a_parameter() => {
                 let left_out = self.next_unknown(&mut service)?;
-                self.open.insert(ticket, Open { service: service.clone(), left_out: Some(left_out) });
+                self.open.insert(invoke_id, Open { service: service.clone(), left_out: Some(left_out) });
                 Some(service)
             }
             Outcome::Failed(_) => None,
@@ -93,8 +93,8 @@ impl Parameters {
         }
     }
 
-    pub(crate) fn abandon(&mut self, ticket: Ticket) {
-        self.open.remove(&ticket);
+    pub(crate) fn abandon(&mut self, invoke_id: InvokeId) {
+        self.open.remove(&invoke_id);
     }
 
     /// Omits the first parameter that the system has not accepted yet.
@@ -131,11 +131,11 @@ mod tests {
         let mut parameters = Parameters::default();
         let whole = make_call(Some("33"), Some("doNotPrompt"));
         let plain = make_call(None, Some("doNotPrompt"));
-        assert_eq!(parameters.first(Ticket(1), whole.clone()), whole);
-        assert_eq!(parameters.again(Ticket(1), &refused()), Some(plain.clone()));
-        assert_eq!(parameters.again(Ticket(1), &done()), None);
-        assert_eq!(parameters.first(Ticket(2), whole), plain);
-        assert_eq!(parameters.again(Ticket(2), &refused()), None, "all that is left was taken before");
+        assert_eq!(parameters.first(InvokeId(1), whole.clone()), whole);
+        assert_eq!(parameters.again(InvokeId(1), &refused()), Some(plain.clone()));
+        assert_eq!(parameters.again(InvokeId(1), &done()), None);
+        assert_eq!(parameters.first(InvokeId(2), whole), plain);
+        assert_eq!(parameters.again(InvokeId(2), &refused()), None, "all that is left was taken before");
     }
 
     #[test]
@@ -143,10 +143,10 @@ mod tests {
         for failure in [Failure::generic(), Failure::Unspecified] {
             let mut parameters = Parameters::default();
             let whole = make_call(Some("33"), Some("doNotPrompt"));
-            parameters.first(Ticket(1), whole.clone());
-            for ticket in 1..=3 {
-                assert_eq!(parameters.again(Ticket(ticket), &Outcome::Failed(failure.clone())), None);
-                assert_eq!(parameters.first(Ticket(ticket + 1), whole.clone()), make_call(None, Some("doNotPrompt")));
+            parameters.first(InvokeId(1), whole.clone());
+            for invoke_id in 1..=3 {
+                assert_eq!(parameters.again(InvokeId(invoke_id), &Outcome::Failed(failure.clone())), None);
+                assert_eq!(parameters.first(InvokeId(invoke_id + 1), whole.clone()), make_call(None, Some("doNotPrompt")));
             }
         }
     }
@@ -155,10 +155,10 @@ mod tests {
     fn a_parameter_that_was_accepted_once_is_not_left_out() {
         let mut parameters = Parameters::default();
         let whole = make_call(Some("33"), None);
-        parameters.first(Ticket(1), whole.clone());
-        assert_eq!(parameters.again(Ticket(1), &done()), None);
-        assert_eq!(parameters.first(Ticket(2), whole.clone()), whole);
-        assert_eq!(parameters.again(Ticket(2), &refused()), None);
+        parameters.first(InvokeId(1), whole.clone());
+        assert_eq!(parameters.again(InvokeId(1), &done()), None);
+        assert_eq!(parameters.first(InvokeId(2), whole.clone()), whole);
+        assert_eq!(parameters.again(InvokeId(2), &refused()), None);
     }
 
     #[test]
@@ -167,20 +167,20 @@ mod tests {
         let whole = make_call(Some("33"), Some("doNotPrompt"));
         for failure in [Failure::invalid_called_device_id(), Failure::resource_busy(), Failure::service_not_supported()]
         {
-            parameters.first(Ticket(1), whole.clone());
-            assert_eq!(parameters.again(Ticket(1), &Outcome::Failed(failure)), None);
+            parameters.first(InvokeId(1), whole.clone());
+            assert_eq!(parameters.again(InvokeId(1), &Outcome::Failed(failure)), None);
         }
-        assert_eq!(parameters.first(Ticket(2), whole.clone()), whole, "nothing was learnt");
-        parameters.abandon(Ticket(2));
-        assert_eq!(parameters.again(Ticket(2), &refused()), None, "no caller waits for it");
+        assert_eq!(parameters.first(InvokeId(2), whole.clone()), whole, "nothing was learnt");
+        parameters.abandon(InvokeId(2));
+        assert_eq!(parameters.again(InvokeId(2), &refused()), None, "no caller waits for it");
     }
 
     #[test]
     fn a_call_that_is_refused_in_every_form_is_asked_for_once_in_each() {
         let mut parameters = Parameters::default();
-        parameters.first(Ticket(1), make_call(Some("33"), Some("doNotPrompt")));
+        parameters.first(InvokeId(1), make_call(Some("33"), Some("doNotPrompt")));
         let mut requested = Vec::new();
-        while let Some(service) = parameters.again(Ticket(1), &refused()) {
+        while let Some(service) = parameters.again(InvokeId(1), &refused()) {
             requested.push(service);
         }
         assert_eq!(requested, [make_call(None, Some("doNotPrompt")), make_call(None, None)]);

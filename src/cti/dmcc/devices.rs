@@ -33,12 +33,12 @@ pub(super) struct Devices {
 }
 
 impl Devices {
-    pub(super) fn forget_question(&mut self, device: &str) {
+    pub(super) fn forget_query(&mut self, device: &str) {
         self.requested.remove(device);
     }
 
-    /// Returns whether to send the question; `false` while one is open.
-    pub(super) fn ask(&mut self, device: &str) -> bool {
+    /// Returns whether to send the query; `false` while one is open.
+    pub(super) fn begin_query(&mut self, device: &str) -> bool {
         self.requested.insert(device.to_owned())
     }
 

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use lyncpin_proto::csta::{MonitorObject, Outcome, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 
 /// Delay of the release, so that the services of one sign-in or one call need one id.
 const RELEASE_AFTER_MS: u64 = 5_000;
@@ -12,7 +12,7 @@ const RELEASE_AFTER_MS: u64 = 5_000;
 /// The open services and the monitors, each with the devices whose ids it needs.
 #[derive(Debug, Default)]
 pub(super) struct InUse {
-    services: HashMap<Ticket, Open>,
+    services: HashMap<InvokeId, Open>,
     /// By cross-reference id.
     monitors: HashMap<String, String>,
     release_at: Option<Moment>,
@@ -26,7 +26,7 @@ struct Open {
 }
 
 impl InUse {
-    pub(super) fn sent(&mut self, ticket: Ticket, service: &Service) {
+    pub(super) fn sent(&mut self, invoke_id: InvokeId, service: &Service) {
         let mut devices = Vec::new();
         service.clone().for_each_device_mut(|device| devices.push(std::mem::take(device)));
         if let Service::MonitorStop { xref } = service {
@@ -34,13 +34,13 @@ impl InUse {
         }
         let starts_monitor = matches!(service, Service::MonitorStart { object: MonitorObject::Device(_), .. });
         if !devices.is_empty() {
-            self.services.insert(ticket, Open { devices, starts_monitor });
+            self.services.insert(invoke_id, Open { devices, starts_monitor });
         }
     }
 
     /// `outcome` is `None` if the service was given up.
-    pub(super) fn ended(&mut self, ticket: Ticket, outcome: Option<&Outcome>, now: Moment) {
-        let Some(mut open) = self.services.remove(&ticket) else { return };
+    pub(super) fn ended(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, now: Moment) {
+        let Some(mut open) = self.services.remove(&invoke_id) else { return };
         match (outcome, open.devices.pop()) {
             (Some(Outcome::MonitorStart { xref, .. }), Some(device)) if open.starts_monitor => {
                 self.monitors.insert(xref.clone(), device);

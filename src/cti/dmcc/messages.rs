@@ -13,7 +13,7 @@ fn private(writer: &mut Writer, root: &str, fill: impl FnOnce(&mut Writer)) {
     });
 }
 
-pub(super) fn device_question(switch: &str, extension: &str) -> Vec<u8> {
+pub(super) fn device_query(switch: &str, extension: &str) -> Vec<u8> {
     Writer::document("GetThirdPartyDeviceId", AVAYA, |writer| {
         writer.text("switchName", switch);
         writer.text("extension", extension);
@@ -42,7 +42,7 @@ pub(super) fn system_register(namespace: &str, switch: &str) -> Vec<u8> {
 
 /// Requests the state of the connection between AES and switch. `register` is the id from the answer to
 /// [`system_register`].
-pub(super) fn switch_question(namespace: &str, register: Option<&str>, switch: &str) -> Vec<u8> {
+pub(super) fn switch_query(namespace: &str, register: Option<&str>, switch: &str) -> Vec<u8> {
     Writer::document("RequestSystemStatus", namespace, |writer| {
         writer.text_if("sysStatRegisterID", register);
         private(writer, "avaya:RequestSystemStatusPrivateData", |writer| {

@@ -14,7 +14,7 @@ use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::tree::Tree;
 use lyncpin_proto::csta::{self, EventBody, Failure, Outcome, Payload, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, InvokeId};
 
 use self::devices::Devices;
 use self::ending::Endings;
@@ -68,16 +68,16 @@ pub struct DmccDriver {
 #[derive(Debug, Default)]
 enum Register {
     #[default]
-    NotAsked,
+    NotRequested,
     /// Not answered yet, or refused.
-    Asked,
+    Requested,
     Granted(String),
 }
 
 /// A service that cannot be sent before its devices have ids.
 #[derive(Debug)]
 struct Waiting {
-    ticket: Ticket,
+    invoke_id: InvokeId,
     service: Service,
 }
 
@@ -107,7 +107,7 @@ impl DmccDriver {
             }
             Some(Private::RegisterAborted) => {
                 // The next heartbeat registers again.
-                self.register = Register::NotAsked;
+                self.register = Register::NotRequested;
                 return Ok(vec![Output::Received(Received::Noise)]);
             }
             switch => switch,
@@ -147,12 +147,12 @@ impl DmccDriver {
     }
 
     fn interpret(&mut self, mut decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Decoded::Answer { purpose: RequestKind::Service(ticket), content: Content::Outcome(outcome) } =
+        if let Decoded::Answer { purpose: RequestKind::Service(invoke_id), content: Content::Outcome(outcome) } =
             &mut decoded
             && let Some(service) =
-                self.parameters.again(*ticket, outcome).or_else(|| self.endings.next(*ticket, outcome))
+                self.parameters.again(*invoke_id, outcome).or_else(|| self.endings.next(*invoke_id, outcome))
         {
-            return Ok(vec![self.send_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
+            return Ok(vec![self.send_service(*invoke_id, service, now)?, Output::Received(Received::Noise)]);
         }
 
         match decoded {
@@ -211,14 +211,14 @@ impl DmccDriver {
         let namespace = self.connection.namespace();
         let switch = self.switch_name();
         let (purpose, message) = match &self.register {
-            Register::NotAsked => (RequestKind::Register, messages::system_register(namespace, switch)),
-            Register::Asked => (RequestKind::Status, messages::switch_question(namespace, None, switch)),
+            Register::NotRequested => (RequestKind::Register, messages::system_register(namespace, switch)),
+            Register::Requested => (RequestKind::Status, messages::switch_query(namespace, None, switch)),
             Register::Granted(id) => {
-                (RequestKind::Status, messages::switch_question(namespace, Some(id.as_str()), switch))
+                (RequestKind::Status, messages::switch_query(namespace, Some(id.as_str()), switch))
             }
         };
         if purpose == RequestKind::Register {
-            self.register = Register::Asked;
+            self.register = Register::Requested;
         }
         self.connection.invokes.abandon(now, |open| *open == purpose);
         self.connection.request(purpose, &message, now)
@@ -252,17 +252,17 @@ impl DmccDriver {
         if id.is_empty() { None } else { Some(id) }
     }
 
-    fn device_question(&mut self, device: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {
-        let question = messages::device_question(self.switch_name(), device);
-        self.connection.request(RequestKind::DeviceId { device: device.to_owned() }, &question, now)
+    fn device_query(&mut self, device: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {
+        let query = messages::device_query(self.switch_name(), device);
+        self.connection.request(RequestKind::DeviceId { device: device.to_owned() }, &query, now)
     }
 
-    /// Drops questions that no service waits for any more. The AES may never answer for an unknown device.
-    fn forget_idle_questions(&mut self, devices: &[String], now: Moment) {
+    /// Drops queries that no service waits for any more. The AES may never answer for an unknown device.
+    fn forget_idle_queries(&mut self, devices: &[String], now: Moment) {
         for device in devices {
             let is_waited_for = |waiting: &Waiting| self.devices.unnamed(&waiting.service).contains(device);
             if !self.waiting.iter().any(is_waited_for) {
-                self.devices.forget_question(device);
+                self.devices.forget_query(device);
                 let purpose = RequestKind::DeviceId { device: device.clone() };
                 self.connection.invokes.abandon(now, |open| *open == purpose);
             }
@@ -275,8 +275,8 @@ impl DmccDriver {
             .into_iter()
             .partition(|waiting| self.devices.unnamed(&waiting.service).is_empty());
         self.waiting = waiting;
-        for Waiting { ticket, service } in ready {
-            outputs.push(self.send_service(ticket, service, now)?);
+        for Waiting { invoke_id, service } in ready {
+            outputs.push(self.send_service(invoke_id, service, now)?);
         }
         // `Noise`: the answer also proves that the AES responds.
         outputs.push(Output::Received(Received::Noise));
@@ -285,11 +285,11 @@ impl DmccDriver {
 
     /// Refuses the services that wait for this device's id.
     fn refuse_waiting(&mut self, device: &str, refusal: &Outcome) -> Vec<Output> {
-        self.devices.forget_question(device);
+        self.devices.forget_query(device);
         let mut outputs = Vec::new();
         for waiting in std::mem::take(&mut self.waiting) {
             if self.devices.unnamed(&waiting.service).iter().any(|unnamed| unnamed == device) {
-                outputs.push(Output::Received(Received::Answer { ticket: waiting.ticket, outcome: refusal.clone() }));
+                outputs.push(Output::Received(Received::Answer { invoke_id: waiting.invoke_id, outcome: refusal.clone() }));
             } else {
                 self.waiting.push(waiting);
             }
@@ -298,13 +298,13 @@ impl DmccDriver {
         outputs
     }
 
-    fn send_service(&mut self, ticket: Ticket, mut service: Service, now: Moment) -> Result<Output, EncodeError> {
+    fn send_service(&mut self, invoke_id: InvokeId, mut service: Service, now: Moment) -> Result<Output, EncodeError> {
         service.for_each_device_mut(|device| self.devices.hide(device));
         service.for_each_connection_mut(|connection| self.devices.hide(&mut connection.device));
         let payload = Payload::Service(service);
         let body = devices::with_attributes(&csta::encode(&payload, self.connection.namespace()));
-        let bytes = self.connection.request(RequestKind::Service(ticket), &body, now)?;
-        Ok(Output::WriteFor { ticket, bytes })
+        let bytes = self.connection.request(RequestKind::Service(invoke_id), &body, now)?;
+        Ok(Output::WriteFor { invoke_id, bytes })
     }
 }
 
@@ -327,11 +327,11 @@ impl Driver for DmccDriver {
         }
         for output in &outputs {
             match output {
-                Output::Received(Received::Answer { ticket, outcome }) => {
-                    self.in_use.ended(*ticket, Some(outcome), now)
+                Output::Received(Received::Answer { invoke_id, outcome }) => {
+                    self.in_use.ended(*invoke_id, Some(outcome), now)
                 }
-                Output::Received(Received::Unreadable { ticket: Some(ticket), .. }) => {
-                    self.in_use.ended(*ticket, None, now);
+                Output::Received(Received::Unreadable { invoke_id: Some(invoke_id), .. }) => {
+                    self.in_use.ended(*invoke_id, None, now);
                 }
                 _ => {}
             }
@@ -343,7 +343,7 @@ impl Driver for DmccDriver {
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let bytes = match request {
             LinkRequest::Login => self.login(now),
-            LinkRequest::AskStatus => self.request_status(now),
+            LinkRequest::QueryStatus => self.request_status(now),
             request => {
                 encode_own(&mut self.connection, request, self.session_id.as_deref(), self.link.session_duration_s, now)
             }
@@ -352,13 +352,13 @@ impl Driver for DmccDriver {
     }
 
     /// Requests the missing device ids, or sends the service itself if none is missing.
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
-        let service = self.parameters.first(ticket, for_the_switch(service));
-        self.endings.sent(ticket, &service);
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
+        let service = self.parameters.first(invoke_id, for_the_switch(service));
+        self.endings.sent(invoke_id, &service);
         let unnamed = self.devices.unnamed(&service);
         if unnamed.is_empty() {
-            let request = self.send_service(ticket, service.clone(), now)?;
-            self.in_use.sent(ticket, &service);
+            let request = self.send_service(invoke_id, service.clone(), now)?;
+            self.in_use.sent(invoke_id, &service);
             return Ok(vec![request]);
         }
 
@@ -367,31 +367,31 @@ impl Driver for DmccDriver {
         }
         let mut bytes = Vec::new();
         for device in &unnamed {
-            if self.devices.ask(device) {
-                match self.device_question(device, now) {
-                    Ok(question) => bytes.extend(question),
+            if self.devices.begin_query(device) {
+                match self.device_query(device, now) {
+                    Ok(query) => bytes.extend(query),
                     Err(error) => {
-                        self.forget_idle_questions(&unnamed, now);
+                        self.forget_idle_queries(&unnamed, now);
                         return Err(error);
                     }
                 }
             }
         }
 
-        self.in_use.sent(ticket, &service);
-        self.waiting.push(Waiting { ticket, service });
+        self.in_use.sent(invoke_id, &service);
+        self.waiting.push(Waiting { invoke_id, service });
         Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })
     }
 
-    fn abandon(&mut self, ticket: Ticket, now: Moment) {
-        self.parameters.abandon(ticket);
-        self.endings.abandon(ticket);
-        self.in_use.ended(ticket, None, now);
-        self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
-        if let Some(at) = self.waiting.iter().position(|waiting| waiting.ticket == ticket) {
+    fn abandon(&mut self, invoke_id: InvokeId, now: Moment) {
+        self.parameters.abandon(invoke_id);
+        self.endings.abandon(invoke_id);
+        self.in_use.ended(invoke_id, None, now);
+        self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(invoke_id));
+        if let Some(at) = self.waiting.iter().position(|waiting| waiting.invoke_id == invoke_id) {
             let waiting = self.waiting.remove(at);
             let unnamed = self.devices.unnamed(&waiting.service);
-            self.forget_idle_questions(&unnamed, now);
+            self.forget_idle_queries(&unnamed, now);
         }
     }
 

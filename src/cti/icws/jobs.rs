@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
-use lyncpin_proto::machine::link::{SystemStatus, Ticket};
+use lyncpin_proto::machine::link::{SystemStatus, InvokeId};
 use serde_json::Value;
 
 use super::phone::{Consultation, Phone, Stage};
@@ -27,9 +27,9 @@ pub struct Job {
 }
 
 impl IcwsDriver {
-    pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, outputs: &mut Vec<Output>) {
+    pub(super) fn begin(&mut self, invoke_id: InvokeId, service: &Service, outputs: &mut Vec<Output>) {
         let mut refuse = |failure: Failure| {
-            outputs.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure) }));
+            outputs.push(Output::Received(Received::Answer { invoke_id, outcome: Outcome::Failed(failure) }));
         };
         let found = self.phones.get_key_value(device_of(service)).map(|(device, _)| device.clone());
         let Some(device) = found else { return refuse(Failure::invalid_device_id()) };
@@ -38,7 +38,7 @@ impl IcwsDriver {
             Stage::In => {}
             Stage::Out | Stage::Unwatched => return refuse(Failure::device_out_of_service()),
             // After a switchover all users log in again at once.
-            _ => return phone.services.push((ticket, service.clone())),
+            _ => return phone.services.push((invoke_id, service.clone())),
         }
         let planner = Planner { device: &device, phone, statuses: &self.statuses };
         let Plan { steps, finish, ending } = match planner.plan(service) {
@@ -47,13 +47,13 @@ impl IcwsDriver {
         };
         let leaving = ending.as_ref().map(|(call, _)| call.clone());
         phone.endings.extend(ending);
-        self.jobs.insert(ticket, Job { device, steps, finish, ending: leaving, otherwise: None });
-        self.go_on(ticket, &Value::Null, outputs);
+        self.jobs.insert(invoke_id, Job { device, steps, finish, ending: leaving, otherwise: None });
+        self.go_on(invoke_id, &Value::Null, outputs);
     }
 
     /// Sends the job's next request, or answers the service. `body` is the last answer.
-    fn go_on(&mut self, ticket: Ticket, body: &Value, outputs: &mut Vec<Output>) {
-        let Some(job) = self.jobs.get_mut(&ticket) else { return };
+    fn go_on(&mut self, invoke_id: InvokeId, body: &Value, outputs: &mut Vec<Output>) {
+        let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
         if let (Finish::SwitchOff(setting), None) = (&job.finish, job.steps.front())
             && let Some(phone) = self.phones.get(&job.device)
         {
@@ -65,10 +65,10 @@ impl IcwsDriver {
         if let Some(step) = job.steps.pop_front() {
             job.otherwise = step.otherwise;
             let device = job.device.clone();
-            let bytes = self.resource(&device, RequestKind::Job(ticket), step.method, &step.path, step.body);
-            return outputs.push(Output::WriteFor { ticket, bytes });
+            let bytes = self.resource(&device, RequestKind::Job(invoke_id), step.method, &step.path, step.body);
+            return outputs.push(Output::WriteFor { invoke_id, bytes });
         }
-        let Some(job) = self.jobs.remove(&ticket) else { return };
+        let Some(job) = self.jobs.remove(&invoke_id) else { return };
         let outcome = match self.phones.get_mut(&job.device) {
             Some(phone) => {
                 // An answer can overtake a message, or arrive after a newer one. So it only sets the first status.
@@ -79,10 +79,10 @@ impl IcwsDriver {
             }
             None => Outcome::Failed(Failure::resource_out_of_service()),
         };
-        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+        outputs.push(Output::Received(Received::Answer { invoke_id, outcome }));
     }
 
-    pub(super) fn job_answered(&mut self, ticket: Ticket, arrival: Arrival, outputs: &mut Vec<Output>) {
+    pub(super) fn job_answered(&mut self, invoke_id: InvokeId, arrival: Arrival, outputs: &mut Vec<Output>) {
         let (status, body) = match arrival {
             // With these two, a proxy reports that it has no answer either.
             Arrival::Answer { status, body } if !matches!(status, 502 | 504) => (status, body),
@@ -90,30 +90,30 @@ impl IcwsDriver {
             _ => return,
         };
         if status < 300 {
-            return self.go_on(ticket, &body, outputs);
+            return self.go_on(invoke_id, &body, outputs);
         }
-        let Some(job) = self.jobs.get_mut(&ticket) else { return };
+        let Some(job) = self.jobs.get_mut(&invoke_id) else { return };
         if let Some(path) = job.otherwise.take()
             && status < 500
         {
             job.steps.push_front(Step { method: Method::Post, path, body: Value::Null, otherwise: None });
-            return self.go_on(ticket, &Value::Null, outputs);
+            return self.go_on(invoke_id, &Value::Null, outputs);
         }
-        let Some(job) = self.jobs.remove(&ticket) else { return };
+        let Some(job) = self.jobs.remove(&invoke_id) else { return };
         if let (Some(phone), Some(call)) = (self.phones.get_mut(&job.device), &job.ending) {
             phone.endings.remove(call);
         }
         self.warnings.push(format!("PureConnect reports for phone {}: {}", job.device, message_of(status, &body)));
         let outcome = Outcome::Failed(failure(status, &body, &job.finish));
-        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+        outputs.push(Output::Received(Received::Answer { invoke_id, outcome }));
         if matches!(status, 401 | 410) {
             // The session's last messages show whether it may be opened again.
             outputs.push(self.keep_alive(&job.device));
         }
     }
 
-    pub(super) fn abandon_job(&mut self, ticket: Ticket) {
-        if let Some(job) = self.jobs.remove(&ticket)
+    pub(super) fn abandon_job(&mut self, invoke_id: InvokeId) {
+        if let Some(job) = self.jobs.remove(&invoke_id)
             && let Some(phone) = self.phones.get_mut(&job.device)
         {
             phone.has_unanswered_request = true;
@@ -124,21 +124,21 @@ impl IcwsDriver {
     ///
     /// A session concludes from a snapshot that an unanswered command was not carried out. But a server that only pauses
     /// still carries it out.
-    pub(super) fn confirm_snapshot(&mut self, ticket: Ticket, device: &str) -> Option<Output> {
+    pub(super) fn confirm_snapshot(&mut self, invoke_id: InvokeId, device: &str) -> Option<Output> {
         let (device, _) = self.phone(device).filter(|(_, phone)| phone.has_unanswered_request)?;
-        let bytes = self.resource("", RequestKind::Snapshot(ticket, device), Method::Get, "/connection", Value::Null);
-        Some(Output::WriteFor { ticket, bytes })
+        let bytes = self.resource("", RequestKind::Snapshot(invoke_id, device), Method::Get, "/connection", Value::Null);
+        Some(Output::WriteFor { invoke_id, bytes })
     }
 
     /// Answers the snapshot if the server is in service. Otherwise it times out, and the session requests another one.
-    pub(super) fn snapshot_confirmed(&mut self, ticket: Ticket, device: &str, arrival: &Arrival) -> Option<Output> {
+    pub(super) fn snapshot_confirmed(&mut self, invoke_id: InvokeId, device: &str, arrival: &Arrival) -> Option<Output> {
         if checked(arrival)? != Output::Received(Received::Status(SystemStatus::Usable)) {
             return None;
         }
         if let Some(phone) = self.phones.get_mut(device) {
             phone.has_unanswered_request = false;
         }
-        Some(Output::Received(Received::Answer { ticket, outcome: self.snapshot_device(device) }))
+        Some(Output::Received(Received::Answer { invoke_id, outcome: self.snapshot_device(device) }))
     }
 }
 

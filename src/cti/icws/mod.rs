@@ -44,7 +44,7 @@ use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{ConnectionId, Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket, Unreadable};
+use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId, Unreadable};
 use serde_json::Value;
 
 pub use self::accounts::{Accounts, AccountsError};
@@ -63,7 +63,7 @@ use self::switchover::Switchover;
 use self::unreadable::Renewal;
 use self::user_watch::UserWatch;
 use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, RequestTarget};
-use super::centre::CentreAsk;
+use super::centre::CentreRequest;
 use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
 
@@ -86,7 +86,7 @@ pub struct IcwsDriver {
     user_watch: UserWatch,
     status_list: StatusList,
     renewal: Renewal,
-    jobs: BTreeMap<Ticket, Job>,
+    jobs: BTreeMap<InvokeId, Job>,
     people: People,
     names: Names,
     origins: PartyOrigins,
@@ -103,7 +103,7 @@ pub struct IcwsDriver {
 enum RequestKind {
     LogIn,
     /// A log-in that only shows whether another server has become the active one.
-    AskBackup,
+    ProbeBackup,
     StatusList,
     WatchStatusList,
     Listen,
@@ -116,9 +116,9 @@ enum RequestKind {
     /// The subscription to the queue of a phone in service is renewed.
     WatchQueue(Arc<str>),
     WatchUsers,
-    Job(Ticket),
+    Job(InvokeId),
     /// The snapshot of this phone waits for a sign that the server answers.
-    Snapshot(Ticket, Arc<str>),
+    Snapshot(InvokeId, Arc<str>),
     Accounts,
     Names,
     /// Sets the status of the person with this phone.
@@ -202,11 +202,11 @@ impl IcwsDriver {
             Arrival::Message { .. } | Arrival::Alive => self.open.get(&reply.id).cloned(),
             _ => self.open.remove(&reply.id),
         };
-        if purpose != Some(RequestKind::AskBackup) {
+        if purpose != Some(RequestKind::ProbeBackup) {
             self.switchover.note_reply(&reply.arrival);
         }
         match purpose {
-            Some(RequestKind::AskBackup) => outputs.extend(self.switchover.judge_backup(&reply.arrival)),
+            Some(RequestKind::ProbeBackup) => outputs.extend(self.switchover.judge_backup(&reply.arrival)),
             Some(RequestKind::LogIn) => self.logged_in(reply.id, reply.arrival, now, outputs),
             Some(RequestKind::StatusList) => self.status_list_read(&reply.arrival, now, outputs),
             Some(RequestKind::WatchStatusList) => self.status_list_watched(&reply.arrival, now),
@@ -218,9 +218,9 @@ impl IcwsDriver {
             Some(RequestKind::KeepAlive(device)) => self.on_keep_alive(&device, &reply.arrival, now, outputs),
             Some(RequestKind::WatchQueue(device)) => self.queue_watched(&device, &reply.arrival, now, outputs),
             Some(RequestKind::WatchUsers) => outputs.extend(self.users_watched(&reply.arrival, now)),
-            Some(RequestKind::Job(ticket)) => self.job_answered(ticket, reply.arrival, outputs),
-            Some(RequestKind::Snapshot(ticket, device)) => {
-                outputs.extend(self.snapshot_confirmed(ticket, &device, &reply.arrival));
+            Some(RequestKind::Job(invoke_id)) => self.job_answered(invoke_id, reply.arrival, outputs),
+            Some(RequestKind::Snapshot(invoke_id, device)) => {
+                outputs.extend(self.snapshot_confirmed(invoke_id, &device, &reply.arrival));
             }
             Some(RequestKind::Accounts) => self.accounts_read(reply.arrival, outputs),
             Some(RequestKind::Names) => outputs.extend(names_read(reply.arrival)),
@@ -341,7 +341,7 @@ fn checked(arrival: &Arrival) -> Option<Output> {
         // The page of a proxy proves nothing about the contact centre.
         200 | 502 | 504 => {
             let reason = format!("the answer to the heartbeat is not JSON, and its status is {status}").into();
-            Received::Unreadable { ticket: None, error: Unreadable { why: reason, is_well_formed: false } }
+            Received::Unreadable { invoke_id: None, error: Unreadable { why: reason, is_well_formed: false } }
         }
         _ => Received::Noise,
     }))
@@ -384,7 +384,7 @@ impl Driver for IcwsDriver {
                 self.servers.begin();
                 vec![self.attempt(now)]
             }
-            LinkRequest::AskStatus => {
+            LinkRequest::QueryStatus => {
                 self.switchover.note_heartbeat(now);
                 vec![Output::Write(self.resource("", RequestKind::Check, Method::Get, "/connection", Value::Null))]
             }
@@ -404,19 +404,19 @@ impl Driver for IcwsDriver {
         })
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let mut outputs = Vec::new();
         let outcome = match service {
             Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },
             Service::GetCstaFeatures { .. } => Outcome::GetCstaFeatures { features: self.statuses.offered() },
             Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
-                self.monitor_start(ticket, device, now, &mut outputs);
+                self.monitor_start(invoke_id, device, now, &mut outputs);
                 return Ok(outputs);
             }
             Service::MonitorStop { xref } => self.monitor_stop(xref, now),
             Service::SnapshotDevice { device } => {
                 outputs.extend(self.check_calls(device, now));
-                if let Some(request) = self.confirm_snapshot(ticket, device) {
+                if let Some(request) = self.confirm_snapshot(invoke_id, device) {
                     outputs.push(request);
                     return Ok(outputs);
                 }
@@ -424,21 +424,21 @@ impl Driver for IcwsDriver {
             }
             Service::SnapshotCall { call } => self.snapshot_call(call),
             service => {
-                self.begin(ticket, service, &mut outputs);
+                self.begin(invoke_id, service, &mut outputs);
                 return Ok(outputs);
             }
         };
-        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+        outputs.push(Output::Received(Received::Answer { invoke_id, outcome }));
         self.origins.mark(&mut outputs);
         Ok(outputs)
     }
 
     /// The last request may still take effect. The requests after it are dropped.
-    fn abandon(&mut self, ticket: Ticket, _: Moment) {
-        self.abandon_job(ticket);
+    fn abandon(&mut self, invoke_id: InvokeId, _: Moment) {
+        self.abandon_job(invoke_id);
         for phone in self.phones.values_mut() {
-            phone.waiting.retain(|waiting| *waiting != ticket);
-            phone.services.retain(|(waiting, _)| *waiting != ticket);
+            phone.waiting.retain(|waiting| *waiting != invoke_id);
+            phone.services.retain(|(waiting, _)| *waiting != invoke_id);
         }
     }
 
@@ -446,8 +446,8 @@ impl Driver for IcwsDriver {
         self.statuses.take_ids()
     }
 
-    fn ask_centre(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
-        self.on_centre_request(ask, now)
+    fn send_to_centre(&mut self, request: CentreRequest, now: Moment) -> Vec<Output> {
+        self.on_centre_request(request, now)
     }
 
     fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) {
@@ -472,7 +472,7 @@ impl Driver for IcwsDriver {
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         self.login_tick(now, &mut outputs);
-        self.ask_backups_if_due(now, &mut outputs);
+        self.probe_backups_if_due(now, &mut outputs);
         self.renew_if_due(now, &mut outputs);
         outputs.extend(self.user_watch_tick(now));
         if self.status_list.deadline().is_some_and(|at| at <= now) {

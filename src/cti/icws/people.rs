@@ -13,7 +13,7 @@ use super::refusal::words;
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, RequestTarget, segment};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::centre::{CentreAccount, CentreAsk, CentreReport};
+use crate::centre::{CentreAccount, CentreRequest, CentreReport};
 
 /// The accounts file is read again after this time.
 const ACCOUNTS_EVERY_MS: u64 = 10_000;
@@ -131,9 +131,9 @@ impl People {
 }
 
 impl IcwsDriver {
-    pub(super) fn on_centre_request(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
-        match ask {
-            CentreAsk::Follow => {
+    pub(super) fn on_centre_request(&mut self, request: CentreRequest, now: Moment) -> Vec<Output> {
+        match request {
+            CentreRequest::Follow => {
                 self.people.is_followed = true;
                 self.people.reported.clear();
                 let mut outputs = Vec::new();
@@ -141,7 +141,7 @@ impl IcwsDriver {
                 outputs.extend(self.read_accounts(now));
                 outputs
             }
-            CentreAsk::SetStatus { device, status } => {
+            CentreRequest::SetStatus { device, status } => {
                 let open = self.people.being_set.get_mut(&device);
                 if let Some(open) = open.filter(|open| now < open.until) {
                     open.next = Some(status);

@@ -7,7 +7,7 @@ use lyncpin_proto::csta::{
     PartyInSnapshot, Service,
 };
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 use serde_json::Value;
 
 use super::queue::{Leg, Legs, Queue, is_disconnected};
@@ -72,9 +72,9 @@ pub struct Phone {
     /// The contact centre's own text about the station, until the licence shows the reason.
     pub station_refused: Option<Refusal>,
     /// Monitors that wait for the log-in.
-    pub waiting: Vec<Ticket>,
+    pub waiting: Vec<InvokeId>,
     /// Other services that wait for it, for example after a switchover.
-    pub services: Vec<(Ticket, Service)>,
+    pub services: Vec<(InvokeId, Service)>,
     pub xrefs: Vec<String>,
     pub queue: Queue,
     /// When its calls were last checked for a snapshot, or when it began.
@@ -135,8 +135,8 @@ impl Phone {
     /// Refuses all services that wait, and reports that the phone is out of service.
     pub fn leave_service(&mut self, device: &str, stage: Stage, failure: &Failure, outputs: &mut Vec<Output>) {
         self.stage = stage;
-        for ticket in self.waiting.drain(..).chain(self.services.drain(..).map(|(ticket, _)| ticket)) {
-            outputs.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure.clone()) }));
+        for invoke_id in self.waiting.drain(..).chain(self.services.drain(..).map(|(invoke_id, _)| invoke_id)) {
+            outputs.push(Output::Received(Received::Answer { invoke_id, outcome: Outcome::Failed(failure.clone()) }));
         }
         self.is_in_service(device, false, outputs);
     }

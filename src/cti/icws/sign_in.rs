@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use lyncpin_proto::csta::{Failure, Outcome};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 use serde_json::{Value, json};
 
 use super::phone::{Phone, Stage};
@@ -24,20 +24,20 @@ const LEAVE_AFTER_MS: u64 = 5_000;
 const RETRY_MS: u64 = 30_000;
 
 impl IcwsDriver {
-    pub(super) fn monitor_start(&mut self, ticket: Ticket, device: &str, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn monitor_start(&mut self, invoke_id: InvokeId, device: &str, now: Moment, outputs: &mut Vec<Output>) {
         if self.phones.len() >= PHONES_MAX && !self.phones.contains_key(device) {
             let outcome = Outcome::Failed(Failure::overall_monitor_limit_exceeded());
-            return outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+            return outputs.push(Output::Received(Received::Answer { invoke_id, outcome }));
         }
         let name: Arc<str> = self.phones.get_key_value(device).map_or_else(|| device.into(), |(name, _)| name.clone());
         let phone = self.phones.entry(name.clone()).or_insert_with(|| Phone::new(now));
         phone.leaves_at = None;
-        phone.waiting.push(ticket);
+        phone.waiting.push(invoke_id);
         match phone.stage {
             Stage::In => self.grant(&name, outputs),
             Stage::Out => {
                 let bytes = self.log_in(&name, now);
-                outputs.push(Output::WriteFor { ticket, bytes });
+                outputs.push(Output::WriteFor { invoke_id, bytes });
             }
             Stage::Unwatched => outputs.extend(self.watch_queue(&name)),
             _ => {}
@@ -68,13 +68,13 @@ impl IcwsDriver {
     /// Answers the services that wait for the user's log-in.
     fn grant(&mut self, device: &Arc<str>, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get_mut(device) else { return };
-        for ticket in std::mem::take(&mut phone.waiting) {
+        for invoke_id in std::mem::take(&mut phone.waiting) {
             self.last_xref += 1;
             let xref = self.last_xref.to_string();
             phone.xrefs.push(xref.clone());
             self.monitors.insert(xref.clone(), device.clone());
             let outcome = Outcome::MonitorStart { xref, existing_calls: None };
-            outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+            outputs.push(Output::Received(Received::Answer { invoke_id, outcome }));
         }
     }
 
@@ -99,12 +99,12 @@ impl IcwsDriver {
     ) -> Option<Output> {
         let phone = self.phones.get_mut(device)?;
         phone.stage = stage;
-        let ticket = phone.waiting.first().copied();
+        let invoke_id = phone.waiting.first().copied();
         // The gateway's own session watches the queue.
         let session = if matches!(stage, Stage::Subscribing { .. }) { "" } else { device };
         let bytes = self.resource(session, RequestKind::SignIn(device.clone(), stage), method, path, body);
-        Some(match ticket {
-            Some(ticket) => Output::WriteFor { ticket, bytes },
+        Some(match invoke_id {
+            Some(invoke_id) => Output::WriteFor { invoke_id, bytes },
             None => Output::Write(bytes),
         })
     }
@@ -179,8 +179,8 @@ impl IcwsDriver {
             self.schedule(device, now.after_ms(KEEP_ALIVE_MS));
             self.grant(device, outputs);
             let services = self.phones.get_mut(device).map(|phone| std::mem::take(&mut phone.services));
-            for (ticket, service) in services.unwrap_or_default() {
-                self.begin(ticket, &service, outputs);
+            for (invoke_id, service) in services.unwrap_or_default() {
+                self.begin(invoke_id, &service, outputs);
             }
         }
     }

@@ -16,31 +16,31 @@ const SILENCE_MS: u64 = 2_000;
 #[derive(Debug, Default)]
 pub struct Switchover {
     /// `None`: the present server has sent something since the last heartbeat.
-    ask_at: Option<Moment>,
+    probe_at: Option<Moment>,
     /// Further log-ins could lock the account.
     is_password_refused: bool,
 }
 
 impl Switchover {
     pub fn deadline(&self) -> Option<Moment> {
-        if self.is_password_refused { None } else { self.ask_at }
+        if self.is_password_refused { None } else { self.probe_at }
     }
 
     pub fn note_heartbeat(&mut self, now: Moment) {
-        self.ask_at.get_or_insert(now.after_ms(SILENCE_MS));
+        self.probe_at.get_or_insert(now.after_ms(SILENCE_MS));
     }
 
     /// Handles a reply of the present server. A status from 500 may be that of a proxy.
     pub fn note_reply(&mut self, arrival: &Arrival) {
         if matches!(arrival, Arrival::Answer { status: ..500, .. } | Arrival::Message { .. } | Arrival::Alive) {
-            self.ask_at = None;
+            self.probe_at = None;
         }
     }
 
     /// Handles the reply of another server. If that one is active, the link ends, and connects to it.
     pub fn judge_backup(&mut self, arrival: &Arrival) -> Option<Output> {
         let Arrival::Answer { status, body } = arrival else { return None };
-        if *status == 201 && self.ask_at.is_some() {
+        if *status == 201 && self.probe_at.is_some() {
             return Some(Output::Received(Received::Terminated));
         }
         self.is_password_refused |= is_about_account(*status, body);
@@ -49,17 +49,17 @@ impl Switchover {
 }
 
 impl IcwsDriver {
-    pub(super) fn ask_backups_if_due(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn probe_backups_if_due(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         if self.switchover.deadline().is_none_or(|at| now < at) {
             return;
         }
-        self.switchover.ask_at = Some(now.after_ms(SILENCE_MS));
+        self.switchover.probe_at = Some(now.after_ms(SILENCE_MS));
         // One round at a time, so that a slow server does not collect log-ins.
-        if self.open.values().any(|purpose| *purpose == RequestKind::AskBackup) {
+        if self.open.values().any(|purpose| *purpose == RequestKind::ProbeBackup) {
             return;
         }
         for host in self.servers.others() {
-            outputs.push(Output::Write(self.request("", RequestKind::AskBackup, RequestTarget::LogIn { host })));
+            outputs.push(Output::Write(self.request("", RequestKind::ProbeBackup, RequestTarget::LogIn { host })));
         }
     }
 }

@@ -79,7 +79,7 @@ async fn report(mailer: &Arc<Mailer>, node: &Node, backend: &dyn Backend, mut le
         } else {
             quorum_seen_at.elapsed() > ELECTION_MAX
         };
-        let HealthStatus { mut problems, message, .. } = HealthStatus::ask(backend).await;
+        let HealthStatus { mut problems, message, .. } = HealthStatus::request(backend).await;
         // This node's own alert about mail is over when the mail arrives.
         problems.retain(|problem| {
             problem.id != AlertKind::Mail.code() || problem.node.as_ref() != Some(&mailer.sender.node)

@@ -61,7 +61,7 @@ async fn sweep(records: &Records, seat: &str, now_ms: u64, keep_ms: u64) -> Stor
         if batch.is_empty() {
             break;
         }
-        outbox::settle(records, &[], &batch).await?;
+        outbox::complete(records, &[], &batch).await?;
     }
     Ok(())
 }

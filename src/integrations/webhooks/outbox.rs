@@ -16,7 +16,7 @@ use super::status::Stored;
 pub(super) const BATCH_MAX: usize = 256;
 
 /// The key of an event, and the receiver that no longer needs it. `None`: no receiver has needed it.
-pub(super) type Settled<'a> = (Arc<str>, Option<&'a str>);
+pub(super) type Completed<'a> = (Arc<str>, Option<&'a str>);
 
 /// Oldest first.
 pub(super) fn keys(records: &Records) -> Vec<Arc<str>> {
@@ -47,7 +47,7 @@ fn kind(queued: &QueuedEvent) -> WebhookEvent {
 }
 
 /// Notes the receivers in the events, and removes each event that waits for none of `receivers`. Safe to repeat.
-pub(super) async fn settle(records: &Records, receivers: &[WebhookReceiver], batch: &[Settled<'_>]) -> Stored {
+pub(super) async fn complete(records: &Records, receivers: &[WebhookReceiver], batch: &[Completed<'_>]) -> Stored {
     let mut done: BTreeMap<Arc<str>, Vec<String>> = BTreeMap::new();
     for (key, receiver) in batch {
         done.entry(key.clone()).or_default().extend(receiver.map(str::to_owned));

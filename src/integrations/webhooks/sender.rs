@@ -23,7 +23,7 @@ use tokio::time::sleep;
 use tracing::{debug, info, warn};
 
 use super::machine::{Attempt, Event, Queue, ReceiverState};
-use super::outbox::{self, BATCH_MAX, Settled};
+use super::outbox::{self, BATCH_MAX, Completed};
 use super::status::{Status, Stored};
 
 /// The precision of back-offs. Results are stored this often, so a takeover repeats the events of this time.
@@ -46,7 +46,7 @@ pub(super) struct Sender<'a> {
     queues: Vec<RefCell<Queue>>,
     pushed: Notify,
     /// At most one for each event of the outbox and each receiver.
-    unsaved: RefCell<VecDeque<Settled<'a>>>,
+    unsaved: RefCell<VecDeque<Completed<'a>>>,
 }
 
 impl<'a> Sender<'a> {
@@ -147,7 +147,7 @@ impl<'a> Sender<'a> {
         let queue = &self.queues[receiver];
         let Some(queued) = outbox::load(self.records, &event.key) else {
             // The previous sender has delivered it.
-            return queue.borrow_mut().settle(&event);
+            return queue.borrow_mut().complete(&event);
         };
         let attempt = self.network.post(receiver, queued.event.id(), payload(&queued.event, &queued.people)).await;
         queue.borrow_mut().finish(&event, &attempt, self.clock.now());
@@ -158,17 +158,17 @@ impl<'a> Sender<'a> {
             sleep(TICK).await;
             // Reports first: a takeover may count a dropped event twice, but does not hide it.
             if self.network.may_act()
-                && let Err(error) = self.save_reports().await.and(self.save_settled().await)
+                && let Err(error) = self.save_reports().await.and(self.save_completed().await)
             {
                 debug!(reason = %error, "the results of webhooks are not stored yet");
             }
         }
     }
 
-    async fn save_settled(&self) -> Stored {
+    async fn save_completed(&self) -> Stored {
         while !self.unsaved.borrow().is_empty() {
             let batch: Vec<_> = self.unsaved.borrow().iter().take(BATCH_MAX).cloned().collect();
-            outbox::settle(self.records, self.receivers, &batch).await?;
+            outbox::complete(self.records, self.receivers, &batch).await?;
             self.unsaved.borrow_mut().drain(..batch.len());
         }
         Ok(())
@@ -183,9 +183,9 @@ impl<'a> Sender<'a> {
                 queue.borrow_mut().resume();
             }
             let has_new_url = stored.resumed_for.is_some_and(|(_, url)| url != resumed_for.1);
-            let settled = queue.borrow_mut().take_settled();
+            let completed = queue.borrow_mut().take_completed();
             let resumed_for = Some(resumed_for);
-            self.unsaved.borrow_mut().extend(settled.into_iter().map(|key| (key, Some(name))));
+            self.unsaved.borrow_mut().extend(completed.into_iter().map(|key| (key, Some(name))));
             let report = queue.borrow().report(self.clock.now());
             if (&report, resumed_for) != (&stored.report, stored.resumed_for) {
                 let update = |status: &mut Status| {

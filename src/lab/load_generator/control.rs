@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::traffic::Counted;
-use crate::workload::Asked;
+use crate::workload::RequestCounts;
 
 /// A command or a query on the control port.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -54,7 +54,7 @@ pub struct LoadMix {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct LoadResults {
     /// One entry for each user who sent requests.
-    pub asked: Vec<Asked>,
+    pub asked: Vec<RequestCounts>,
     /// Each command by its name, with the result that its user got.
     #[serde(rename = "told")]
     pub results: Vec<(String, CommandResult)>,

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 
 use super::control::{CommandResult, LoadMix, LoadResults};
 use crate::pbx_control::PbxControl;
-use crate::workload::{Asked, Caller, Results, Shift, ask};
+use crate::workload::{RequestCounts, Caller, Results, Shift, send_request};
 
 /// Pause after a request without an answer.
 const UNANSWERED_DELAY_MS: u64 = 5;
@@ -21,7 +21,7 @@ const RING_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub struct Load {
     shift: Shift,
-    asking: JoinHandle<Vec<Asked>>,
+    asking: JoinHandle<Vec<RequestCounts>>,
     working: JoinHandle<Vec<Vec<(String, CommandResult)>>>,
 }
 
@@ -37,7 +37,7 @@ impl Load {
         let working = spawn_task(join_all(working.collect::<Vec<_>>()));
         let asking = asking.into_iter().map(|user| {
             let service = Service::GetCstaFeatures { line: Some(user.line()) };
-            ask(user, service, [mix.pause_ms, UNANSWERED_DELAY_MS], shift.clone())
+            send_request(user, service, [mix.pause_ms, UNANSWERED_DELAY_MS], shift.clone())
         });
         let asking = spawn_task(join_all(asking.collect::<Vec<_>>()));
         Self { shift, asking, working }

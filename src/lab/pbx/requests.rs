@@ -25,10 +25,10 @@ const SYSTEM_STATUS: [&str; 9] = [
 
 impl Switch {
     pub fn request(&mut self, request: &Request) -> Reply {
-        self.ask(request).unwrap_or_else(|error| Reply::Error { error })
+        self.try_request(request).unwrap_or_else(|error| Reply::Error { error })
     }
 
-    fn ask(&mut self, request: &Request) -> Result<Reply, RequestError> {
+    fn try_request(&mut self, request: &Request) -> Result<Reply, RequestError> {
         use LocalState::{Alerting, Connected, Fail, Hold, Initiated};
         let applied = match request {
             Request::Ring { device, from } => self.model.ring(device, from.as_deref()),

@@ -141,7 +141,7 @@ impl PoolLab {
     }
 
     /// Whether clients must send a password, like applications that are not in the topology.
-    pub fn ask_for_passwords(&self, asks: bool) {
+    pub fn require_passwords(&self, asks: bool) {
         self.inside().is_strange = asks;
     }
 

@@ -173,7 +173,7 @@ impl Call {
     }
 
     /// The open requests of a connection that is lost, as new transactions for another one (RFC 3263 §4.3).
-    pub fn ask_again(&mut self, lost: u64, flow: u64) -> Vec<Message> {
+    pub fn resend(&mut self, lost: u64, flow: u64) -> Vec<Message> {
         let mut again = Vec::new();
         for pending in self.pending.iter_mut().filter(|pending| pending.flow == lost) {
             let old = std::mem::replace(&mut pending.branch, branch());

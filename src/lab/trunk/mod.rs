@@ -203,7 +203,7 @@ impl TrunkPeer {
         let again = self.shared.with(id, |call| {
             let lost = call.pending.iter().find(|pending| pending.method == "INVITE")?.flow;
             call.flow = flow;
-            Some(call.ask_again(lost, flow))
+            Some(call.resend(lost, flow))
         });
         again.iter().flatten().for_each(|invite| self.shared.send(flow, invite));
     }
@@ -251,7 +251,7 @@ impl TrunkPeer {
             Some(call.invite(direction))
         });
         invite.iter().for_each(|invite| self.shared.send(flow, invite));
-        self.shared.ask_again(flow).await;
+        self.shared.resend(flow).await;
     }
 
     /// Transfers the call to another number (RFC 3515).
@@ -325,7 +325,7 @@ impl Shared {
             Some(request)
         });
         request.iter().for_each(|request| self.send(flow, request));
-        self.ask_again(flow).await;
+        self.resend(flow).await;
     }
 
     fn new_call(&self, id: usize, flow: u64) -> Call {

@@ -127,19 +127,19 @@ impl Shared {
         runtime::spawn(Box::pin(async move {
             shared.run_connection(flow, stream, waiting).await;
             shared.0.transport.with(|flows| flows.open.remove(&flow));
-            shared.ask_again(flow).await;
+            shared.resend(flow).await;
         }));
         flow
     }
 
     /// If a connection is closed, sends its open requests over another one. Those that begin a call are lost.
-    pub(super) async fn ask_again(&self, mut lost: u64) {
+    pub(super) async fn resend(&self, mut lost: u64) {
         let is_open = |flow: u64| self.0.transport.with(|flows| flows.open.contains_key(&flow));
         while !is_open(lost) && self.lock().calls.values().any(|call| call.waits_on(lost)) {
             let flow = self.flow(None, 0).await;
             let mut again = Vec::new();
             for call in self.lock().calls.values_mut().filter(|call| call.waits_on(lost)) {
-                again.extend(call.ask_again(lost, flow));
+                again.extend(call.resend(lost, flow));
             }
             again.iter().for_each(|request| self.send(flow, request));
             lost = flow;

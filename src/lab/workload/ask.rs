@@ -12,7 +12,7 @@ use super::shift::Shift;
 const END_TOLERANCE: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Asked {
+pub struct RequestCounts {
     pub answered: usize,
     pub unanswered: usize,
     /// The longest time from one answer to the next.
@@ -20,7 +20,7 @@ pub struct Asked {
 }
 
 /// Sends the service again and again until the shift ends. `pauses_ms`: after an answer, and after a request without one.
-pub async fn ask(user: RccUser, service: Service, pauses_ms: [u64; 2], shift: Shift) -> Asked {
+pub async fn send_request(user: RccUser, service: Service, pauses_ms: [u64; 2], shift: Shift) -> RequestCounts {
     let (mut longest, mut answered, mut unanswered, mut last) = (Duration::ZERO, 0, 0, Instant::now());
     while shift.goes_on() {
         match user.invoke(service.clone()).await {
@@ -37,5 +37,5 @@ pub async fn ask(user: RccUser, service: Service, pauses_ms: [u64; 2], shift: Sh
         }
     }
     let longest = longest.max(last.elapsed().saturating_sub(END_TOLERANCE));
-    Asked { answered, unanswered, longest_pause_ms: longest.as_millis() as u64 }
+    RequestCounts { answered, unanswered, longest_pause_ms: longest.as_millis() as u64 }
 }

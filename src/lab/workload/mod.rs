@@ -10,7 +10,7 @@ mod services;
 mod shift;
 mod tasks;
 
-pub use ask::{Asked, ask};
+pub use ask::{RequestCounts, send_request};
 pub use blind_time::blind_times_ms;
 pub use call::{Plan, Players};
 pub use caller::{CallFailure, Caller, talk};

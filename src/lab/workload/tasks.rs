@@ -9,7 +9,7 @@ use lyncpin_proto::csta::Service;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::ask::ask;
+use super::ask::send_request;
 use super::caller::{Caller, talk};
 use super::results::Results;
 use super::shift::Shift;
@@ -91,7 +91,7 @@ impl Workload {
             };
             let shift = self.shift.clone();
             tasks.spawn(async move {
-                ask(user, service, [REQUEST_INTERVAL_MS; 2], shift).await;
+                send_request(user, service, [REQUEST_INTERVAL_MS; 2], shift).await;
             });
         }
         for (n, user) in callers.into_iter().enumerate() {

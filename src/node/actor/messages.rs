@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use actix::{Message, MessageResponse, Recipient};
-use lyncpin_cti::centre::CentreAsk;
-use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_cti::centre::CentreRequest;
+use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::csta::{Event, Outcome, Service};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::{FlowId, Retire};
@@ -73,7 +73,7 @@ pub(crate) struct EndStandby;
 /// Node → link: the state of each of these devices. `None`: the link has no monitor for it, and needs none.
 #[derive(Message)]
 #[rtype(result = "Vec<Option<PhoneState>>")]
-pub(crate) struct AskPhones(pub Vec<Arc<str>>);
+pub(crate) struct QueryPhones(pub Vec<Arc<str>>);
 
 /// A phone in the table of a link.
 #[derive(Clone, Debug, Default)]
@@ -89,7 +89,7 @@ pub(crate) struct PhoneState {
 /// Node → link: the bound sessions. Those with calls come first.
 #[derive(Message)]
 #[rtype(result = "Vec<SessionId>")]
-pub(crate) struct AskSessions;
+pub(crate) struct QuerySessions;
 
 /// Switchover → link: the other node needs this phone's monitor, so stop it as soon as its last session has left.
 /// Returns those sessions.
@@ -151,24 +151,24 @@ pub struct Recovered {
 }
 
 /// Session → link: send this service to the PBX. A bound session always receives exactly one
-/// [`FromLink::Settled`], at the latest after `deadline_ms` or the link's `request_timeout_ms`, whichever is
+/// [`FromLink::Completed`], at the latest after `deadline_ms` or the link's `request_timeout_ms`, whichever is
 /// shorter. Only a MonitorStart first waits for its turn, and then has the link's time-out.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub struct Invoke {
     pub session: SessionId,
-    pub ask: ServiceId,
+    pub request_id: RequestId,
     pub service: Service,
     pub deadline_ms: u64,
 }
 
 /// Session → link: a monitor, a snapshot or a setting that the session needs for itself. The link answers from its table
-/// of phones if it can. Otherwise the service waits for its turn. One [`FromLink::Settled`] follows.
+/// of phones if it can. Otherwise the service waits for its turn. One [`FromLink::Completed`] follows.
 #[derive(Debug, Message)]
 #[rtype(result = "()")]
 pub(crate) struct Synchronise {
     pub session: SessionId,
-    pub ask: ServiceId,
+    pub request_id: RequestId,
     pub service: Service,
     /// Whether the setting is on in the session's record.
     pub recorded: Option<bool>,
@@ -181,7 +181,7 @@ pub(crate) struct Synchronise {
 /// Node → link: a request about the statuses of people at a contact centre. Lost if the link is down.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub struct AskCentre(pub CentreAsk);
+pub struct ToCentre(pub CentreRequest);
 
 /// Node → link: the node has gained or lost its lease. Without a lease another node may take over.
 #[derive(Message)]
@@ -202,7 +202,7 @@ pub enum FromLink {
     Down,
     /// The result of a service. If a MonitorStart succeeds, the link routes all later messages with its
     /// cross-reference id to this session.
-    Settled { ask: ServiceId, result: Result<Outcome, LinkFailed> },
+    Completed { request_id: RequestId, result: Result<Outcome, LinkFailed> },
     /// An event of one of this session's monitors. `xref` is assigned by the PBX and valid in this generation.
     Event(Event),
     /// Events for this session were dropped because its mailbox was full: take a snapshot and reconcile.

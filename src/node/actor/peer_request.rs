@@ -13,7 +13,7 @@ use serde::de::{self, DeserializeOwned};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::failover::following::Question;
+use super::failover::following::FollowRequest;
 use crate::store::peers::Peers;
 use crate::transport::Withheld;
 
@@ -44,7 +44,7 @@ pub enum PeerRequest {
     Reach(Report),
     /// Answered with the state of these sessions' phones. Its line is the bare question, without a variant's name.
     #[serde(skip)]
-    Follow(Question),
+    Follow(FollowRequest),
     /// A request of the admin API, which defines its type and its reply.
     #[serde(rename = "admin")]
     Admin(Box<RawValue>),
@@ -100,10 +100,10 @@ pub enum RequestError {
     /// Definite: nothing was sent.
     #[error(transparent)]
     Encode(#[from] serde_json::Error),
-    /// Unsettled: the link has failed, or the other node has reported an error.
+    /// Unresolved: the link has failed, or the other node has reported an error.
     #[error(transparent)]
     Failed(Box<dyn Error + Send + Sync>),
-    /// Unsettled: the other node may have acted on the request.
+    /// Unresolved: the other node may have acted on the request.
     #[error("the answer of {node} is not understood: {source}")]
     Malformed { node: String, source: serde_json::Error },
 }
@@ -111,7 +111,7 @@ pub enum RequestError {
 impl PeerRequest {
     pub fn encode(&self, payload: &[u8]) -> serde_json::Result<Vec<u8>> {
         let mut bytes = match self {
-            Self::Follow(question) => serde_json::to_vec(question)?,
+            Self::Follow(request) => serde_json::to_vec(request)?,
             _ => serde_json::to_vec(self)?,
         };
         bytes.push(b'\n');
@@ -198,7 +198,7 @@ mod tests {
                 PeerRequest::Reach(Report { takes_users: true, systems: vec![(None, Reach::Lost { for_ms: 7 })] }),
                 r#"{"reach":{"takes_users":true,"systems":[[null,{"lost":{"for_ms":7}}]]}}"#,
             ),
-            (PeerRequest::Follow(Question::new(vec![session()], false)), r#"{"follow":["5f"],"have_moved":false}"#),
+            (PeerRequest::Follow(FollowRequest::new(vec![session()], false)), r#"{"follow":["5f"],"have_moved":false}"#),
             (PeerRequest::Admin(raw(r#""services""#)), r#"{"admin":"services"}"#),
             (PeerRequest::PhonePage(raw(r#"{"views":{"users":[]}}"#)), r#"{"phone_page":{"views":{"users":[]}}}"#),
         ]

@@ -95,7 +95,7 @@ pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
         return !Privacy { days_max, ..feed.privacy }.has_expired(call_back.call.last_ms(), now);
     }
     if feed.list() == CallRecords::Masked {
-        call_back.settled_by = Some(String::new());
+        call_back.closed_by = Some(String::new());
         call_back.settler = None;
         call_back.message = None;
     }
@@ -334,11 +334,11 @@ pub(super) mod tests {
         let mut call_back = feed.call_back(lost("tel:5102")).unwrap();
         call_back.call.started_ms = now_ms - 2 * CORRECTION_MS;
         call_back.message = Some(Box::default());
-        for (settled_ms, number) in
+        for (closed_ms, number) in
             [(None, "tel:5102"), (Some(now_ms), "tel:5102"), (Some(now_ms - CORRECTION_MS), "xx02")]
         {
-            call_back.settled_ms = settled_ms;
-            call_back.settled_by = settled_ms.map(|_| "Bob".to_owned());
+            call_back.closed_ms = closed_ms;
+            call_back.closed_by = closed_ms.map(|_| "Bob".to_owned());
             assert!(keep_call_back(&feed, &mut call_back));
             assert_eq!((call_back.call.number.as_str(), call_back.message.is_some()), (number, number == "tel:5102"));
         }
@@ -351,9 +351,9 @@ pub(super) mod tests {
             let now_ms = feed.clock.now().0;
             let mut call_back = feed.call_back(lost("tel:5102")).unwrap();
             call_back.call.started_ms = now_ms - 2 * CORRECTION_MS;
-            for (settled_ms, is_kept) in [(None, true), (Some(now_ms), true), (Some(now_ms - CORRECTION_MS), false)] {
-                call_back.settled_ms = settled_ms;
-                call_back.settled_by = settled_ms.map(|_| "Bob".to_owned());
+            for (closed_ms, is_kept) in [(None, true), (Some(now_ms), true), (Some(now_ms - CORRECTION_MS), false)] {
+                call_back.closed_ms = closed_ms;
+                call_back.closed_by = closed_ms.map(|_| "Bob".to_owned());
                 assert_eq!(keep_call_back(&feed, &mut call_back), is_kept, "{history}");
             }
         }

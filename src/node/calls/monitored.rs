@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::call_back::{CallBack, Settlement};
+use lyncpin_proto::machine::call_back::{CallBack, Closing};
 use lyncpin_proto::machine::call_journal::{Journal, PhoneCall};
 use lyncpin_proto::machine::monitored_call::{Check, LegReport, MonitoredCall, Observer, CallBackDecision, journal_of_call};
 use parking_lot::Mutex;
@@ -201,7 +201,7 @@ impl CallFeed {
     fn revised(&self, stored: Option<&CallBack>, decision: &CallBackDecision) -> Option<CallBack> {
         let CallBackDecision::Reached { by, .. } = decision else { return self.call_back_for(decision) };
         let mut call_back = stored?.clone();
-        call_back.settle(&Settlement { name: by.clone(), person: None, at_ms: self.clock.now().0 });
+        call_back.close(&Closing { name: by.clone(), person: None, at_ms: self.clock.now().0 });
         Some(call_back)
     }
 }

@@ -1,4 +1,4 @@
-//! A user's state and its open requests: sent, repeated, settled.
+//! A user's state and its open requests: sent, repeated, completed.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,8 +19,8 @@ use super::{UserOptions, Violation};
 pub(super) const OPEN_MAX: usize = 16;
 /// Limit of events that arrived before the MonitorStart outcome, over another flow. They are stored until it arrives.
 pub(super) const EARLY_EVENTS_MAX: usize = 16;
-/// Limit of stored settled requests, with which a second answer is recognised.
-const SETTLED_MAX: usize = 8;
+/// Limit of stored completed requests, with which a second answer is recognised.
+const COMPLETED_MAX: usize = 8;
 /// Limit of stored calls that this user placed.
 const PLACED_MAX: usize = 4;
 
@@ -37,7 +37,7 @@ pub(super) struct Core {
     pub events: u64,
     pub keepalives: u64,
     open: Vec<Open>,
-    settled: VecDeque<Settled>,
+    completed: VecDeque<Completed>,
     pub placed: VecDeque<Placed>,
     pub early: Vec<(u32, Event)>,
 }
@@ -50,10 +50,10 @@ struct Open {
     branch: String,
     flow: Option<FlowId>,
     was_repeated: bool,
-    waiter: oneshot::Sender<Settlement>,
+    waiter: oneshot::Sender<Completion>,
 }
 
-struct Settled {
+struct Completed {
     cseq: u32,
     method: &'static str,
     branch: String,
@@ -66,8 +66,8 @@ struct Settled {
     was_lost: bool,
     /// The answer was to try again later.
     is_for_now: bool,
-    /// Each copy of a question gets an answer that is true when it is given.
-    is_question: bool,
+    /// Each copy of a query gets an answer that is true when it is given.
+    is_query: bool,
 }
 
 /// A call we placed: the number, and the id its outcome gave.
@@ -78,7 +78,7 @@ pub(super) struct Placed {
 }
 
 /// The end of an open request.
-pub(super) enum Settlement {
+pub(super) enum Completion {
     Final { message: Box<Message>, outcome: Option<Outcome>, at: Instant },
     FlowLost,
 }
@@ -87,7 +87,7 @@ pub(super) enum Settlement {
 pub(super) struct Ready {
     pub cseq: u32,
     pub message: Message,
-    pub answer: oneshot::Receiver<Settlement>,
+    pub answer: oneshot::Receiver<Completion>,
 }
 
 impl Core {
@@ -103,7 +103,7 @@ impl Core {
             events: 0,
             keepalives: 0,
             open: Vec::new(),
-            settled: VecDeque::new(),
+            completed: VecDeque::new(),
             placed: VecDeque::new(),
             early: Vec::new(),
             dialog: Dialog::new(&options, record_route, ids),
@@ -123,7 +123,7 @@ impl Core {
         self.is_over = false;
         self.refreshed_at = None;
         self.open.clear();
-        self.settled.clear();
+        self.completed.clear();
         self.placed.clear();
         self.early.clear();
     }
@@ -151,8 +151,8 @@ impl Core {
 
     /// Opens the same request again, unchanged, after its flow was lost.
     pub fn reopen(&mut self, cseq: u32, method: &'static str, service: Option<Service>, message: &Message) -> Ready {
-        let existing = self.settled.iter().position(|s| s.cseq == cseq && s.method == method);
-        let branch = existing.and_then(|at| self.settled.remove(at)).map(|s| s.branch).unwrap_or_default();
+        let existing = self.completed.iter().position(|s| s.cseq == cseq && s.method == method);
+        let branch = existing.and_then(|at| self.completed.remove(at)).map(|s| s.branch).unwrap_or_default();
         let via = message.headers.fields("Via").map(str::to_owned).collect();
         let (waiter, answer) = oneshot::channel();
         self.open.push(Open { cseq, method, service, via, branch, flow: None, was_repeated: true, waiter });
@@ -190,7 +190,7 @@ impl Core {
         for open in lost {
             self.remember(&open, 0, 0, true);
             // Fails if the requester has given up.
-            let _ = open.waiter.send(Settlement::FlowLost);
+            let _ = open.waiter.send(Completion::FlowLost);
         }
     }
 
@@ -198,14 +198,14 @@ impl Core {
     /// connection, or if the answer was lost with its connection and the request is repeated.
     pub fn may_be_overtaken(&self, shared: &Shared) -> bool {
         let is_retried = self.open.iter().any(|open| open.was_repeated);
-        is_retried || self.settled.iter().any(|settled| settled.was_lost) || !shared.has_one_flow()
+        is_retried || self.completed.iter().any(|completed| completed.was_lost) || !shared.has_one_flow()
     }
 
     fn remember(&mut self, open: &Open, status: u16, digest: u64, was_repeated: bool) {
-        if self.settled.len() >= SETTLED_MAX {
-            self.settled.pop_front();
+        if self.completed.len() >= COMPLETED_MAX {
+            self.completed.pop_front();
         }
-        self.settled.push_back(Settled {
+        self.completed.push_back(Completed {
             cseq: open.cseq,
             method: open.method,
             branch: open.branch.clone(),
@@ -214,7 +214,7 @@ impl Core {
             was_repeated,
             was_lost: status == 0,
             is_for_now: false,
-            is_question: open.method == "INFO" && open.service.as_ref().is_some_and(Service::is_question),
+            is_query: open.method == "INFO" && open.service.as_ref().is_some_and(Service::is_query),
         });
     }
 
@@ -264,12 +264,12 @@ impl Core {
         self.is_over |= status == 481 && matches!(open.service, Some(Service::MonitorStart { .. }));
         let outcome = self.outcome(state, &open, &message, status, violations);
         self.remember(&open, status, dialog::digest(&message), open.was_repeated);
-        if let Some(settled) = self.settled.back_mut() {
-            settled.is_for_now = dialog::is_for_now(&message);
+        if let Some(completed) = self.completed.back_mut() {
+            completed.is_for_now = dialog::is_for_now(&message);
         }
-        let settlement = Settlement::Final { message: Box::new(message), outcome, at: Instant::now() };
-        if open.waiter.send(settlement).is_err()
-            && let Some(last) = self.settled.back_mut()
+        let completion = Completion::Final { message: Box::new(message), outcome, at: Instant::now() };
+        if open.waiter.send(completion).is_err()
+            && let Some(last) = self.completed.back_mut()
         {
             last.was_repeated = true;
         }
@@ -293,7 +293,7 @@ impl Core {
         violations: &mut Vec<Violation>,
     ) {
         let cseq = number.number;
-        let Some(at) = self.settled.iter().position(|s| s.cseq == cseq && s.method == number.method) else {
+        let Some(at) = self.completed.iter().position(|s| s.cseq == cseq && s.method == number.method) else {
             violations.push(Violation::UnaskedResponse { cseq, status });
             return;
         };
@@ -301,21 +301,21 @@ impl Core {
             return;
         }
         let digest = dialog::digest(message);
-        let settled = &mut self.settled[at];
-        let branch = settled.branch.clone();
-        if settled.was_repeated && (settled.is_for_now || settled.is_question) {
+        let completed = &mut self.completed[at];
+        let branch = completed.branch.clone();
+        if completed.was_repeated && (completed.is_for_now || completed.is_query) {
             // A node that could not serve answered the repetition with "try again later", and this is the real answer.
-            // Or two owners of the session have answered one copy of a question each.
-        } else if settled.status != 0 && (settled.status != status || settled.digest != digest) {
+            // Or two owners of the session have answered one copy of a query each.
+        } else if completed.status != 0 && (completed.status != status || completed.digest != digest) {
             violations.push(Violation::AnswersDiffer { cseq });
         } else if number.method == "INVITE" && status < 300 {
             // The gateway repeats a 2xx until its ACK arrives (RFC 3261 §13.3.1.4).
-        } else if settled.status != 0 && !settled.was_repeated {
+        } else if completed.status != 0 && !completed.was_repeated {
             violations.push(Violation::AnswerRepeated { cseq, status });
         }
-        settled.status = status;
-        settled.digest = digest;
-        settled.is_for_now = dialog::is_for_now(message);
+        completed.status = status;
+        completed.digest = digest;
+        completed.is_for_now = dialog::is_for_now(message);
         if number.method == "INVITE" {
             if status < 300 && self.dialog.remote_tag.is_none() {
                 self.dialog.check_response(message, violations);

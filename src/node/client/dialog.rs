@@ -43,7 +43,7 @@ pub(super) struct Path<'a> {
 
 /// Result of the CSeq check of an incoming request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Order {
+pub(super) enum CSeqOrder {
     Next,
     /// A repetition: answer it, do not apply it.
     Again,
@@ -178,25 +178,25 @@ impl Dialog {
     }
 
     /// Compares the CSeq of an incoming request with the previous ones (RFC 3261 §12.2.2).
-    pub fn order(&mut self, cseq: u32, message: &Message, violations: &mut Vec<Violation>) -> Order {
+    pub fn order(&mut self, cseq: u32, message: &Message, violations: &mut Vec<Violation>) -> CSeqOrder {
         let digest = digest(message);
         let is_repeated = self.remote_recent.contains(&(cseq, digest));
         match self.remote_cseq {
             Some(last) if cseq < last && is_repeated => {
                 violations.push(Violation::CSeqRepeated { cseq });
-                return Order::Refused;
+                return CSeqOrder::Refused;
             }
             Some(last) if cseq < last => {
                 violations.push(Violation::CSeqBackwards { last, got: cseq });
-                return Order::Refused;
+                return CSeqOrder::Refused;
             }
             Some(last) if cseq == last && is_repeated => {
                 violations.push(Violation::CSeqRepeated { cseq });
-                return Order::Again;
+                return CSeqOrder::Again;
             }
             Some(last) if cseq == last => {
                 violations.push(Violation::CSeqReused { cseq });
-                return Order::Refused;
+                return CSeqOrder::Refused;
             }
             Some(last) if cseq > last + 1 => {
                 violations.push(Violation::CSeqGap { expected: last + 1, got: cseq });
@@ -208,7 +208,7 @@ impl Dialog {
             self.remote_recent.pop_front();
         }
         self.remote_recent.push_back((cseq, digest));
-        Order::Next
+        CSeqOrder::Next
     }
 
     /// Checks that a request from the gateway goes to our Contact (Request-URI) through the front end (Route).

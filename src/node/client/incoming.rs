@@ -6,7 +6,7 @@ use tokio::time::Instant;
 
 use super::call_view::Surprise;
 use super::core::{Core, EARLY_EVENTS_MAX};
-use super::dialog::{self, CONTENT_TYPE, Order};
+use super::dialog::{self, CONTENT_TYPE, CSeqOrder};
 use super::front_end::FlowId;
 use super::history::EntryKind;
 use super::user_state::{Reaction, UserState};
@@ -56,7 +56,7 @@ impl Core {
             return;
         }
         let order = self.dialog.order(cseq, &message, violations);
-        if order == Order::Refused {
+        if order == CSeqOrder::Refused {
             reaction.replies.push(reply(500, "CSeq out of order"));
             return;
         }
@@ -64,7 +64,7 @@ impl Core {
         match method.as_str() {
             "INFO" => {
                 let mut answer = reply(200, "OK");
-                if order == Order::Next {
+                if order == CSeqOrder::Next {
                     self.info(state, &message, cseq, &mut answer, violations);
                 }
                 if self.options.answers_events != EventAnswer::Silent {
@@ -82,7 +82,7 @@ impl Core {
                 reaction.replies.push(answer);
             }
             "BYE" => {
-                if order == Order::Next {
+                if order == CSeqOrder::Next {
                     violations.push(Violation::ByeReceived);
                 }
                 self.is_over = true;

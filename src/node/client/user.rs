@@ -10,7 +10,7 @@ use lyncpin_proto::sip::Message;
 use tokio::time::{Instant, timeout_at};
 
 use super::call_view::CallView;
-use super::core::{Ready, Settlement};
+use super::core::{Ready, Completion};
 use super::dialog::Dialog;
 use super::front_end::FlowId;
 use super::history::{Operation, OperationResult, EntryKind};
@@ -98,13 +98,13 @@ impl RccUser {
         let monitor = Service::MonitorStart { object: MonitorObject::Device(line.clone()), line: None };
         let (features, monitor) =
             tokio::join!(self.invoke(Service::GetCstaFeatures { line: Some(line) }), self.invoke(monitor));
-        let settle = |service, reply: Result<Reply, Unanswered>| match reply {
+        let finish = |service, reply: Result<Reply, Unanswered>| match reply {
             Ok(Reply { outcome: Outcome::Failed(failure), .. }) => Err(SignInError::Refused { service, failure }),
             Ok(reply) => Ok(reply.outcome),
             Err(error) => Err(SignInError::Service { service, why: error }),
         };
-        let features = settle("GetCSTAFeatures", features)?;
-        let monitor = settle("MonitorStart", monitor)?;
+        let features = finish("GetCSTAFeatures", features)?;
+        let monitor = finish("MonitorStart", monitor)?;
         let (Outcome::GetCstaFeatures { features }, Outcome::MonitorStart { xref, .. }) = (features, monitor) else {
             return Err(SignInError::Service { service: "MonitorStart", why: Unanswered::BadBody });
         };
@@ -259,13 +259,13 @@ impl RccUser {
             }
             drop(flow);
             match timeout_at(deadline, answer).await {
-                Ok(Ok(Settlement::Final { message, outcome, at })) => {
+                Ok(Ok(Completion::Final { message, outcome, at })) => {
                     let took = at.saturating_duration_since(started);
                     return finish(*message, outcome, took, cseq, sent.is_some());
                 }
-                Ok(Ok(Settlement::FlowLost)) if shared.options.repeats_on_flow_loss => sent = Some((cseq, message)),
+                Ok(Ok(Completion::FlowLost)) if shared.options.repeats_on_flow_loss => sent = Some((cseq, message)),
                 // `Err`: a new sign-in has replaced the dialog.
-                Ok(Ok(Settlement::FlowLost) | Err(_)) => return Err(Unanswered::FlowLost),
+                Ok(Ok(Completion::FlowLost) | Err(_)) => return Err(Unanswered::FlowLost),
                 Err(_) => {
                     self.state.core().give_up(cseq);
                     return Err(Unanswered::TimedOut);

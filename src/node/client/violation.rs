@@ -56,7 +56,7 @@ pub enum Violation {
     /// An unchanged answer came a second time without a repeated request. It is dropped (RFC 3261 §18.1.2).
     /// The gateway repeats the last answer when its connection breaks.
     AnswerRepeated { cseq: u32, status: u16 },
-    /// A request was answered twice, differently. Only a repeated question may be.
+    /// A request was answered twice, differently. Only a repeated query may be.
     AnswersDiffer { cseq: u32 },
     /// A request in an established dialog was refused as if there were no dialog.
     DialogDenied { method: String, status: u16 },

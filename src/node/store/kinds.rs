@@ -37,7 +37,7 @@ kinds! {
     UserBucket = 21 at "site/users/",
     UserSource = 22 at "site/users/",
     ContactBucket = 23 at "site/users/",
-    Question = 24 at "site/users/waiting/",
+    IdentityConflict = 24 at "site/users/waiting/",
     HeldRows = 25 at "site/users/held/",
     Answered = 26 at "site/users/answered/",
     PersonalPhone = 30 at "site/phones/",

@@ -89,8 +89,8 @@ impl PairClock {
     }
 
     /// Call it when the answer arrives.
-    pub fn compare(&self, reading: Reading, asked_at: Instant) -> Compared {
-        let age_ms = (asked_at.elapsed() / 2).as_millis() as u64;
+    pub fn compare(&self, reading: Reading, requested_at: Instant) -> Compared {
+        let age_ms = (requested_at.elapsed() / 2).as_millis() as u64;
         let ahead = |ms: u64| self.ahead(Moment(ms).after_ms(age_ms));
         Compared(Clocks {
             wall_ms: ahead(reading.wall_ms),

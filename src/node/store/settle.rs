@@ -1,4 +1,4 @@
-//! Settles a commit with an unknown result. Over TCP a peer sends its request only once. So the effects of a committed
+//! Resolves a commit with an unknown result. Over TCP a peer sends its request only once. So the effects of a committed
 //! record must not be lost because the leader failed, or because the lease expired before they were executed.
 
 use std::time::Duration;
@@ -49,7 +49,7 @@ impl Records {
     /// Waits until the state of the record is known and `may_act` is true. Returns the record's version if it is as
     /// expected: the effects may then be executed. `None`: it differs, or is still unknown after 5 s. The caller then
     /// drops its state, and continues from the record.
-    pub async fn settle<T: RecordBody>(
+    pub async fn resolve<T: RecordBody>(
         &self,
         key: &str,
         expected: &Expected,

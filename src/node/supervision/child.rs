@@ -17,7 +17,7 @@ use crate::runtime::spawn_local;
 /// while a panic unwinds, where a second one ends the process.
 #[derive(Debug, Message)]
 #[rtype(result = "()")]
-pub enum Order {
+pub enum SupervisorCommand {
     /// Shut down by `ctx.stop()` within the child's stop time-out.
     Stop,
     /// Health check. Dropping the reply answers it, so an empty arm is enough.
@@ -104,7 +104,7 @@ struct Inner {
 #[derive(Debug)]
 enum StopChannel {
     /// A strong address: the actor keeps running if all others are dropped.
-    Mailbox(Recipient<Order>),
+    Mailbox(Recipient<SupervisorCommand>),
     Signal(watch::Sender<bool>),
 }
 
@@ -151,7 +151,7 @@ impl ChildHandle {
         match self.0.stop.get() {
             // Ignores the mailbox's bound: sent once a run.
             Some(StopChannel::Mailbox(mailbox)) => {
-                mailbox.do_send(Order::Stop);
+                mailbox.do_send(SupervisorCommand::Stop);
                 true
             }
             Some(StopChannel::Signal(signal)) => signal.send(true).is_ok(),
@@ -180,7 +180,7 @@ impl ChildHandle {
         if let Some(StopChannel::Mailbox(mailbox)) = self.0.stop.get() {
             self.0.is_probed.store(true, Ordering::Release);
             // Ignores the mailbox's bound, by one probe at most: a busy actor is not a hung one.
-            mailbox.do_send(Order::Probe(ProbeReply(self.clone())));
+            mailbox.do_send(SupervisorCommand::Probe(ProbeReply(self.clone())));
         }
     }
 }
@@ -255,7 +255,7 @@ impl Starter {
     /// actor ends by `ctx.stop()` only, not when all other addresses are dropped.
     pub fn actor<A, F>(self, build: F) -> Addr<A>
     where
-        A: Actor<Context = Context<A>> + Handler<Order>,
+        A: Actor<Context = Context<A>> + Handler<SupervisorCommand>,
         F: FnOnce(&mut Context<A>, ChildHandle) -> A,
     {
         let mut ctx = Context::new();
@@ -274,7 +274,7 @@ impl Starter {
 
     fn attach<A>(&self, addr: &Addr<A>)
     where
-        A: Actor<Context = Context<A>> + Handler<Order>,
+        A: Actor<Context = Context<A>> + Handler<SupervisorCommand>,
     {
         self.guard.handle.0.stop.set(StopChannel::Mailbox(addr.clone().recipient())).expect("a starter is used once");
     }

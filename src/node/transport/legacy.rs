@@ -53,7 +53,7 @@ impl LegacyEngine {
     /// Checks the client's certificate after OpenSSL has verified its chain and dates.
     fn judge(&self, ssl: &SslRef) -> Result<Vec<String>, Refused> {
         let options = &self.0.options;
-        if options.clients == ClientCertificates::NotAsked {
+        if options.clients == ClientCertificates::NotRequested {
             return Ok(Vec::new());
         }
         let Some(certificate) = ssl.peer_certificate() else {
@@ -282,7 +282,7 @@ impl Material for Contexts {
             server.add_client_ca(authority)?;
         }
         server.set_verify(match options.clients {
-            ClientCertificates::NotAsked => SslVerifyMode::NONE,
+            ClientCertificates::NotRequested => SslVerifyMode::NONE,
             ClientCertificates::Optional => SslVerifyMode::PEER,
             ClientCertificates::Required => SslVerifyMode::PEER | SslVerifyMode::FAIL_IF_NO_PEER_CERT,
         });

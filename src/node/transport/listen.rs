@@ -357,7 +357,7 @@ impl Acceptor {
             tokio::select! {
                 () = self.ready.closed() => return,
                 Some(done) = self.handshakes.join_next_with_id() => {
-                    if let Some(accepted) = self.settle(done)
+                    if let Some(accepted) = self.complete(done)
                         && self.deliver(accepted).await.is_err()
                     {
                         return;
@@ -484,7 +484,7 @@ impl Acceptor {
         let _ = SockRef::from(socket).set_linger(Some(Duration::ZERO));
     }
 
-    fn settle(&mut self, done: Result<(Id, Outcome), JoinError>) -> Option<Accepted> {
+    fn complete(&mut self, done: Result<(Id, Outcome), JoinError>) -> Option<Accepted> {
         let id = match &done {
             Ok((id, _)) => *id,
             Err(error) => error.id(),

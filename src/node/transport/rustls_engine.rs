@@ -156,7 +156,7 @@ impl Material for Configs {
         };
 
         let verifier: Arc<dyn ClientCertVerifier> = match options.clients {
-            ClientCertificates::NotAsked => WebPkiClientVerifier::no_client_auth(),
+            ClientCertificates::NotRequested => WebPkiClientVerifier::no_client_auth(),
             ClientCertificates::Optional | ClientCertificates::Required => Arc::new(ClientVerifier {
                 hints: roots.subjects(),
                 roots: Arc::clone(&roots),

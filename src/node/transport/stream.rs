@@ -186,7 +186,7 @@ impl AsyncRead for Stream {
                 ready!(Pin::new(socket).poll_read(context, buffer))?;
                 match unproven.first.inspect(&buffer.filled()[before..]) {
                     Inspection::Undecided => {}
-                    Inspection::Harmless => this.settle(),
+                    Inspection::Harmless => this.stop_inspecting(),
                     Inspection::ProxyHeader => {
                         buffer.set_filled(before);
                         if unproven.counters.count(Refused::ProxyHeaderUnexpected) {
@@ -210,7 +210,7 @@ impl AsyncRead for Stream {
 
 impl Stream {
     /// The first bytes were harmless: later ones are not checked.
-    fn settle(&mut self) {
+    fn stop_inspecting(&mut self) {
         let placeholder = Io::Memory(Box::new(tokio::io::duplex(1).0));
         self.io = match std::mem::replace(&mut self.io, placeholder) {
             Io::Unproven(socket, _) => Io::Tcp(socket),

@@ -58,7 +58,7 @@ impl TlsFiles {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ClientCertificates {
     /// Not requested. Only the address allow-list decides.
-    NotAsked,
+    NotRequested,
     /// Requested, but not required. A client that sends one must send a valid one.
     Optional,
     #[default]

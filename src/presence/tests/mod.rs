@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_cti::centre::{CentreAccount, CentreAsk, CentreBoard, CentreReport};
+use lyncpin_cti::centre::{CentreAccount, CentreRequest, CentreBoard, CentreReport};
 use lyncpin_node::clock::Clock;
 use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
 use lyncpin_proto::config::{Presence, PresencePool};
@@ -152,14 +152,14 @@ impl Centre {
         self.boards.borrow().iter().for_each(|board| board.put(None, news.clone()));
     }
 
-    fn requested(&self, ask: CentreAsk) {
-        match ask {
-            CentreAsk::Follow => {
+    fn requested(&self, request: CentreRequest) {
+        match request {
+            CentreRequest::Follow => {
                 let devices: Vec<Arc<str>> = self.statuses.borrow().keys().cloned().collect();
                 devices.iter().for_each(|device| self.report(device));
             }
-            CentreAsk::SetStatus { .. } if self.is_down.get() => {}
-            CentreAsk::SetStatus { device, status } => {
+            CentreRequest::SetStatus { .. } if self.is_down.get() => {}
+            CentreRequest::SetStatus { device, status } => {
                 self.sets.set(self.sets.get() + 1);
                 self.choose(&device, &status);
             }
@@ -225,7 +225,7 @@ impl Site {
             board,
             centres: has_centre.then_some(None).into_iter().collect(),
             directory: Box::new(move || user_list.clone()),
-            ask_centre: Box::new(move |_, ask| centre.requested(ask)),
+            send_to_centre: Box::new(move |_, request| centre.requested(request)),
             connect: Box::new(move |pool, requests, events| Box::pin(lync.clone().connect(pool, requests, events))),
             may_act: Box::new(|| true),
             is_leaving: Box::new(move || leaving.get()),

@@ -298,7 +298,7 @@ impl Service {
     }
 
     /// Whether the service changes nothing, neither at the switch nor in the session, so that it can be repeated.
-    pub fn is_question(&self) -> bool {
+    pub fn is_query(&self) -> bool {
         !self.changes_world() && !matches!(self, Self::MonitorStart { .. } | Self::MonitorStop { .. })
     }
 

@@ -1,7 +1,7 @@
 //! A call-back: a caller has reached no person, and a team owes that caller a call. A person is a team of one.
 //!
 //! ```text
-//!  the commit that ends the whole call ──▶ open ──a conversation, or Done──▶ settled
+//!  the commit that ends the whole call ──▶ open ──a conversation, or Done──▶ closed
 //!                                           ▲                                   │
 //!                                           └──────────────Reopen───────────────┘
 //! ```
@@ -16,7 +16,7 @@ use super::call_journal::PhoneCall;
 use super::person_id::PersonId;
 use super::personal_phone::{MISSED_MAX, OPEN_CALL_BACKS_MAX};
 
-/// For this time, a settled call-back stays on the page with its whole number, so that a person can reopen it.
+/// For this time, a closed call-back stays on the page with its whole number, so that a person can reopen it.
 pub const CORRECTION_MS: u64 = 3_600_000;
 /// An outgoing call is a conversation only if it lasts this long, because a mailbox answers like a person.
 pub const CONVERSATION_MS: u64 = 20_000;
@@ -34,13 +34,14 @@ pub struct CallBack {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub accounts: BTreeMap<String, PersonId>,
     /// The name or number of the person who has talked to the caller since, or has pressed Done. `None`: it is open.
-    pub settled_by: Option<String>,
+    #[serde(rename = "settled_by")]
+    pub closed_by: Option<String>,
     /// The person whose removal deletes that name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settler: Option<PersonId>,
     /// `None`: it is open, or the time is not known.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub settled_ms: Option<u64>,
+    #[serde(rename = "settled_ms", skip_serializing_if = "Option::is_none")]
+    pub closed_ms: Option<u64>,
     /// When a person last pressed Reopen.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reopened_ms: Option<u64>,
@@ -92,7 +93,7 @@ impl Message {
     }
 }
 
-/// Who sees a call-back, and can settle it.
+/// Who sees a call-back, and can close it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Owner {
@@ -104,9 +105,9 @@ pub enum Owner {
     FrontDesk,
 }
 
-/// Who has settled call-backs, and when.
+/// Who has closed call-backs, and when.
 #[derive(Clone, Debug, Default)]
-pub struct Settlement {
+pub struct Closing {
     pub name: String,
     pub person: Option<PersonId>,
     pub at_ms: u64,
@@ -114,7 +115,7 @@ pub struct Settlement {
 
 impl CallBack {
     pub fn is_pending(&self) -> bool {
-        self.settled_by.is_none()
+        self.closed_by.is_none()
     }
 
     /// The person who has taken the message.
@@ -132,9 +133,9 @@ impl CallBack {
         if self.message.is_some() { &self.call.key } else { &self.call.number }
     }
 
-    /// When it was settled, or else when its call ended.
+    /// When it was closed, or else when its call ended.
     pub fn last_ms(&self) -> u64 {
-        self.settled_ms.unwrap_or(self.call.last_ms())
+        self.closed_ms.unwrap_or(self.call.last_ms())
     }
 
     /// Whether a conversation with the caller that began at this time counts. Both nodes report each conversation, at its
@@ -143,21 +144,21 @@ impl CallBack {
         self.call.started_ms <= at_ms && self.reopened_ms.is_none_or(|reopened_ms| reopened_ms < at_ms)
     }
 
-    /// The first settlement counts.
-    pub fn settle(&mut self, settlement: &Settlement) {
+    /// The first closing counts.
+    pub fn close(&mut self, closing: &Closing) {
         if self.is_pending() {
-            self.settled_by = Some(settlement.name.clone());
-            self.settler.clone_from(&settlement.person);
-            self.settled_ms = Some(settlement.at_ms);
+            self.closed_by = Some(closing.name.clone());
+            self.settler.clone_from(&closing.person);
+            self.closed_ms = Some(closing.at_ms);
         }
     }
 
     pub fn reopen(&mut self, now_ms: u64) {
         // The clocks of two nodes may differ.
         self.reopened_ms = Some(now_ms.max(self.last_ms()));
-        self.settled_by = None;
+        self.closed_by = None;
         self.settler = None;
-        self.settled_ms = None;
+        self.closed_ms = None;
     }
 
     /// Passes this domain account's share to the person at its new address.
@@ -188,7 +189,7 @@ impl CallBack {
         }
         if self.settler.as_ref().is_some_and(is_removed) {
             self.settler = None;
-            self.settled_by = Some(String::new());
+            self.closed_by = Some(String::new());
         }
     }
 
@@ -238,7 +239,7 @@ mod tests {
     fn only_a_later_conversation_counts_after_not_reached() {
         for clock_ms in [900, 1_500] {
             let mut call_back = CallBack::default();
-            call_back.settle(&Settlement { at_ms: 1_000, ..Settlement::default() });
+            call_back.close(&Closing { at_ms: 1_000, ..Closing::default() });
             call_back.reopen(clock_ms);
             assert!(call_back.is_pending() && !call_back.is_answered_at(1_000) && call_back.is_answered_at(2_000));
         }
@@ -251,7 +252,7 @@ mod tests {
             CallBack { owed_by: vec![Owner::Person(anna.clone()), Owner::FrontDesk], ..CallBack::default() };
         let message = Message { sender: Some(anna.clone()), sender_name: "anna".into(), ..Message::default() };
         call_back.message = Some(Box::new(message));
-        call_back.settle(&Settlement { name: "anna".into(), person: Some(anna.clone()), at_ms: 1 });
+        call_back.close(&Closing { name: "anna".into(), person: Some(anna.clone()), at_ms: 1 });
         call_back.remove_people(|person| *person == anna);
         assert!(!format!("{call_back:?}").contains("anna") && !call_back.is_pending());
         assert_eq!(call_back.owed_by, [Owner::FrontDesk]);
@@ -274,9 +275,9 @@ mod tests {
         }
         assert!(call_back.message.is_some_and(|message| message.is_returned && message.is_text_undelivered()));
 
-        let mut settled = CallBack::default();
-        settled.settle(&Settlement::default());
-        assert!(!settled.pass_on());
+        let mut closed = CallBack::default();
+        closed.close(&Closing::default());
+        assert!(!closed.pass_on());
     }
 
     #[test]

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::effect::NextHop;
 use super::rules::Rules;
-use super::session_timer::{Agreed, Asked, Refresher};
+use super::session_timer::{Agreed, RequestedTimer, Refresher};
 use super::transaction::{OpenRequest, RemoteCSeq};
 use crate::id::Moment;
 pub use crate::sip::dialog::ROUTES_MAX;
@@ -61,8 +61,8 @@ pub struct Dialog {
 pub struct Refresh {
     pub at: Moment,
     /// CSeq of the UPDATE that has no answer yet.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub asked: Option<u32>,
+    #[serde(rename = "asked", default, skip_serializing_if = "Option::is_none")]
+    pub open_cseq: Option<u32>,
 }
 
 /// Why a dialog cannot begin from this INVITE.
@@ -168,7 +168,7 @@ impl Dialog {
     }
 
     fn agree_expiry(&mut self, request: &Message, rules: &Rules, now: Moment) {
-        let requested_timer = Asked::by(request);
+        let requested_timer = RequestedTimer::by(request);
         self.timer_supported = requested_timer.is_supported;
         self.expire_as(requested_timer.agree(self.agreed(), rules), rules, now);
     }
@@ -179,7 +179,7 @@ impl Dialog {
         let is_ours = |agreed: &Agreed| agreed.refresher == Refresher::Uas;
         // RFC 4028 §10: when half of the interval has passed.
         let refresh_at = |agreed: Agreed| now.after_ms(u64::from(agreed.interval_s) * 500);
-        self.refresh = agreed.filter(is_ours).map(|agreed| Refresh { at: refresh_at(agreed), asked: None });
+        self.refresh = agreed.filter(is_ours).map(|agreed| Refresh { at: refresh_at(agreed), open_cseq: None });
         let grace_s = rules.switches(&self.user_agent).grace_s.unwrap_or(rules.session_grace_s);
         let lifetime_s = match self.session_expires_s {
             Some(seconds) => u64::from(seconds.min(rules.idle_expires_s)) + u64::from(grace_s),

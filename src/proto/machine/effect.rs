@@ -4,7 +4,7 @@ use super::appearance::Appearance;
 use super::input::FlowId;
 use crate::csta::{Failure, Service};
 use crate::id::Moment;
-use crate::machine::service_request::ServiceId;
+use crate::machine::service_request::RequestId;
 use crate::sip::Message;
 
 /// Effects are carried out in order, after the record is committed.
@@ -16,8 +16,8 @@ pub enum Effect {
     /// Send a request to `next_hop`, over an open flow or a new one. If neither works,
     /// [`super::input::Input::Undeliverable`] follows.
     Send { message: Message, next_hop: NextHop },
-    /// Request a service from the PBX. [`super::input::Input::Settled`] follows by `deadline`.
-    Invoke { ask: ServiceId, service: Service, deadline: Moment },
+    /// Request a service from the PBX. [`super::input::Input::Completed`] follows by `deadline`.
+    Invoke { request_id: RequestId, service: Service, deadline: Moment },
     /// This session has recovered; the link may admit the next one.
     Recovered,
     /// The number of calls went to or from zero.
@@ -116,7 +116,7 @@ pub enum Note {
     /// too many open.
     RefusedHere { service: &'static str },
     /// Result of a command whose answer was lost with its link or its node.
-    Settled { service: &'static str, resolution: &'static str },
+    Resolved { service: &'static str, resolution: &'static str },
     /// The client is answered with this error. Questions have no such note.
     CommandFailed { service: Box<Service>, error: CommandError },
 }
@@ -147,7 +147,7 @@ impl Note {
             Self::SnapshotFailed => "snapshot_failed",
             Self::BadBody => "bad_body",
             Self::RefusedHere { .. } => "refused_here",
-            Self::Settled { .. } => "settled",
+            Self::Resolved { .. } => "settled",
             Self::CommandFailed { .. } => "command_failed",
         }
     }

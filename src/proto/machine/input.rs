@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::appearance::Appearance;
 use super::transaction::fingerprint;
 use crate::csta::{Event, Features, Outcome};
-use crate::machine::service_request::{LinkFailed, ServiceId};
+use crate::machine::service_request::{LinkFailed, RequestId};
 use crate::sip::Message;
 
 /// Identifies a flow (one TCP or TLS connection) on this node. It is not part of a
@@ -47,8 +47,8 @@ pub enum Input {
     },
     LinkDown,
     /// The result of a service requested from the PBX.
-    Settled {
-        ask: ServiceId,
+    Completed {
+        request_id: RequestId,
         result: Result<Outcome, LinkFailed>,
     },
     /// An event of the PBX, with the PBX's own cross-reference id.

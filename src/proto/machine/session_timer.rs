@@ -37,7 +37,7 @@ pub struct Agreed {
 
 /// The session timer that an INVITE or UPDATE requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Asked {
+pub struct RequestedTimer {
     /// The client supports session timers.
     pub is_supported: bool,
     interval_s: Option<u32>,
@@ -47,7 +47,7 @@ pub struct Asked {
     takes_update: bool,
 }
 
-impl Asked {
+impl RequestedTimer {
     pub fn by(request: &Message) -> Self {
         let headers = &request.headers;
         let expires = headers.session_expires().ok().flatten();

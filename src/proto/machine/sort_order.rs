@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer};
 
 /// A column by which a list is sorted. Its text is the column's name, and `-name` for the opposite direction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Order<Column> {
+pub struct SortOrder<Column> {
     pub column: Column,
     pub is_descending: bool,
 }
@@ -20,7 +20,7 @@ pub enum Place<Key> {
     Last,
 }
 
-impl<Column> Order<Column> {
+impl<Column> SortOrder<Column> {
     /// `key`: the entry's value in the column.
     pub fn place<Key>(&self, key: Option<Key>) -> Place<Key> {
         match key {
@@ -31,7 +31,7 @@ impl<Column> Order<Column> {
     }
 }
 
-impl<'de, Column: DeserializeOwned> Deserialize<'de> for Order<Column> {
+impl<'de, Column: DeserializeOwned> Deserialize<'de> for SortOrder<Column> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let opposite = text.strip_prefix('-');
@@ -50,13 +50,13 @@ mod tests {
         LastName,
     }
 
-    fn read(text: &str) -> Option<Order<Column>> {
+    fn read(text: &str) -> Option<SortOrder<Column>> {
         serde_json::from_value(text.into()).ok()
     }
 
     #[test]
     fn a_column_is_written_with_its_direction() {
-        let order = |is_descending| Some(Order { column: Column::LastName, is_descending });
+        let order = |is_descending| Some(SortOrder { column: Column::LastName, is_descending });
         assert_eq!((read("last_name"), read("-last_name")), (order(false), order(true)));
         assert!(["", "-", "--last_name", "first_name"].iter().all(|text| read(text).is_none()));
     }
@@ -64,7 +64,7 @@ mod tests {
     #[test]
     fn entries_without_a_value_come_last_in_either_direction() {
         for (is_descending, expected) in [(false, [Some(1), Some(2), None]), (true, [Some(2), Some(1), None])] {
-            let order = Order { column: Column::LastName, is_descending };
+            let order = SortOrder { column: Column::LastName, is_descending };
             let mut keys = [Some(2), None, Some(1)];
             keys.sort_by_key(|key| order.place(*key));
             assert_eq!(keys, expected);

@@ -56,7 +56,7 @@ pub fn is_same_transaction(request: &Message, response: &Message) -> bool {
 /// Identifies a request within its dialog, over any path. A peer that has lost its connection sends the request again
 /// with the same CSeq and a new top Via (RFC 3263 §4.3).
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct RequestId<'a> {
+pub(crate) struct RequestKey<'a> {
     pub cseq: u32,
     pub method: &'a str,
     /// The [`fingerprint`] of the body. 0 for all requests, if the receiver stores none.
@@ -65,19 +65,19 @@ pub(crate) struct RequestId<'a> {
     pub branch: u64,
 }
 
-impl RequestId<'_> {
+impl RequestKey<'_> {
     /// `has_restarted`: the sender has restarted its CSeq since this request. The branch must then be the same too.
-    pub fn is_repeated_by(self, later: RequestId<'_>, has_restarted: bool) -> bool {
+    pub fn is_repeated_by(self, later: RequestKey<'_>, has_restarted: bool) -> bool {
         let is_same = (self.cseq, self.method, self.body) == (later.cseq, later.method, later.body);
         is_same && (!has_restarted || (self.branch != 0 && self.branch == later.branch))
     }
 }
 
-/// Whether a request of the same dialog repeats the request that `response` answers. See [`RequestId`].
+/// Whether a request of the same dialog repeats the request that `response` answers. See [`RequestKey`].
 pub fn is_repeated(request: &Message, response: &Message) -> bool {
     let (Ok(first), Ok(later)) = (response.headers.cseq(), request.headers.cseq()) else { return false };
     let [first, later] =
-        [&first, &later].map(|cseq| RequestId { cseq: cseq.number, method: &cseq.method, body: 0, branch: 0 });
+        [&first, &later].map(|cseq| RequestKey { cseq: cseq.number, method: &cseq.method, body: 0, branch: 0 });
     request.headers.call_id() == response.headers.call_id() && first.is_repeated_by(later, false)
 }
 

@@ -129,7 +129,7 @@ pub fn find_person<'a>(node: &'a dyn Backend, name: &'a str) -> BoxFuture<'a, Op
         let (accounts, people) = (SiteAccounts::of(node).ok()?, node.feature::<People>().ok()?);
         accounts.load().ok()?.account(name)?.user.as_ref()?;
         // After a change of the list, a person who has only moved would look like one who has left.
-        people.settle().await;
+        people.wait_for_registry().await;
         let book = accounts.load().ok()?;
         people.person_of_account(&book, book.account(name)?)
     })

@@ -99,7 +99,7 @@ impl PhoneErrorCode {
         self.text().replace("{}", detail)
     }
 
-    /// Only for the forms that have no code: `OrderError::Api`, and the stored result of a dial.
+    /// Only for the forms that have no code: `PhoneCommandError::Api`, and the stored result of a dial.
     pub(crate) fn from_text(text: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|problem| match problem.text().split_once("{}") {
             Some((before, after)) => text.starts_with(before) && text.ends_with(after),

@@ -14,7 +14,7 @@ use super::people::SavedPeople;
 /// Records in one change.
 const BATCH: usize = 64;
 
-/// The tally counts the open ones. A settled one is only a mark at its recent call.
+/// The tally counts the open ones. A closed one is only a mark at its recent call.
 pub(super) async fn restore(
     records: &Records,
     feed: &CallFeed,

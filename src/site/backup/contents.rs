@@ -12,7 +12,7 @@ use lyncpin_node::store::{Record, removals};
 use lyncpin_proto::machine::alone::RecordKind;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_users::UserList;
-use lyncpin_users::waiting::QUESTIONS;
+use lyncpin_users::waiting::CONFLICTS;
 
 use super::view::BackupParts;
 use super::{history, store_mark};
@@ -61,7 +61,7 @@ pub(super) struct Contents {
     pub accounts: Vec<Record>,
     pub people: Vec<Record>,
     /// With the rows of an import that is held back.
-    pub questions: Vec<Record>,
+    pub conflicts: Vec<Record>,
     pub certificate: Option<Record>,
     pub tokens: Vec<Record>,
     pub users: Vec<Record>,
@@ -122,7 +122,7 @@ impl Contents {
             key if key.starts_with(accounts::records::KEY) => self.accounts.push(record),
             key if key.starts_with(register::PREFIX) => self.people.push(record),
             key if key.starts_with(ENTERED_CONTACTS) => self.contacts.push(record),
-            key if key.starts_with(QUESTIONS) || key.starts_with(held_import::PREFIX) => self.questions.push(record),
+            key if key.starts_with(CONFLICTS) || key.starts_with(held_import::PREFIX) => self.conflicts.push(record),
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(CALL_BACKS) => self.call_backs.push(record),

@@ -4,7 +4,7 @@
 //! about the users file and Active Directory.
 
 use lyncpin_node::store::{Record, part_of};
-use lyncpin_users::identity::Question;
+use lyncpin_users::identity::IdentityConflict;
 use lyncpin_users::{UserList, UserRefused, waiting};
 
 use crate::migration::held_import;
@@ -13,18 +13,18 @@ use crate::people::register::Register;
 
 /// Call it after the register is restored, and before the users are.
 pub(super) async fn restore(list: &UserList, register: &Register, saved: &[Record]) -> Result<(), UserRefused> {
-    let mut questions = Vec::new();
+    let mut conflicts = Vec::new();
     for record in saved {
-        if let Ok(question) = part_of::<Question, Question>(record)
-            && question.is_of_import()
-            && register.address_record(&question.address).holder.state == State::Restored
+        if let Ok(conflict) = part_of::<IdentityConflict, IdentityConflict>(record)
+            && conflict.is_of_import()
+            && register.address_record(&conflict.address).holder.state == State::Restored
         {
-            questions.push(question);
+            conflicts.push(conflict);
         }
     }
-    if questions.iter().any(|question| question.is_held_back) {
+    if conflicts.iter().any(|conflict| conflict.is_held_back) {
         held_import::restore(list, &register.0, saved).await?;
     }
-    waiting::add_questions(list, &[], &questions).await?;
+    waiting::add_conflicts(list, &[], &conflicts).await?;
     Ok(())
 }

@@ -181,7 +181,7 @@ impl Backups {
         });
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         people.restore().await.map_err(interrupted)?;
-        questions::restore(list, &register, &contents.questions).await.map_err(interrupted)?;
+        questions::restore(list, &register, &contents.conflicts).await.map_err(interrupted)?;
         report.accounts = accounts::restore(&target.accounts, &book, &people, &is_removed).await?;
         // Before the people's records, whose older missed calls would be converted a second time.
         report.call_backs =

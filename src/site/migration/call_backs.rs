@@ -210,7 +210,7 @@ impl Conversion {
         if of_caller.any(|one| is_own(one) && is_copy(&call_back.call, &one.call)) {
             return;
         }
-        call_back.settled_by = self.settled_by(&call_back.call.key).or(call_back.settled_by);
+        call_back.closed_by = self.closed_by(&call_back.call.key).or(call_back.closed_by);
         let key = call_back_key(&call_back.call);
         let is_kept = accepts_call_backs(&self.feed) && keep_call_back(&self.feed, &mut call_back);
         // An unreadable record would stop the commit of all others.
@@ -221,8 +221,8 @@ impl Conversion {
         }
     }
 
-    /// The line with which version 0.5 has settled the missed call with this key. Empty: the site's lists are masked.
-    fn settled_by(&self, key: &str) -> Option<String> {
+    /// The line with which version 0.5 has closed the missed call with this key. Empty: the site's lists are masked.
+    fn closed_by(&self, key: &str) -> Option<String> {
         let record = self.register.0.store().read(&format!("{JOURNALS}{:016x}", journal_of_call(key)))?;
         Some(Journals::<JOURNAL>::calls_in(&record).recent.pop()?.answered_by)
     }

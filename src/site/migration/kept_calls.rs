@@ -13,7 +13,7 @@ use lyncpin_node::store::Records;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::call_back::{CallBack, Owner};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_users::identity::Question;
+use lyncpin_users::identity::IdentityConflict;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -53,11 +53,11 @@ pub(crate) fn keeps_calls_of(records: &Records, address: &Address, person: &Pers
 }
 
 impl People {
-    /// Passes on all kept calls, except those that one of the open `questions` concerns.
-    pub(super) async fn pass_kept_calls(&self, questions: &[Question]) -> Result<(), ApiError> {
+    /// Passes on all kept calls, except those that one of the open `conflicts` concerns.
+    pub(super) async fn pass_kept_calls(&self, conflicts: &[IdentityConflict]) -> Result<(), ApiError> {
         let (records, now_ms) = (self.register.0.clone(), self.clock.now().0);
         for (record_key, json) in run_blocking(move || all_with_names::<ADDRESS>(&records, PREFIX, &[MEMBER])).await {
-            if questions.iter().any(|question| key(&question.address) == record_key) {
+            if conflicts.iter().any(|conflict| key(&conflict.address) == record_key) {
                 continue;
             }
             let mut all = kept_in(&json);
@@ -72,7 +72,7 @@ impl People {
                 let people = people_at(&self.list.in_use().directory, &kept.calls.phone);
                 if !people.is_empty() {
                     self.pass_to_newcomers(&kept, people).await?;
-                } else if now_ms - kept.calls.stay.until_ms < AWAY_MS_MAX || !questions.is_empty() {
+                } else if now_ms - kept.calls.stay.until_ms < AWAY_MS_MAX || !conflicts.is_empty() {
                     // A leaver is removed before the successor is added.
                     remaining.push(kept);
                 }

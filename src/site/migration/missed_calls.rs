@@ -54,7 +54,7 @@ struct OldMarks {
     /// A version from 0.7 to 0.9 has converted the missed calls until this time. Their call-backs may have been deleted.
     converted_ms: Option<u64>,
     handled: Vec<HandledCall>,
-    /// The times of the missed calls whose call-backs were settled.
+    /// The times of the missed calls whose call-backs were closed.
     returned_ms: Vec<u64>,
     /// The numbers of the missed calls from this time on were translated by their origin.
     has_origin_since_ms: Option<u64>,
@@ -165,13 +165,13 @@ impl OldRecord {
                 continue;
             }
             let is_returned = entry.is_some_and(|entry| self.marks.returned_ms.contains(&entry.at_ms));
-            let settled_by = (is_returned || has_talked_since(&call, &calls)).then(String::new);
+            let closed_by = (is_returned || has_talked_since(&call, &calls)).then(String::new);
             if call.key.is_empty() {
                 call.key = format!("{:016x}", fingerprint(call.id.as_bytes()));
             }
             call.users.clear();
             call.people.clear();
-            call_backs.push(CallBack { call, settled_by, ..CallBack::default() });
+            call_backs.push(CallBack { call, closed_by, ..CallBack::default() });
         }
         call_backs
     }

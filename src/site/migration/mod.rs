@@ -8,7 +8,7 @@
 //! | [`kept_calls`] | 0.7 | the calls during such a question | they follow their phone |
 //! | [`held_import`] | 0.7 | an import that is held back as a whole | the first answer imports it |
 //!
-//! [`People::convert_records`] precedes the first review. [`People::finish_questions`] needs the user list, so it follows
+//! [`People::convert_records`] precedes the first review. [`People::finish_conflicts`] needs the user list, so it follows
 //! each review until nothing waits for an answer. One node works at a time, and each commit can be repeated.
 //!
 //! The store preserves the members that a type lacks. So an old member must be removed here, or it stays permanently.
@@ -145,7 +145,7 @@ impl People {
     }
 
     /// Converts the forms that need the user list. Call it after each review.
-    pub(crate) async fn finish_questions(&self) -> Result<(), ApiError> {
+    pub(crate) async fn finish_conflicts(&self) -> Result<(), ApiError> {
         let Migration { is_waiting, is_reviewed, .. } = &self.migration;
         if !is_waiting.load(Ordering::Relaxed)
             || !self.is_current().await

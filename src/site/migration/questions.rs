@@ -5,7 +5,7 @@
 use lyncpin_admin::ApiError;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::Records;
-use lyncpin_users::identity::Question;
+use lyncpin_users::identity::IdentityConflict;
 use lyncpin_users::waiting;
 
 use super::register::ADDRESS;
@@ -17,7 +17,7 @@ use crate::people::register::PREFIX;
 const CLOSED: &str = "closed_since_ms";
 
 fn has_waiting_rows(records: &Records) -> bool {
-    waiting::questions(records).iter().any(|question: &Question| question.is_of_import() && !question.is_held_back)
+    waiting::conflicts(records).iter().any(|conflict: &IdentityConflict| conflict.is_of_import() && !conflict.is_held_back)
 }
 
 impl People {
@@ -38,13 +38,13 @@ impl People {
             self.import_waiting_rows(Vec::new()).await?;
         }
         // The other node may have carried out an answer. It removes the question last.
-        let questions = waiting::questions(records);
+        let conflicts = waiting::conflicts(records);
         self.list.rebuild().await;
         self.review().await?;
-        if !self.is_current().await || questions.iter().any(|question| !question.is_held_back) {
+        if !self.is_current().await || conflicts.iter().any(|conflict| !conflict.is_held_back) {
             return Ok(());
         }
-        self.pass_kept_calls(&questions).await?;
+        self.pass_kept_calls(&conflicts).await?;
 
         let all = records.clone();
         let closed = run_blocking(move || all_with_names::<ADDRESS>(&all, PREFIX, &[CLOSED])).await;

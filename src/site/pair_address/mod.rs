@@ -45,7 +45,7 @@ use tracing::info;
 
 use self::name_test::NameTest;
 use self::port_test::{PortTest, UserPort};
-use self::protocol::{AgentLink, ORDER_INTERVAL, Order, Placement, Rank, Request};
+use self::protocol::{AgentLink, HOLD_INTERVAL, HoldRequest, Placement, Rank, Request};
 
 /// A registration for each node that has the virtual IP.
 const HOLDERS: Roster<{ RecordType::AddressSeat as u8 }> = Roster { prefix: RecordType::AddressSeat.prefix() };
@@ -85,7 +85,7 @@ pub struct PairAddress {
     second_holder: Mutex<Option<String>>,
     /// `None`: this node does not have the address.
     held_since: Mutex<Option<Instant>>,
-    /// See [`Order::is_quiet`].
+    /// See [`HoldRequest::is_quiet`].
     is_quiet: AtomicBool,
     /// A drain or a failover test is in progress, so the other node must have the address.
     is_yielding: AtomicBool,
@@ -116,7 +116,7 @@ impl Feature for PairAddress {
             children.push(ChildSpec::task("holders of the address", self.clone(), Self::follow_holders));
             children.push(ChildSpec::task("second holder", self.clone(), move |this| this.find_second_holder(address)));
             children.push(ChildSpec::task("heartbeat to the agent", self.clone(), Self::send_heartbeats));
-            children.push(ChildSpec::task("pair address", self, move |this| this.send_orders(address)));
+            children.push(ChildSpec::task("pair address", self, move |this| this.send_hold_requests(address)));
         }
         children
     }
@@ -193,7 +193,7 @@ impl PairAddress {
     /// Whether the pair could begin to use this address.
     pub(crate) async fn examine(&self, address: IpAddr) -> Result<(), AgentError> {
         let request = Request::Examine(self.placement(address).await);
-        let answer = async { AgentLink::open(&self.socket).await?.ask(&request).await };
+        let answer = async { AgentLink::open(&self.socket).await?.request(&request).await };
         match answer.await {
             Ok(None) => Ok(()),
             Ok(Some(problem)) => Err(AgentError::Reported { problem }),
@@ -216,11 +216,11 @@ impl PairAddress {
         yielded
     }
 
-    async fn send_orders(self: Arc<Self>, address: IpAddr) -> ! {
+    async fn send_hold_requests(self: Arc<Self>, address: IpAddr) -> ! {
         let mut link = None;
         let mut answered_at = Instant::now();
         loop {
-            let order = Request::Hold(Order {
+            let hold = Request::Hold(HoldRequest {
                 placement: self.placement(address).await,
                 rank: self.rank().await,
                 is_quiet: self.is_quiet.load(Ordering::Relaxed),
@@ -230,7 +230,7 @@ impl PairAddress {
                     Some(link) => link,
                     None => link.insert(AgentLink::open(&self.socket).await?),
                 };
-                link.ask(&order).await
+                link.request(&hold).await
             };
             match answer.await {
                 Ok(problem) => {
@@ -245,7 +245,7 @@ impl PairAddress {
                 }
             }
             self.note_holding(address);
-            polls::pause(ORDER_INTERVAL).await;
+            polls::pause(HOLD_INTERVAL).await;
         }
     }
 
@@ -255,7 +255,7 @@ impl PairAddress {
             loop {
                 // The store may be locked for long, and the heartbeat must not wait for it.
                 has_successor.store(self.node.records.store().members().len() > 1, Ordering::Relaxed);
-                polls::pause(ORDER_INTERVAL).await;
+                polls::pause(HOLD_INTERVAL).await;
             }
         };
         tokio::select! {
@@ -276,7 +276,7 @@ impl PairAddress {
                 HOLDERS.candidates(records).iter().any(|holder| holder.incarnation != records.incarnation());
             was_only_holder = is_held && (was_only_holder || !has_other);
             self.is_quiet.store(was_only_holder && has_other, Ordering::Relaxed);
-            polls::pause(ORDER_INTERVAL).await;
+            polls::pause(HOLD_INTERVAL).await;
         }
     }
 
@@ -285,7 +285,7 @@ impl PairAddress {
         loop {
             polls::pause(SECOND_HOLDER_INTERVAL).await;
             let found = if is_own_address(address) {
-                ask_agent(&self.socket, Request::FindSecondHolder(self.placement(address).await)).await
+                request_from_agent(&self.socket, Request::FindSecondHolder(self.placement(address).await)).await
             } else {
                 None
             };
@@ -331,12 +331,12 @@ impl PairAddress {
 
 /// Why the address could not move to a new node, which is the `peer` of `placement`. A silent agent refuses no node.
 pub(crate) async fn reason_against_peer(socket: &Path, placement: Placement) -> Option<String> {
-    ask_agent(socket, Request::CheckPeer(placement)).await
+    request_from_agent(socket, Request::CheckPeer(placement)).await
 }
 
 /// The problem that the agent reports. An agent that is silent, or too old for the request, reports none.
-async fn ask_agent(socket: &Path, request: Request) -> Option<String> {
-    AgentLink::open(socket).await.ok()?.ask(&request).await.ok()?
+async fn request_from_agent(socket: &Path, request: Request) -> Option<String> {
+    AgentLink::open(socket).await.ok()?.request(&request).await.ok()?
 }
 
 fn other_node(pair: &ClusterNode, own_number: u32) -> Option<Machine> {

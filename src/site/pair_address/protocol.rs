@@ -11,7 +11,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixStream;
 use tokio::time::timeout;
 
-pub(super) const ORDER_INTERVAL: Duration = Duration::from_millis(200);
+pub(super) const HOLD_INTERVAL: Duration = Duration::from_millis(200);
 /// An examination takes up to four seconds.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 const LINE_BYTES_MAX: u64 = 4_096;
@@ -40,7 +40,7 @@ pub(super) enum Rank {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Order {
+pub(super) struct HoldRequest {
     pub placement: Placement,
     pub rank: Rank,
     /// The other node has taken the address, too. If both announced it, connections would break again and again.
@@ -52,7 +52,7 @@ pub(super) struct Order {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Request {
-    Hold(Order),
+    Hold(HoldRequest),
     /// If no other follows within this time, or its connection ends, the node is lost and the agent hands the address
     /// over. `None`: it does not.
     Heartbeat {
@@ -78,7 +78,7 @@ impl AgentLink {
         UnixStream::connect(socket).await.map(Self::new)
     }
 
-    pub async fn ask(&mut self, request: &Request) -> io::Result<Option<String>> {
+    pub async fn request(&mut self, request: &Request) -> io::Result<Option<String>> {
         let exchange = async {
             self.write(request).await?;
             self.read().await

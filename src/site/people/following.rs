@@ -12,7 +12,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::UserList;
 use lyncpin_users::identity::{
-    Answer, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, WithoutRow, compare,
+    Answer, Description, Extent, MatchResult, Person, IdentityConflict, Resemblances, Rows, WithoutRow, compare,
     remove_misplaced_ids,
 };
 use lyncpin_users::waiting::Mask;
@@ -31,7 +31,7 @@ pub(super) fn follow(
     context: &Context,
     decisions: &BTreeMap<PersonId, Decision>,
     draft: &mut Draft,
-) -> (Vec<Question>, Listing) {
+) -> (Vec<IdentityConflict>, Listing) {
     let mut listing = Listing::read(list, mask, &draft.records, None);
     let (people, settled) = find_changes(&listing, context, decisions, draft);
     if !people.is_empty() {
@@ -47,13 +47,13 @@ pub(super) fn follow(
     let listed_count = draft.records.values().filter(|record| record.holder.state == State::Listed).count();
     let extent = Extent { people_count: listed_count.max(context.file.people_count), ..context.file };
     let mut comparison = compare(&people, &rows, extent);
-    comparison.questions.retain(|_, question| question.is_held_back);
+    comparison.conflicts.retain(|_, conflict| conflict.is_held_back);
 
     let mut moves = Vec::new();
     for (at, (Person { address, .. }, result)) in people.iter().zip(&comparison.results).enumerate() {
         let is_taken = listing.rows.contains_key(address);
-        if let Some(question) = comparison.questions.get_mut(&at) {
-            let_rows_wait(question, &listing, draft.holder(address));
+        if let Some(conflict) = comparison.conflicts.get_mut(&at) {
+            let_rows_wait(conflict, &listing, draft.holder(address));
             continue;
         }
         match result {
@@ -72,9 +72,9 @@ pub(super) fn follow(
         draft.move_person(&from, to);
     }
 
-    let questions = Vec::from_iter(comparison.questions.into_values());
-    note_listed_rows(&listing, &questions, draft);
-    (questions, listing)
+    let conflicts = Vec::from_iter(comparison.conflicts.into_values());
+    note_listed_rows(&listing, &conflicts, draft);
+    (conflicts, listing)
 }
 
 /// The sources' side of the comparison.
@@ -82,7 +82,7 @@ fn unsettled_rows(listing: &Listing, people: &[Person], settled: &BTreeSet<Addre
     let addresses: BTreeSet<&Address> = people.iter().map(|person| &person.address).collect();
     // After a start there is no earlier list. Every row then counts as new if a listed person without an open question
     // has changed.
-    let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && person.asked.is_none());
+    let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && person.conflict_kind.is_none());
     let mut rows = Vec::new();
     for (address, listed) in &listing.rows {
         if settled.contains(address) {
@@ -101,8 +101,8 @@ fn unsettled_rows(listing: &Listing, people: &[Person], settled: &BTreeSet<Addre
 }
 
 /// Stores the rows at each address of the register with its holder, unless they wait for an answer.
-fn note_listed_rows(listing: &Listing, questions: &[Question], draft: &mut Draft) {
-    let waiting: BTreeSet<&Address> = candidate_addresses(questions).collect();
+fn note_listed_rows(listing: &Listing, conflicts: &[IdentityConflict], draft: &mut Draft) {
+    let waiting: BTreeSet<&Address> = candidate_addresses(conflicts).collect();
     for (address, listed) in &listing.rows {
         if !waiting.contains(address) && draft.records.contains_key(address) {
             draft.note_rows(address, listed);
@@ -167,7 +167,7 @@ fn find_changes(
             without_row: if can_wait { WithoutRow::Leaves } else { WithoutRow::CannotWait },
             colleagues: draft.colleagues_of(holder),
             answer,
-            asked: context.asked.get(address).copied(),
+            conflict_kind: context.conflict_kinds.get(address).copied(),
         });
     }
     for address in ended {
@@ -189,15 +189,15 @@ fn former_rows(address: &Address, holder: &Holder) -> Vec<ListedUser> {
 }
 
 /// Masks the candidates' rows, and keeps the person's former ones in the list.
-fn let_rows_wait(question: &mut Question, listing: &Listing, holder: &Holder) {
-    question.rows.kept = former_rows(&question.address, holder);
-    for (other, _) in &question.candidates {
+fn let_rows_wait(conflict: &mut IdentityConflict, listing: &Listing, holder: &Holder) {
+    conflict.rows.kept = former_rows(&conflict.address, holder);
+    for (other, _) in &conflict.candidates {
         let marks = &listing.rows[other].marks;
         if marks.in_file.is_some() {
-            question.rows.hidden.push((Source::File, other.clone()));
+            conflict.rows.hidden.push((Source::File, other.clone()));
         }
         if marks.domain.is_some() && marks.domain != holder.marks.domain {
-            question.rows.hidden.push((Source::ActiveDirectory, other.clone()));
+            conflict.rows.hidden.push((Source::ActiveDirectory, other.clone()));
         }
     }
 }

@@ -8,7 +8,7 @@ use lyncpin_admin::auth::identity::Identity;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_users::identity::{Answer, EntryChange, PeopleRegister, Question};
+use lyncpin_users::identity::{Answer, EntryChange, PeopleRegister, IdentityConflict};
 use lyncpin_users::routes::import::{Plan, PresentList};
 use lyncpin_users::{api_error, source_rows, waiting};
 
@@ -27,7 +27,7 @@ impl PeopleRegister for People {
             let _turn = self.answering.lock().await;
             self.review().await?;
             let answered = std::mem::take(&mut plan.answered);
-            let asked = std::mem::take(&mut plan.questions);
+            let asked = std::mem::take(&mut plan.conflicts);
             self.around_answers(&asked, &answered, Box::pin(self.import_file(plan))).await
         })
     }
@@ -65,14 +65,14 @@ impl PeopleRegister for People {
 }
 
 impl People {
-    async fn import_questions(&self) -> Vec<Question> {
+    async fn import_conflicts(&self) -> Vec<IdentityConflict> {
         let records = self.register.0.clone();
-        run_blocking(move || waiting::questions(&records).into_iter().filter(Question::is_of_import).collect()).await
+        run_blocking(move || waiting::conflicts(&records).into_iter().filter(IdentityConflict::is_of_import).collect()).await
     }
 
     /// Carries out the import of a whole file. It replaces the earlier questions about its people.
     async fn import_file(&self, plan: Plan) -> Result<(), ApiError> {
-        let mut outdated = self.import_questions().await;
+        let mut outdated = self.import_conflicts().await;
         if !outdated.is_empty() && !plan.replaces {
             let people: BTreeSet<Address> = plan.users.iter().map(|user| Address::of(&user.appearance.sip)).collect();
             outdated.retain(|one| people.contains(&one.address) || plan.identities.moves.contains_key(&one.address));
@@ -82,15 +82,15 @@ impl People {
     }
 
     /// Imports the rows of the answered questions, and those that are not held back.
-    pub(crate) async fn import_waiting_rows(&self, answered: Vec<(Question, Answer)>) -> Result<(), ApiError> {
-        let mut stored = self.import_questions().await;
+    pub(crate) async fn import_waiting_rows(&self, answered: Vec<(IdentityConflict, Answer)>) -> Result<(), ApiError> {
+        let mut stored = self.import_conflicts().await;
         let is_release = !answered.is_empty();
-        stored.retain(|question| is_release || !question.is_held_back);
-        let (questions, records) = (stored.clone(), self.register.0.clone());
+        stored.retain(|conflict| is_release || !conflict.is_held_back);
+        let (conflicts, records) = (stored.clone(), self.register.0.clone());
         let present = self.present_list();
         let planning = run_blocking(move || {
             let whole_file = if is_release { held_import::read(&records) } else { None };
-            Plan::of_waiting_rows(&present, &questions, whole_file, &answered)
+            Plan::of_waiting_rows(&present, &conflicts, whole_file, &answered)
         });
         self.write_plan(planning.await, &stored).await?;
         if is_release {
@@ -100,7 +100,7 @@ impl People {
     }
 
     /// Leavers lose their entries and their access before any row is written, so an interruption grants nothing.
-    async fn write_plan(&self, mut plan: Plan, outdated: &[Question]) -> Result<(), ApiError> {
+    async fn write_plan(&self, mut plan: Plan, outdated: &[IdentityConflict]) -> Result<(), ApiError> {
         self.unlicense_leavers(&mut plan).await;
         let identities = std::mem::take(&mut plan.identities);
         let mut leavers = BTreeMap::new();
@@ -141,8 +141,8 @@ impl People {
         self.review().await?;
         source_rows::revise(&self.list, moves).await.map_err(api_error)?;
         plan.write(&self.list).await.map_err(api_error)?;
-        waiting::add_questions(&self.list, outdated, &identities.waiting).await.map_err(api_error)?;
-        waiting::remove_questions(&self.list, outdated, &identities.waiting).await.map_err(api_error)?;
+        waiting::add_conflicts(&self.list, outdated, &identities.waiting).await.map_err(api_error)?;
+        waiting::remove_conflicts(&self.list, outdated, &identities.waiting).await.map_err(api_error)?;
         self.list.rebuild().await;
         self.carry_out(others).await?;
         // The plan has stored its leavers only after their entries were removed.

@@ -72,8 +72,8 @@ const PAUSE_FACTOR: u32 = 10;
 /// The factor for the pause after a review if further people have only had their first call, which at a large site
 /// happens all day.
 const CALLERS_PAUSE_FACTOR: u32 = 200;
-const SETTLE_TIMEOUT: Duration = Duration::from_secs(2);
-const SETTLE_RETRY: Duration = Duration::from_millis(20);
+const REGISTRY_TIMEOUT: Duration = Duration::from_secs(2);
+const REGISTRY_RETRY: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Reviews in a row, while the other node reviews too or a source of the list is being written.
 const ATTEMPTS_MAX: usize = 8;
@@ -209,13 +209,13 @@ impl People {
     }
 
     /// Call it before a sign-in or token is accepted, because its address may just have passed to another person. Each
-    /// new list delays requests at most for [`SETTLE_TIMEOUT`], so a source that stays incomplete does not stop the page.
-    pub async fn settle(&self) {
+    /// new list delays requests at most for [`REGISTRY_TIMEOUT`], so a source that stays incomplete does not stop the page.
+    pub async fn wait_for_registry(&self) {
         let list = Arc::downgrade(&self.list.in_use());
         let until = {
             let mut newest = self.newest.lock();
             if !newest.list.ptr_eq(&list) {
-                *newest = NewestList { list: list.clone(), awaited_until: Instant::now() + SETTLE_TIMEOUT };
+                *newest = NewestList { list: list.clone(), awaited_until: Instant::now() + REGISTRY_TIMEOUT };
             }
             newest.awaited_until
         };
@@ -224,7 +224,7 @@ impl People {
         }
         let reviewing = async {
             while self.catch_up().await.is_ok() && !self.is_current().await {
-                sleep(SETTLE_RETRY).await;
+                sleep(REGISTRY_RETRY).await;
             }
         };
         // Err: the regular review repeats it.
@@ -286,7 +286,7 @@ impl People {
     pub(crate) async fn follow(self: Arc<Self>) -> ! {
         loop {
             let started_at = Instant::now();
-            let took = match self.review().and_then(|()| self.finish_questions()).await {
+            let took = match self.review().and_then(|()| self.finish_conflicts()).await {
                 Ok(()) => started_at.elapsed(),
                 Err(error) => {
                     debug!(reason = %error, "the register of people cannot be updated yet");

@@ -7,7 +7,7 @@ use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::text::plural::counted;
-use lyncpin_users::identity::{Answer, Answers, Kind, Question, QuestionsView, WaitingRows, summary};
+use lyncpin_users::identity::{Answer, Answers, Kind, IdentityConflict, QuestionsView, WaitingRows, summary};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::{api_error, waiting};
 use tokio::time::sleep;
@@ -24,19 +24,19 @@ use super::{ATTEMPTS_MAX, CHECK_INTERVAL, People};
 struct ListChanges;
 
 /// The addresses of the candidates in these questions.
-pub(super) fn candidate_addresses(questions: &[Question]) -> impl Iterator<Item = &Address> {
-    questions.iter().flat_map(|question| &question.candidates).map(|(address, _)| address)
+pub(super) fn candidate_addresses(conflicts: &[IdentityConflict]) -> impl Iterator<Item = &Address> {
+    conflicts.iter().flat_map(|conflict| &conflict.candidates).map(|(address, _)| address)
 }
 
 /// The open questions. A person has one at a time.
-fn all_questions(register: &Register) -> Vec<Question> {
-    let mut questions = waiting::questions(&register.0);
+fn all_conflicts(register: &Register) -> Vec<IdentityConflict> {
+    let mut conflicts = waiting::conflicts(&register.0);
     // A shared phone needs no answer, and neither do rows that already apply.
-    questions.retain(|question| question.kind != Kind::SharedPhone && question.rows != WaitingRows::default());
+    conflicts.retain(|conflict| conflict.kind != Kind::SharedPhone && conflict.rows != WaitingRows::default());
     let mut asked = BTreeSet::new();
-    questions.retain(|question| asked.insert(question.address.clone()));
-    questions.sort_by_cached_key(|question| question.before.to_string());
-    questions
+    conflicts.retain(|conflict| asked.insert(conflict.address.clone()));
+    conflicts.sort_by_cached_key(|conflict| conflict.before.to_string());
+    conflicts
 }
 
 impl People {
@@ -46,14 +46,14 @@ impl People {
         Some(Alert::new(AlertKind::PeopleInDoubt, message, remedy))
     }
 
-    pub(super) async fn open_questions(&self) -> Result<Vec<Question>, ApiError> {
+    pub(super) async fn open_conflicts(&self) -> Result<Vec<IdentityConflict>, ApiError> {
         self.catch_up().await?;
         let register = self.register.clone();
-        Ok(run_blocking(move || all_questions(&register)).await)
+        Ok(run_blocking(move || all_conflicts(&register)).await)
     }
 
     pub(super) async fn questions_view(&self) -> Result<QuestionsView, ApiError> {
-        let open = self.open_questions().await?;
+        let open = self.open_conflicts().await?;
         let view = run_blocking(move || QuestionsView::new(&open, &open)).await;
         Ok(QuestionsView { answered: self.recent_answers(), ..view })
     }
@@ -67,8 +67,8 @@ impl People {
             return self.undo(&answers.undo).await;
         }
 
-        let (answers, questions) = (answers.clone(), self.open_questions().await?);
-        let (answered, questions) = run_blocking(move || (answers.assign(&questions), questions)).await;
+        let (answers, conflicts) = (answers.clone(), self.open_conflicts().await?);
+        let (answered, conflicts) = run_blocking(move || (answers.assign(&conflicts), conflicts)).await;
         let answered = answered.map_err(ApiError::refused)?;
 
         let (of_imports, others): (Vec<_>, Vec<_>) = answered.iter().cloned().partition(|(one, _)| one.is_of_import());
@@ -76,17 +76,17 @@ impl People {
             self.answer_sources(others).await?;
             if of_imports.is_empty() { Ok(()) } else { self.import_waiting_rows(of_imports).await }
         });
-        self.around_answers(&questions, &answered, applying).await?;
+        self.around_answers(&conflicts, &answered, applying).await?;
 
-        let count = format!("answered {} of {}", answered.len(), counted(questions.len(), "question"));
+        let count = format!("answered {} of {}", answered.len(), counted(conflicts.len(), "question"));
         Ok(Done::new(if answered.is_empty() { count } else { format!("{count} ({})", summary(&answered)) }))
     }
 
     /// Carries out the answers to all questions but those of imports.
-    async fn answer_sources(&self, answered: Vec<(Question, Answer)>) -> Result<(), ApiError> {
+    async fn answer_sources(&self, answered: Vec<(IdentityConflict, Answer)>) -> Result<(), ApiError> {
         let mut yielding = BTreeSet::new();
         let mut decisions = BTreeMap::new();
-        for (Question { address, candidates, is_listed, .. }, answer) in answered {
+        for (IdentityConflict { address, candidates, is_listed, .. }, answer) in answered {
             if is_listed && answer != Answer::Colleague {
                 yielding.insert(address.clone());
             }

@@ -15,7 +15,7 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_proto::machine::directory::Directory;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
-use lyncpin_users::identity::{Extent, Kind, Question, Stake, held_back};
+use lyncpin_users::identity::{Extent, Kind, IdentityConflict, Stake, held_back};
 use lyncpin_users::waiting::{self, Mask};
 use lyncpin_users::{UserList, api_error, source_rows};
 use tracing::{error, info};
@@ -83,7 +83,7 @@ pub(super) struct LastReview {
 pub(super) struct Context {
     pub stakes: Stakes,
     /// The kinds of the open questions, except those of imports, by the address of their person.
-    pub asked: BTreeMap<Address, Kind>,
+    pub conflict_kinds: BTreeMap<Address, Kind>,
     /// The change of the users file since the last review.
     pub file: Extent,
     pub last: LastReview,
@@ -103,8 +103,8 @@ impl Context {
 /// The changes that one review stores.
 struct Outcome {
     draft: Draft,
-    stored_questions: Vec<Question>,
-    questions: Vec<Question>,
+    stored_conflicts: Vec<IdentityConflict>,
+    conflicts: Vec<IdentityConflict>,
     /// The addresses of the people whose domain account has just left the list.
     leavers: Vec<Address>,
     columns: Arc<Columns>,
@@ -126,14 +126,14 @@ fn next_step(
     decisions: &BTreeMap<PersonId, Decision>,
     now_ms: u64,
 ) -> Step {
-    let stored_questions = waiting::questions(&register.0);
-    let (mut of_imports, asked): (Vec<Question>, Vec<Question>) =
-        stored_questions.iter().cloned().partition(Question::is_of_import);
+    let stored_conflicts = waiting::conflicts(&register.0);
+    let (mut of_imports, asked): (Vec<IdentityConflict>, Vec<IdentityConflict>) =
+        stored_conflicts.iter().cloned().partition(IdentityConflict::is_of_import);
     let columns = if survey.stakes.0.is_empty() { Columns::default() } else { Columns::read(list) };
     let mut context = Context {
         stakes: survey.stakes.clone(),
         candidates: candidate_addresses(&asked).cloned().collect(),
-        asked: asked.iter().filter(|one| one.is_held_back).map(|one| (one.address.clone(), one.kind)).collect(),
+        conflict_kinds: asked.iter().filter(|one| one.is_held_back).map(|one| (one.address.clone(), one.kind)).collect(),
         file: Extent { people_count: last.columns.people_count(), changed_count: last.columns.replaced_in(&columns) },
         last,
     };
@@ -150,18 +150,18 @@ fn next_step(
         return Step::Revise(yielding);
     }
 
-    let (mut questions, listing) = follow(list, &Mask::new(&yielding.questions), &context, decisions, &mut draft);
+    let (mut conflicts, listing) = follow(list, &Mask::new(&yielding.conflicts), &context, decisions, &mut draft);
     let revisions = missing_exceptions(list, &mut draft);
     if !revisions.is_empty() {
         return Step::Revise(Yielding { revisions, ..Yielding::default() });
     }
-    questions.extend(yielding.questions);
+    conflicts.extend(yielding.conflicts);
     // The sort is stable, so a person's first question stays.
-    questions.sort_by(|one, other| one.address.cmp(&other.address));
-    questions.dedup_by(|one, other| one.address == other.address);
+    conflicts.sort_by(|one, other| one.address.cmp(&other.address));
+    conflicts.dedup_by(|one, other| one.address == other.address);
     // The migration imports the rows that are not held back, and must find them again after an interruption.
-    of_imports.retain(|question| !question.is_held_back || awaits_import(&draft, question));
-    questions.extend(of_imports);
+    of_imports.retain(|conflict| !conflict.is_held_back || awaits_import(&draft, conflict));
+    conflicts.extend(of_imports);
 
     let mut leavers = Vec::new();
     for AddressRecord { address, holder, .. } in draft.records.values() {
@@ -171,12 +171,12 @@ fn next_step(
             leavers.push(address.clone());
         }
     }
-    Step::Store(Outcome { draft, stored_questions, questions, leavers, columns: Arc::new(columns) })
+    Step::Store(Outcome { draft, stored_conflicts, conflicts, leavers, columns: Arc::new(columns) })
 }
 
 /// False: an administrator has removed the person of an import's question, or has entered the waiting row by hand.
-fn awaits_import(draft: &Draft, question: &Question) -> bool {
-    let Some(AddressRecord { holder, .. }) = draft.records.get(&question.address) else { return true };
+fn awaits_import(draft: &Draft, conflict: &IdentityConflict) -> bool {
+    let Some(AddressRecord { holder, .. }) = draft.records.get(&conflict.address) else { return true };
     if holder.state == State::Restored {
         return true;
     }
@@ -185,7 +185,7 @@ fn awaits_import(draft: &Draft, question: &Question) -> bool {
     }
     let Some(own) = &holder.description else { return true };
     let is_entered =
-        question.candidates.iter().any(|(_, rows)| own.is_repeated_by(rows) && !question.before.is_repeated_by(rows));
+        conflict.candidates.iter().any(|(_, rows)| own.is_repeated_by(rows) && !conflict.before.is_repeated_by(rows));
     !is_entered
 }
 
@@ -314,7 +314,7 @@ impl People {
             let was_whole = list.is_whole();
             let step = next_step(&list, &register, &survey, last, &given, now_ms);
             let is_idle = survey.address_records.is_empty()
-                && matches!(&step, Step::Store(one) if one.questions == one.stored_questions);
+                && matches!(&step, Step::Store(one) if one.conflicts == one.stored_conflicts);
             (is_idle || (was_whole && list.is_whole())).then_some((survey, step))
         });
         let (survey, outcome) = match deciding.await {
@@ -328,22 +328,22 @@ impl People {
             }
         };
 
-        let Outcome { draft, stored_questions, questions, leavers, columns } = outcome;
+        let Outcome { draft, stored_conflicts, conflicts, leavers, columns } = outcome;
         let stakes = survey.stakes.clone();
         // New rows are masked before the register changes, and released only afterwards.
-        waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(api_error)?;
+        waiting::add_conflicts(&self.list, &stored_conflicts, &conflicts).await.map_err(api_error)?;
         if !self.store_draft(survey, draft, leavers).await? {
             return Ok(false);
         }
         decisions.clear();
-        waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(api_error)?;
-        if !questions.is_empty() || !stored_questions.is_empty() {
+        waiting::remove_conflicts(&self.list, &stored_conflicts, &conflicts).await.map_err(api_error)?;
+        if !conflicts.is_empty() || !stored_conflicts.is_empty() {
             self.list.rebuild().await;
         }
 
         *self.last_review.lock() = LastReview {
             stakes,
-            held_back: held_back(&questions),
+            held_back: held_back(&conflicts),
             list: Some(directory),
             claimed: BTreeSet::new(),
             columns,

@@ -12,7 +12,7 @@ use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
-use lyncpin_users::identity::{Answer, AnsweredView, Question, summary};
+use lyncpin_users::identity::{Answer, AnsweredView, IdentityConflict, summary};
 use lyncpin_users::source_rows::SourceRow;
 use lyncpin_users::{api_error, waiting, write_records};
 use serde::{Deserialize, Serialize};
@@ -34,7 +34,8 @@ const OFFERED_MAX: usize = 20;
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Answered {
     request: AnsweredView,
-    question: Question,
+    #[serde(rename = "question")]
+    conflict: IdentityConflict,
     record: AddressRecord,
     entries: Vec<SourceRow>,
     /// `None`: the person has not ended.
@@ -57,23 +58,23 @@ enum UndoError {
 }
 
 impl People {
-    /// Runs `apply`, which changes the list for the answers to these `questions`, and keeps the state before it.
+    /// Runs `apply`, which changes the list for the answers to these `conflicts`, and keeps the state before it.
     pub(super) async fn around_answers(
         &self,
-        questions: &[Question],
-        answered: &[(Question, Answer)],
+        conflicts: &[IdentityConflict],
+        answered: &[(IdentityConflict, Answer)],
         apply: BoxFuture<'_, Result<(), ApiError>>,
     ) -> Result<(), ApiError> {
         if answered.is_empty() {
             return apply.await;
         }
-        let asked: BTreeSet<PersonId> = questions.iter().map(|one| self.register.person_at(&one.address)).collect();
+        let asked: BTreeSet<PersonId> = conflicts.iter().map(|one| self.register.person_at(&one.address)).collect();
         let saved = self.before_answers(answered).await?;
         apply.await?;
 
         let mut records = BTreeMap::new();
         for (number, mut one) in saved.into_iter().enumerate() {
-            let people = one.question.candidates.iter().map(|(address, _)| self.register.person_at(address));
+            let people = one.conflict.candidates.iter().map(|(address, _)| self.register.person_at(address));
             one.newcomers = people.filter(|person| !asked.contains(person)).collect();
             records.insert(format!("{PREFIX}{}/{number}", one.request.id).into(), Some(one));
         }
@@ -82,13 +83,13 @@ impl People {
         self.review().await
     }
 
-    async fn before_answers(&self, answered: &[(Question, Answer)]) -> Result<Vec<Answered>, ApiError> {
+    async fn before_answers(&self, answered: &[(IdentityConflict, Answer)]) -> Result<Vec<Answered>, ApiError> {
         let mut at_ms = self.clock.now().0;
         while self.register.0.store().read(&format!("{PREFIX}{at_ms:012x}/0")).is_some() {
             at_ms += 1;
         }
         let request = AnsweredView { id: format!("{at_ms:012x}"), message: summary(answered), at_ms };
-        let addresses: BTreeSet<Address> = answered.iter().map(|(question, _)| question.address.clone()).collect();
+        let addresses: BTreeSet<Address> = answered.iter().map(|(conflict, _)| conflict.address.clone()).collect();
         let mut entries = self.entries_at(addresses).await;
         let mut accounts: BTreeMap<Address, Vec<Account>> = BTreeMap::new();
         for account in self.accounts.load()?.accounts() {
@@ -97,8 +98,8 @@ impl People {
             }
         }
         let mut saved = Vec::new();
-        for (question, answer) in answered {
-            let address = &question.address;
+        for (conflict, answer) in answered {
+            let address = &conflict.address;
             info!(person = %self.register.person_at(address), ?answer, "an administrator has answered who a person is");
             let mut ended = None;
             if *answer == Answer::Successor {
@@ -106,7 +107,7 @@ impl People {
             }
             saved.push(Answered {
                 request: request.clone(),
-                question: question.clone(),
+                conflict: conflict.clone(),
                 record: self.register.address_record(address),
                 entries: entries.remove(address).unwrap_or_default(),
                 ended,
@@ -144,25 +145,25 @@ impl People {
 
         let mut decisions = BTreeMap::new();
         let mut vacated = BTreeSet::new();
-        let mut questions = Vec::new();
-        for Answered { question, record, newcomers, .. } in &saved {
+        let mut conflicts = Vec::new();
+        for Answered { conflict, record, newcomers, .. } in &saved {
             decisions.insert(record.holder.id.clone(), Decision::Returns(Box::new(record.clone())));
             for person in newcomers {
                 decisions.insert(person.clone(), Decision::HasLeft);
             }
-            if question.is_of_import() {
+            if conflict.is_of_import() {
                 vacated.extend(
                     newcomers.iter().chain([&record.holder.id]).filter_map(|one| self.register.address_of(one)),
                 );
             }
-            questions.push(Question { is_held_back: true, ..question.clone() });
+            conflicts.push(IdentityConflict { is_held_back: true, ..conflict.clone() });
         }
         self.check_undo(&saved, &decisions)?;
 
         {
             let _no_review = self.reviewed.lock().await;
             self.remove_entries(vacated, saved.iter().flat_map(|one| one.entries.clone()).collect()).await?;
-            waiting::add_questions(&self.list, &[], &questions).await.map_err(api_error)?;
+            waiting::add_conflicts(&self.list, &[], &conflicts).await.map_err(api_error)?;
             self.decide(decisions).await?;
         }
 
@@ -178,13 +179,13 @@ impl People {
 
     /// Refuses to undo a later removal, or to take an address from a person whom the answers did not concern.
     fn check_undo(&self, saved: &[Answered], concerned: &BTreeMap<PersonId, Decision>) -> Result<(), ApiError> {
-        for Answered { question, record, ended, .. } in saved {
+        for Answered { conflict, record, ended, .. } in saved {
             let present = self.register.address_record(&record.address).holder;
             let has_entries = self.list.in_use().directory.appearances_of(record.address.as_str()).next().is_some();
             let has_kept_rows = present.state == State::Listed && present.description == record.holder.description;
             let is_taken = has_entries && !has_kept_rows && !concerned.contains_key(&present.id);
             if is_taken || (ended.is_none() && self.register.address_of(&record.holder.id).is_none()) {
-                return Err(ApiError::refused(UndoError::Changed { person: question.before.to_string() }));
+                return Err(ApiError::refused(UndoError::Changed { person: conflict.before.to_string() }));
             }
         }
         Ok(())

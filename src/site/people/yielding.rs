@@ -14,7 +14,7 @@ use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::UserList;
 use lyncpin_users::files::is_generated;
 use lyncpin_users::identity::{
-    Description, Extent, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow, compare,
+    Description, Extent, MatchResult, Person, IdentityConflict, Resemblances, Rows, Stake, WithoutRow, compare,
 };
 use lyncpin_users::routes::import::is_same_line;
 use lyncpin_users::source_rows::{self, SourceRow};
@@ -35,7 +35,7 @@ pub(super) struct Yielding {
     pub decisions: BTreeMap<PersonId, Decision>,
     /// The addresses of the rows to which those entries have yielded.
     pub claimed: Vec<Address>,
-    pub questions: Vec<Question>,
+    pub conflicts: Vec<IdentityConflict>,
 }
 
 fn other_sources(list: &UserList) -> impl Iterator<Item = SourceRow> {
@@ -134,7 +134,7 @@ fn yielding_person(
         stake: draft.records.get(&address).map_or(Stake::Nothing, |record| context.stakes.get(record)),
         without_row: WithoutRow::Stays,
         colleagues: holder.map(|holder| draft.colleagues_of(holder)).unwrap_or_default(),
-        asked: context.asked.get(&address).copied(),
+        conflict_kind: context.conflict_kinds.get(&address).copied(),
         ..Person::default()
     };
     let Some(rows) = here else { return Some(person) };
@@ -199,16 +199,16 @@ impl Yielding {
             }
         }
 
-        for mut question in comparison.questions.into_values() {
+        for mut conflict in comparison.conflicts.into_values() {
             // Only the register can remember an answer.
-            if !question.is_held_back || !draft.records.contains_key(&question.address) {
+            if !conflict.is_held_back || !draft.records.contains_key(&conflict.address) {
                 continue;
             }
-            for (address, _) in &question.candidates {
-                question.rows.hidden.extend(others[address].iter().map(|row| (row.source, address.clone())));
+            for (address, _) in &conflict.candidates {
+                conflict.rows.hidden.extend(others[address].iter().map(|row| (row.source, address.clone())));
             }
-            question.rows.hidden.dedup();
-            yielding.questions.push(question);
+            conflict.rows.hidden.dedup();
+            yielding.conflicts.push(conflict);
         }
         yielding
     }

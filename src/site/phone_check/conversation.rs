@@ -8,11 +8,11 @@ use actix::{Actor, Addr, Context, Handler};
 pub use lyncpin_admin::Trouble;
 use lyncpin_cti::asterisk::Forbidden;
 use lyncpin_cti::icws::Refusal;
-use lyncpin_cti::{Driver, LinkFailed, ServiceId, dmcc, driver};
+use lyncpin_cti::{Driver, LinkFailed, RequestId, dmcc, driver};
 use lyncpin_node::actor::link::LinkActor;
 use lyncpin_node::actor::link::connector::link_connector;
 use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, PHONE_TEST, Recovered, Unbind};
-use lyncpin_node::actor::node::link_status::{AskStatus, DrainLink};
+use lyncpin_node::actor::node::link_status::{QueryStatus, DrainLink};
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{Event, Failure, Features, MonitorObject, Outcome, Service};
@@ -78,7 +78,7 @@ impl Conversation {
     /// Uses the running link with its monitors, or else logs in.
     pub(super) async fn over(config: &Cti, running: Option<Arc<LinkMail>>) -> Result<Self, Trouble> {
         let Some(link) = running else { return Self::begin(config).await };
-        let advice = link.status.send(AskStatus).await.ok().and_then(|status| status.advice);
+        let advice = link.status.send(QueryStatus).await.ok().and_then(|status| status.advice);
         Ok(Self { advice, ..Self::bind(config, link) })
     }
 
@@ -108,7 +108,7 @@ impl Conversation {
         let time_max = Duration::from_millis(config.connect_timeout_ms + config.request_timeout_ms) + SETTLE_TIMEOUT;
         let started_at = Instant::now();
         let advice = loop {
-            let Ok(status) = link.send(AskStatus).await else {
+            let Ok(status) = link.send(QueryStatus).await else {
                 return Err(Trouble::new("the link ended by itself", "please report this"));
             };
             if status.state == "up" {
@@ -156,7 +156,7 @@ impl Conversation {
 
     /// The features that the phone system reports, for one phone if `line` names one. `None`: it reports none.
     pub(super) async fn features_of(&mut self, line: Option<String>) -> Option<Features> {
-        match self.ask(Service::GetCstaFeatures { line }).await {
+        match self.request(Service::GetCstaFeatures { line }).await {
             Ok(Outcome::GetCstaFeatures { features }) => Some(features),
             _ => None,
         }
@@ -169,18 +169,18 @@ impl Conversation {
 
     pub(crate) async fn monitor(&mut self, device: &str) -> Result<String, ServiceError> {
         let service = Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };
-        match self.ask(service).await? {
+        match self.request(service).await? {
             Outcome::MonitorStart { xref, .. } => Ok(xref),
             _ => Err(ServiceError::Refused(Failure::Unspecified)),
         }
     }
 
     /// Sends a service to the phone system and waits for the result.
-    pub(crate) async fn ask(&mut self, service: Service) -> Result<Outcome, ServiceError> {
+    pub(crate) async fn request(&mut self, service: Service) -> Result<Outcome, ServiceError> {
         self.requests_sent += 1;
-        let ask = ServiceId(self.requests_sent);
+        let request_id = RequestId(self.requests_sent);
         let deadline_ms = self.request_timeout.as_millis() as u64;
-        self.link.invoke.do_send(Invoke { session: self.session.clone(), ask, service, deadline_ms });
+        self.link.invoke.do_send(Invoke { session: self.session.clone(), request_id, service, deadline_ms });
         // The link answers each in time, but events may have filled the queue.
         let time_max = self.request_timeout + SETTLE_TIMEOUT;
         loop {
@@ -190,7 +190,7 @@ impl Conversation {
                 Err(_) => return Err(ServiceError::Failed(LinkFailed::TimedOut)),
             };
             match message {
-                FromLink::Settled { ask: settled, result } if settled == ask => {
+                FromLink::Completed { request_id: settled, result } if settled == request_id => {
                     return match result {
                         Ok(Outcome::Failed(failure)) => Err(ServiceError::Refused(failure)),
                         Ok(outcome) => Ok(outcome),
@@ -198,7 +198,7 @@ impl Conversation {
                     };
                 }
                 FromLink::Event(event) => self.events.push_back(event),
-                FromLink::Up { .. } | FromLink::Down | FromLink::Settled { .. } | FromLink::Missed => {}
+                FromLink::Up { .. } | FromLink::Down | FromLink::Completed { .. } | FromLink::Missed => {}
             }
         }
     }
@@ -216,7 +216,7 @@ impl Conversation {
                 match self.from_link.recv().await? {
                     FromLink::Event(event) => self.events.push_back(event),
                     FromLink::Down => return None,
-                    FromLink::Up { .. } | FromLink::Settled { .. } | FromLink::Missed => {}
+                    FromLink::Up { .. } | FromLink::Completed { .. } | FromLink::Missed => {}
                 }
             }
         };
@@ -228,11 +228,11 @@ impl Conversation {
         self.link.unbind.do_send(Unbind { session: self.session.clone() });
         let Some(link) = &self.own_link else { return };
         let ending = async {
-            while link.send(AskStatus).await.is_ok_and(|status| status.monitors + status.outstanding > 0) {
+            while link.send(QueryStatus).await.is_ok_and(|status| status.monitors + status.outstanding > 0) {
                 sleep(POLL_INTERVAL).await;
             }
             link.do_send(DrainLink);
-            while link.send(AskStatus).await.is_ok_and(|status| status.state != "down") {
+            while link.send(QueryStatus).await.is_ok_and(|status| status.state != "down") {
                 sleep(POLL_INTERVAL).await;
             }
         };

@@ -82,7 +82,7 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
         (FORWARD, Service::GetForwarding { device: device.clone() }),
         (DO_NOT_DISTURB, Service::GetDoNotDisturb { device: device.clone() }),
     ] {
-        functions.push(match link.ask(service).await {
+        functions.push(match link.request(service).await {
             Err(error) if error.is_not_supported() => {
                 FunctionView { name: name.to_owned(), works: Works::No, is_needed: false, trouble: Some(not_offered()) }
             }

@@ -207,7 +207,7 @@ async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, ca
         }
         let calling = phone.clone();
         let auto_originate = Some("doNotPrompt".to_owned());
-        match conversation.ask(Service::MakeCall { calling, called, auto_originate, correlator: None }).await {
+        match conversation.request(Service::MakeCall { calling, called, auto_originate, correlator: None }).await {
             Ok(_) => Ok(()),
             Err(conversation::ServiceError::Failed(error)) => {
                 Err(Trouble::new(error.to_string(), "the call may have been placed, so look at the phone first"))

@@ -1,10 +1,10 @@
-//! One question to a phone system, outside any session.
+//! One query to a phone system, outside any session.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, ActorContext, AsyncContext, Context, Handler};
-use lyncpin_cti::ServiceId;
+use lyncpin_cti::RequestId;
 use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::node::{Node, phone_links};
@@ -17,18 +17,18 @@ use tokio::sync::oneshot;
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// `None`: the phone's system does not answer now.
-pub(crate) async fn ask_about(
+pub(crate) async fn query_about(
     node: &Node,
     threads: &WorkerThreads,
     phone: &Appearance,
     service: Service,
 ) -> Option<Outcome> {
-    let question = |id, link_handle, answer| Question { id, link_handle, service, answer: Some(answer) };
-    ask_link(threads, phone_links::link_of(node, phone)?, question).await
+    let query = |id, link_handle, answer| Query { id, link_handle, service, answer: Some(answer) };
+    request_over_link(threads, phone_links::link_of(node, phone)?, query).await
 }
 
 /// Starts an actor that uses this link as a session does, and waits for its answer.
-pub(crate) async fn ask_link<A: Actor<Context = Context<A>>, T: Send + 'static>(
+pub(crate) async fn request_over_link<A: Actor<Context = Context<A>>, T: Send + 'static>(
     threads: &WorkerThreads,
     link: &LinkEntry,
     actor: impl FnOnce(SessionId, Arc<LinkMail>, oneshot::Sender<T>) -> A + Send + 'static,
@@ -44,7 +44,7 @@ pub(crate) async fn ask_link<A: Actor<Context = Context<A>>, T: Send + 'static>(
 }
 
 /// Sends one service to a link, and ends. It drops `answer` if the link does not answer.
-struct Question {
+struct Query {
     /// One that no session has.
     id: SessionId,
     link_handle: Arc<LinkMail>,
@@ -52,23 +52,23 @@ struct Question {
     answer: Option<oneshot::Sender<Outcome>>,
 }
 
-impl Actor for Question {
+impl Actor for Query {
     type Context = Context<Self>;
 
     fn started(&mut self, ctx: &mut Self::Context) {
         let inbox = ctx.address().recipient();
-        // Ignores the mailbox's bound: sent once per question.
+        // Ignores the mailbox's bound: sent once per query.
         self.link_handle.bind.do_send(Bind { session: self.id.clone(), inbox, has_calls: false });
         ctx.run_later(ANSWER_TIMEOUT, |_, ctx| ctx.stop());
     }
 
     fn stopped(&mut self, _: &mut Self::Context) {
-        // Ignores the mailbox's bound: sent once per question.
+        // Ignores the mailbox's bound: sent once per query.
         self.link_handle.unbind.do_send(Unbind { session: self.id.clone() });
     }
 }
 
-impl Handler<FromLink> for Question {
+impl Handler<FromLink> for Query {
     type Result = ();
 
     fn handle(&mut self, message: FromLink, ctx: &mut Self::Context) {
@@ -77,18 +77,18 @@ impl Handler<FromLink> for Question {
                 let service = self.service.clone();
                 let session = self.id.clone();
                 let deadline_ms = ANSWER_TIMEOUT.as_millis() as u64;
-                // Err: the link's mailbox is full, and the question times out.
-                let _ = self.link_handle.invoke.try_send(Invoke { session, ask: ServiceId(0), service, deadline_ms });
+                // Err: the link's mailbox is full, and the query times out.
+                let _ = self.link_handle.invoke.try_send(Invoke { session, request_id: RequestId(0), service, deadline_ms });
                 let _ = self.link_handle.recovered.try_send(Recovered { session: self.id.clone() });
             }
-            FromLink::Settled { result: Ok(outcome), .. } => {
+            FromLink::Completed { result: Ok(outcome), .. } => {
                 if let Some(answer) = self.answer.take() {
                     // Err: the user no longer waits.
                     let _ = answer.send(outcome);
                 }
                 ctx.stop();
             }
-            FromLink::Settled { result: Err(_), .. } | FromLink::Down => ctx.stop(),
+            FromLink::Completed { result: Err(_), .. } | FromLink::Down => ctx.stop(),
             FromLink::Event(_) | FromLink::Missed => {}
         }
     }

@@ -36,7 +36,7 @@ pub async fn run(link: &mut Conversation, caller: &str, phone: &str, functions: 
     }
     // Clear whatever is left of the call. A refusal means that nothing is left.
     for connection in [rung, placed].into_iter().flatten() {
-        let _ = link.ask(Service::ClearConnection { connection, reason: None }).await;
+        let _ = link.request(Service::ClearConnection { connection, reason: None }).await;
     }
 }
 
@@ -51,7 +51,7 @@ async fn ring(
     let calling = caller.to_owned();
     let called = phone.to_owned();
     let auto_originate = Some("doNotPrompt".to_owned());
-    let made = link.ask(Service::MakeCall { calling, called, auto_originate, correlator: None }).await;
+    let made = link.request(Service::MakeCall { calling, called, auto_originate, correlator: None }).await;
     match made.map_err(|error| error.trouble(caller))? {
         Outcome::MakeCall { calling } => *placed = Some(calling),
         _ => return Err(Trouble::new("the answer to MakeCall names no call", "please report this")),
@@ -83,7 +83,7 @@ async fn control(link: &mut Conversation, step: &str, call: ConnectionId) -> Res
         RESUME => Service::RetrieveCall { call },
         _ => Service::ClearConnection { connection: call, reason: None },
     };
-    link.ask(service).await.map_err(|error: ServiceError| error.trouble(&phone))?;
+    link.request(service).await.map_err(|error: ServiceError| error.trouble(&phone))?;
     let is_reported = |event: &Event| {
         let is_it = match &event.body {
             EventBody::Established { .. } => step == ANSWER,

@@ -19,7 +19,7 @@ use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::debug;
 
-use super::phone_order::OrderError;
+use super::phone_order::PhoneCommandError;
 use super::phone_view::{PhoneStatus, PhoneView};
 use super::view::commands;
 use super::{PhonePage, shared_phone};
@@ -42,7 +42,7 @@ const POLL_GAP: Duration = Duration::from_millis(50);
 const FAILURE_SHOWN_FOR: Duration = Duration::from_secs(10);
 
 /// The result of an order, which its copies wait for.
-type SharedResult = Arc<OnceCell<Result<Done, OrderError>>>;
+type SharedResult = Arc<OnceCell<Result<Done, PhoneCommandError>>>;
 
 /// One person's session and its published view, which all their open pages share.
 pub(super) struct PhoneClient {
@@ -404,7 +404,7 @@ impl PhoneClient {
     }
 
     /// The signed-in session. Right after a takeover or a change of the person's entry, a command waits for it.
-    pub async fn session(&self, time_max: Duration) -> Result<RccUser, OrderError> {
+    pub async fn session(&self, time_max: Duration) -> Result<RccUser, PhoneCommandError> {
         self.touch();
         let mut changes = self.published.subscribe();
         let waiting = async {
@@ -419,7 +419,7 @@ impl PhoneClient {
             return Ok(session);
         }
         let problem = self.state.lock().problem.clone();
-        Err(problem.map_or(OrderError::Late, OrderError::Phone))
+        Err(problem.map_or(PhoneCommandError::Late, PhoneCommandError::Phone))
     }
 
     /// Ends the session, which frees the phone for others.

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use super::client::PhoneClient;
 use super::orders::checked;
-use super::phone_order::{DialKey, OrderError};
+use super::phone_order::{DialKey, PhoneCommandError};
 use super::phone_view::PhoneCommand;
 use super::{PhonePage, edit};
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
@@ -93,7 +93,7 @@ impl PhonePage {
         key: Option<DialKey>,
         id: Option<&str>,
         deadline: Moment,
-    ) -> Result<Option<String>, OrderError> {
+    ) -> Result<Option<String>, PhoneCommandError> {
         let command = PhoneCommand::Call { number: checked(number)?.to_owned() };
         let record = format!("{PREFIX}{:016x}", fingerprint(personal_phone::key(&client.user).as_bytes()));
         // A copy that arrives meanwhile waits for the result.
@@ -111,11 +111,11 @@ impl PhonePage {
         client.session(Duration::from_millis(deadline.ms_from(self.node.clock.now()))).await?;
         edit(&self.node, &record, &|keys: &mut UsedKeys| keys.begin(key, now_ms())).await?;
         let result = self.execute(client, &command, None, None, deadline).await.map_err(|error| match error {
-            OrderError::Late | OrderError::Unanswered => PhoneErrorCode::MaybeDialled.failed(),
+            PhoneCommandError::Late | PhoneCommandError::Unanswered => PhoneErrorCode::MaybeDialled.failed(),
             error => error.into(),
         });
         let stored = result.clone().map(drop).map_err(|error| error.reason);
-        let settle = |keys: &mut UsedKeys| {
+        let finish = |keys: &mut UsedKeys| {
             for used in keys.all.iter_mut().filter(|used| used.key == key) {
                 used.result = Some(stored.clone());
                 used.pbx_id = result.clone().unwrap_or_default();
@@ -123,7 +123,7 @@ impl PhonePage {
             Ok(())
         };
         // Err: a copy gets "maybe dialled".
-        let _ = edit(&self.node, &record, &settle).await;
+        let _ = edit(&self.node, &record, &finish).await;
         Ok(result?)
     }
 

@@ -10,16 +10,16 @@ use super::phone_view::PhoneCommand;
 use crate::accounts::phone_problem::PhoneError;
 
 impl PhonePage {
-    /// `id`: that of the order. If both nodes record its failure, the history shows it once.
-    pub(super) fn record_failure(&self, user: &str, order: &PhoneAction, id: Option<&str>, error: &PhoneError) {
-        let Some((action, target)) = action_of(order) else { return };
+    /// `id`: that of the command. If both nodes record its failure, the history shows it once.
+    pub(super) fn record_failure(&self, user: &str, request: &PhoneAction, id: Option<&str>, error: &PhoneError) {
+        let Some((action, target)) = action_of(request) else { return };
         let number = self.shown_number(user, target, Source::Program).unwrap_or_else(|| leading_number(target));
         self.node.record_failed_command(&FailedCommand {
             user,
             device: &self.own_phone(user).map(|phone| phone.device).unwrap_or_default(),
             action,
             number: &number,
-            place: if matches!(order, PhoneAction::Dial { .. }) { "through the API" } else { "on the phone page" },
+            place: if matches!(request, PhoneAction::Dial { .. }) { "through the API" } else { "on the phone page" },
             error: &error.to_string(),
             code: json!(error.code).as_str().unwrap_or_default(),
             id: id.unwrap_or_default(),
@@ -27,9 +27,9 @@ impl PhonePage {
     }
 }
 
-/// The action of an order, and its target or an empty text. `None`: it does nothing at the phone.
-fn action_of(order: &PhoneAction) -> Option<(Action, &str)> {
-    let command = match order {
+/// The action of a command, and its target or an empty text. `None`: it does nothing at the phone.
+fn action_of(request: &PhoneAction) -> Option<(Action, &str)> {
+    let command = match request {
         PhoneAction::Command(command) => command,
         PhoneAction::Dial { number, .. } => return Some((Action::Call, number)),
         PhoneAction::Choose(_) => return Some((Action::ChoosePhone, "")),

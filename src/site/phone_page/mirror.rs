@@ -131,7 +131,7 @@ impl PhonePage {
     async fn mirror_once(&self, node: &str, cursor: &mut Option<Cursor>) -> Result<(), PeerError> {
         let may_wait = self.mirror.stale().is_empty();
         let Changes { time, next, keys } = tokio::select! {
-            changes = self.ask(node, Request::Changes { since: *cursor, may_wait }) => changes?,
+            changes = self.send_request(node, Request::Changes { since: *cursor, may_wait }) => changes?,
             () = self.mirror.has_stale.notified(), if may_wait => return Ok(()),
         };
         *cursor = Some(next);
@@ -147,7 +147,7 @@ impl PhonePage {
             return Ok(());
         }
         let users = desired.iter().map(|(client, _)| client.user.clone()).collect();
-        match self.ask::<Vec<PhoneView>>(node, Request::Views { users }).await {
+        match self.send_request::<Vec<PhoneView>>(node, Request::Views { users }).await {
             Ok(views) => {
                 for ((client, _), view) in desired.iter().zip(views) {
                     client.publish(view);

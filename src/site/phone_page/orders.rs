@@ -19,7 +19,7 @@ use super::after_answer::send_pin;
 use super::client::PhoneClient;
 use super::home::Location;
 use super::peer::{PeerError, Request};
-use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+use super::phone_order::{NodeTime, PhoneCommandError, PhoneAction, CommandRequest};
 use super::phone_view::PhoneCommand;
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 
@@ -40,61 +40,61 @@ pub(super) fn checked(text: &str) -> Result<&str, PhoneError> {
 }
 
 impl PhonePage {
-    /// Carries out an order that this node has received.
-    pub(super) async fn order_anywhere(&self, user: &str, mut order: PhoneOrder) -> Result<Done, OrderError> {
-        if order.deadline.is_some() {
-            return self.order_at_home(user, order).await;
+    /// Carries out a command that this node has received.
+    pub(super) async fn submit_anywhere(&self, user: &str, mut request: CommandRequest) -> Result<Done, PhoneCommandError> {
+        if request.deadline.is_some() {
+            return self.submit_at_home(user, request).await;
         }
         // This client sends no deadline and no copies. So this node does both, as the page would.
         let deadline = self.home.earliest_arrival(self.node.clock.now()).after_ms(SEND_TIMEOUT_MS);
-        if order.id.is_none()
+        if request.id.is_none()
             && let Ok(bits) = getrandom::u64()
         {
-            order.id = Some(format!("{bits:016x}"));
+            request.id = Some(format!("{bits:016x}"));
         }
         // After a failover, a copy would send its digits again.
         let may_repeat =
-            order.id.is_some() && !matches!(order.action, PhoneAction::Command(PhoneCommand::Digits { .. }));
-        let mut failure = OrderError::Late;
+            request.id.is_some() && !matches!(request.action, PhoneAction::Command(PhoneCommand::Digits { .. }));
+        let mut failure = PhoneCommandError::Late;
         while let left_ms @ 1.. = deadline.ms_from(self.node.clock.now()) {
             if let Some(time) = self.home_time() {
-                order.deadline = Some(NodeTime { at: time.at.after_ms(left_ms), ..time });
-                match self.order_at_home(user, order.clone()).await {
-                    Err(OrderError::Late) => {}
-                    Err(OrderError::Unanswered) if may_repeat => failure = OrderError::Unanswered,
+                request.deadline = Some(NodeTime { at: time.at.after_ms(left_ms), ..time });
+                match self.submit_at_home(user, request.clone()).await {
+                    Err(PhoneCommandError::Late) => {}
+                    Err(PhoneCommandError::Unanswered) if may_repeat => failure = PhoneCommandError::Unanswered,
                     result => return result,
                 }
             }
             sleep(RETRY_AFTER).await;
         }
-        self.record_failure(user, &order.action, order.id.as_deref(), &failure.clone().into());
+        self.record_failure(user, &request.action, request.id.as_deref(), &failure.clone().into());
         Err(failure)
     }
 
-    async fn order_at_home(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
+    async fn submit_at_home(&self, user: &str, request: CommandRequest) -> Result<Done, PhoneCommandError> {
         let mut places = self.home.location.subscribe();
         let place = places.borrow_and_update().clone();
         match place {
-            Location::Here => self.order_here(user, order).await,
+            Location::Here => self.submit_here(user, request).await,
             Location::At(node) if self.node.may_act() => tokio::select! {
-                reply = self.ask(&node, Request::Order { user: user.to_owned(), order, knows_codes: true }) => match reply {
+                reply = self.send_request(&node, Request::Command { user: user.to_owned(), request, knows_codes: true }) => match reply {
                     Ok(result) => result,
-                    Err(PeerError::NotSupported | PeerError::NotNow) => Err(OrderError::Late),
-                    Err(PeerError::Unanswered) => Err(OrderError::Unanswered),
+                    Err(PeerError::NotSupported | PeerError::NotNow) => Err(PhoneCommandError::Late),
+                    Err(PeerError::Unanswered) => Err(PhoneCommandError::Unanswered),
                 },
-                _ = places.changed() => Err(OrderError::Unanswered),
+                _ = places.changed() => Err(PhoneCommandError::Unanswered),
             },
-            Location::At(_) | Location::Unknown => Err(OrderError::Late),
+            Location::At(_) | Location::Unknown => Err(PhoneCommandError::Late),
         }
     }
 
-    /// Carries out an order on this node, which is the home node. Copies of an order get the first one's result.
-    pub(super) async fn order_here(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
-        let PhoneOrder { action, id, deadline, call } = order;
+    /// Carries out a command on this node, which is the home node. Copies of a command get the first one's result.
+    pub(super) async fn submit_here(&self, user: &str, request: CommandRequest) -> Result<Done, PhoneCommandError> {
+        let CommandRequest { action, id, deadline, call } = request;
         let now = self.node.clock.now();
-        let Some(deadline) = deadline else { return Err(OrderError::Late) };
+        let Some(deadline) = deadline else { return Err(PhoneCommandError::Late) };
         if deadline.clock != self.home.clock || deadline.at <= now {
-            return Err(OrderError::Late);
+            return Err(PhoneCommandError::Late);
         }
         let deadline = deadline.at.min(now.after_ms(SEND_TIMEOUT_MS));
 
@@ -118,11 +118,11 @@ impl PhonePage {
                 .map(|_| Done::new("done")),
         };
         let recording =
-            async || carrying_out().await.inspect_err(|error: &OrderError| record_failure(&error.clone().into()));
+            async || carrying_out().await.inspect_err(|error: &PhoneCommandError| record_failure(&error.clone().into()));
         client.result_of(id.as_deref()).get_or_init(recording).await.clone()
     }
 
-    /// Returns the id of the call that the command has begun. `call`: see [`PhoneOrder::call`].
+    /// Returns the id of the call that the command has begun. `call`: see [`CommandRequest::call`].
     pub(super) async fn execute(
         &self,
         client: &PhoneClient,
@@ -130,7 +130,7 @@ impl PhonePage {
         call: Option<&str>,
         id: Option<&str>,
         deadline: Moment,
-    ) -> Result<Option<String>, OrderError> {
+    ) -> Result<Option<String>, PhoneCommandError> {
         let user = &client.user;
         let see = |phone: &mut PersonalPhone| phone.marks.seen_ms = now_ms();
         match command {
@@ -164,7 +164,7 @@ impl PhonePage {
         pin: Option<Pin>,
         id: Option<&str>,
         deadline: Moment,
-    ) -> Result<Option<String>, OrderError> {
+    ) -> Result<Option<String>, PhoneCommandError> {
         let left = |grace_ms| Duration::from_millis(deadline.after_ms(grace_ms).ms_from(self.node.clock.now()));
         let places_call = matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. });
         let mut unrecorded_call = if places_call { id } else { None };
@@ -199,7 +199,7 @@ impl PhonePage {
                 }
             }
         }
-        Err(OrderError::Late)
+        Err(PhoneCommandError::Late)
     }
 
     /// Stores the id of a command that dials, so that the next home node does not dial for a copy of it. Other commands

@@ -11,12 +11,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 
 use super::mirror::Cursor;
-use super::phone_order::PhoneOrder;
+use super::phone_order::CommandRequest;
 use super::{PhonePage, shared_phone};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
-/// An order is answered by its deadline.
-const ORDER_TIMEOUT: Duration = Duration::from_secs(12);
+/// A command is answered by its deadline.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// A query or a command for the clients on the home node.
 #[derive(Debug, Serialize, Deserialize)]
@@ -26,10 +26,12 @@ pub(super) enum Request {
     Changes { since: Option<Cursor>, may_wait: bool },
     /// Answered with a view for each user, in the same order.
     Views { users: Vec<String> },
-    /// Answered with a `Result<Done, OrderError>`.
-    Order {
+    /// Answered with a `Result<Done, PhoneCommandError>`.
+    #[serde(rename = "order")]
+    Command {
         user: String,
-        order: PhoneOrder,
+        #[serde(rename = "order")]
+        request: CommandRequest,
         /// Always true. Without it, 0.9.0 answers without the codes of its errors.
         knows_codes: bool,
     },
@@ -44,7 +46,7 @@ pub(super) enum PeerError {
     NotSupported,
     /// Definite: the node is not the home node, or has no quorum.
     NotNow,
-    /// Unsettled.
+    /// Unresolved.
     Unanswered,
 }
 
@@ -66,17 +68,17 @@ pub async fn answer(phones: Option<Arc<PhonePage>>, request: Box<RawValue>) -> E
             Request::Changes { since, may_wait } => encoded(phones.changes(since, may_wait).await),
             Request::Views { users } => encoded(Ok(phones.views(&users))),
             Request::TakeForLync { phone } => encoded(Ok(shared_phone::take_for_lync(&phones, phone).await)),
-            Request::Order { user, order, .. } => encoded(Ok(phones.order_here(&user, order).await)),
+            Request::Command { user, request: command_request, .. } => encoded(Ok(phones.submit_here(&user, command_request).await)),
         }
     });
     answering.await?
 }
 
 impl PhonePage {
-    pub(super) async fn ask<T: DeserializeOwned>(&self, node: &str, request: Request) -> Result<T, PeerError> {
+    pub(super) async fn send_request<T: DeserializeOwned>(&self, node: &str, request: Request) -> Result<T, PeerError> {
         let pair = self.node.pair.as_ref().ok_or(PeerError::NotSupported)?;
         let time_max = match request {
-            Request::Order { .. } | Request::TakeForLync { .. } => ORDER_TIMEOUT,
+            Request::Command { .. } | Request::TakeForLync { .. } => COMMAND_TIMEOUT,
             Request::Changes { .. } | Request::Views { .. } => READ_TIMEOUT,
         };
         let request = PeerRequest::PhonePage(to_raw_value(&request).map_err(|_| PeerError::NotNow)?);

@@ -39,7 +39,7 @@ impl FromStr for NodeTime {
 
 /// A request that changes something at a person's phone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PhoneOrder {
+pub struct CommandRequest {
     pub action: PhoneAction,
     /// The request's id, which is the same in each of its copies. Only one copy is carried out.
     pub id: Option<String>,
@@ -72,9 +72,9 @@ pub struct DialKey {
     pub request: u64,
 }
 
-/// Why an order has no success.
+/// Why a command has no success.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum OrderError {
+pub enum PhoneCommandError {
     #[error(transparent)]
     #[serde(rename = "Problem")]
     Phone(#[from] PhoneError),
@@ -85,23 +85,23 @@ pub enum OrderError {
     /// Definite for this copy. Also if the deadline is a time of a node that no longer carries commands out.
     #[error("{}", PhoneErrorCode::Late.text())]
     Late,
-    /// Unsettled. A copy with the same id may be sent.
+    /// Unresolved. A copy with the same id may be sent.
     #[error("{}", PhoneErrorCode::NodeSilent.text())]
     Unanswered,
 }
 
-impl From<OrderError> for PhoneError {
-    fn from(error: OrderError) -> Self {
+impl From<PhoneCommandError> for PhoneError {
+    fn from(error: PhoneCommandError) -> Self {
         match error {
-            OrderError::Phone(error) => error,
-            OrderError::Api(reason) => Self::from_text(reason),
-            OrderError::Late => PhoneErrorCode::Late.failed(),
-            OrderError::Unanswered => PhoneErrorCode::NodeSilent.failed(),
+            PhoneCommandError::Phone(error) => error,
+            PhoneCommandError::Api(reason) => Self::from_text(reason),
+            PhoneCommandError::Late => PhoneErrorCode::Late.failed(),
+            PhoneCommandError::Unanswered => PhoneErrorCode::NodeSilent.failed(),
         }
     }
 }
 
-impl IntoResponse for OrderError {
+impl IntoResponse for PhoneCommandError {
     fn into_response(self) -> Response {
         PhoneError::from(self).into_response()
     }

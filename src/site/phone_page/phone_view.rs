@@ -142,9 +142,9 @@ pub struct RecentCallView {
     #[schema(required)]
     pub can_reopen: bool,
     /// When its call-back was settled, in milliseconds since 1970.
-    #[serde(default)]
+    #[serde(rename = "settled_ms", default)]
     #[schema(required)]
-    pub settled_ms: Option<u64>,
+    pub closed_ms: Option<u64>,
     /// It is pending, and the person has it only as the front desk.
     #[serde(default)]
     #[schema(required)]

@@ -22,8 +22,8 @@ use super::phone_view::{CallRouteView, MessageView, MissedCallView, RecentCallVi
 struct Row {
     call: PhoneCall,
     is_pending: bool,
-    is_settled: bool,
-    settled_ms: Option<u64>,
+    is_closed: bool,
+    closed_ms: Option<u64>,
     is_for_front_desk: bool,
     message: Option<MessageView>,
     /// The number is another party's, so it does not name the caller.
@@ -45,20 +45,20 @@ impl Row {
 
     fn add_call_back(&mut self, call_back: CallBack) {
         self.is_pending = call_back.is_pending();
-        self.is_settled = !self.is_pending;
-        self.settled_ms = call_back.settled_ms;
+        self.is_closed = !self.is_pending;
+        self.closed_ms = call_back.closed_ms;
         self.is_number_foreign = call_back.has_foreign_number();
         // The journal may have a masked number, or the colleague who has transferred the caller.
         if self.call.number != call_back.call.number {
             self.call.number = call_back.call.number;
             self.call.name = call_back.call.name;
         }
-        // "Done" settles the calls up to this row's time, and the clocks of two nodes may differ.
+        // "Done" closes the calls up to this row's time, and the clocks of two nodes may differ.
         self.call.started_ms = self.call.started_ms.max(call_back.call.started_ms);
-        let is_settled_by_only_owner =
+        let is_closed_by_only_owner =
             call_back.settler.is_some_and(|person| call_back.owed_by == [Owner::Person(person)]);
-        if !is_settled_by_only_owner || self.is_sent() {
-            self.call.answered_by = call_back.settled_by.unwrap_or_default();
+        if !is_closed_by_only_owner || self.is_sent() {
+            self.call.answered_by = call_back.closed_by.unwrap_or_default();
         }
     }
 }
@@ -84,7 +84,7 @@ fn shown_line(line: &str) -> Option<String> {
 }
 
 impl PhonePage {
-    /// The last calls, and the earlier ones whose call-backs are open or were just settled. Also returns the missed ones
+    /// The last calls, and the earlier ones whose call-backs are open or were just closed. Also returns the missed ones
     /// among them. Both are newest first.
     pub(super) fn recent_view(&self, user: &str, record: &PersonalPhone) -> (Vec<RecentCallView>, Vec<MissedCallView>) {
         let just_now_ms = self.node.clock.now().0.saturating_sub(CORRECTION_MS);
@@ -92,11 +92,11 @@ impl PhonePage {
         let mut recent = Vec::new();
         let mut missed = Vec::new();
         for row in rows {
-            let is_just_settled = row.settled_ms >= Some(just_now_ms);
-            if recent.len() >= RECENT_MAX && !row.is_pending && !is_just_settled {
+            let is_just_closed = row.closed_ms >= Some(just_now_ms);
+            if recent.len() >= RECENT_MAX && !row.is_pending && !is_just_closed {
                 continue;
             }
-            let is_lost = row.is_pending || row.is_settled || row.call.number.is_empty();
+            let is_lost = row.is_pending || row.is_closed || row.call.number.is_empty();
             let at_ms = row.call.last_ms();
             let is_missed = may_be_missed(&row.call) && !row.is_sent();
             let view = self.row_view(user, record, row);
@@ -142,7 +142,7 @@ impl PhonePage {
 
     fn row_view(&self, user: &str, record: &PersonalPhone, row: Row) -> RecentCallView {
         let is_sent = row.is_sent();
-        let Row { call, is_pending, is_settled, settled_ms, is_for_front_desk, message, is_number_foreign } = row;
+        let Row { call, is_pending, is_closed, closed_ms, is_for_front_desk, message, is_number_foreign } = row;
         let result = match call.result() {
             CallResult::Answered => RecentResult::Answered,
             CallResult::Missed => RecentResult::Missed,
@@ -172,7 +172,7 @@ impl PhonePage {
         };
         let name = if current_name.is_empty() { call.name.clone() } else { current_name };
 
-        let is_missed_without_number = may_be_missed(&call) && call.number.is_empty() && !is_settled;
+        let is_missed_without_number = may_be_missed(&call) && call.number.is_empty() && !is_closed;
         RecentCallView {
             is_outgoing: call.is_outgoing,
             result,
@@ -180,8 +180,8 @@ impl PhonePage {
             duration_s: call.answered_ms.map_or(0, |at_ms| call.last_ms().saturating_sub(at_ms) / 1_000),
             is_pending,
             // A masked number is no URI.
-            can_reopen: is_settled && (call.number.contains(':') || message.is_some()),
-            settled_ms,
+            can_reopen: is_closed && (call.number.contains(':') || message.is_some()),
+            closed_ms,
             is_for_front_desk,
             is_new: !is_sent && (is_pending || is_missed_without_number) && call.last_ms() > record.marks.seen_ms,
             can_redial,

@@ -71,7 +71,7 @@ pub(super) async fn take_for_lync(page: &PhonePage, phone: Appearance) -> bool {
     let location = page.home.location.borrow().clone();
     match location {
         Location::Here => take_from(page, &phone, |other| page.is_closed_page(other)).await.is_ok(),
-        Location::At(node) => page.ask(&node, Request::TakeForLync { phone }).await.unwrap_or(false),
+        Location::At(node) => page.send_request(&node, Request::TakeForLync { phone }).await.unwrap_or(false),
         Location::Unknown => false,
     }
 }

@@ -31,7 +31,7 @@ pub(super) enum SettingsFailure {
     #[error("nothing was changed: other changes are in progress; try again")]
     Contended,
     #[error("the settings may not be stored; try again: {0}")]
-    Unsettled(Box<dyn std::error::Error + Send + Sync>),
+    Unresolved(Box<dyn std::error::Error + Send + Sync>),
     #[error("the test did not run: {0}")]
     TestNotRun(Box<dyn std::error::Error + Send + Sync>),
 }

@@ -42,7 +42,7 @@ pub(crate) async fn append_all(records: &Records, versions: &[Version]) -> Resul
     match records.edit_all(&Vec::from_iter(by_key.keys().cloned()), create).await {
         Ok(()) => {}
         Err(EditError::Rejected(_)) => return Ok(false),
-        Err(error) => return Err(ApiError::failed(SettingsFailure::Unsettled(error.into()))),
+        Err(error) => return Err(ApiError::failed(SettingsFailure::Unresolved(error.into()))),
     }
     let stored = records.store().scan(PREFIX);
     let oldest: Vec<_> = stored.iter().rev().skip(VERSIONS_MAX).map(|record| record.key.clone()).collect();

@@ -1,7 +1,7 @@
 //! The first INVITE of a call: refused at once, or the beginning of the record.
 
 use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::session_timer::Asked;
+use lyncpin_proto::machine::session_timer::RequestedTimer;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::sip::dialog;
 use lyncpin_proto::sip::{Message, Uri};
@@ -97,7 +97,7 @@ impl Setup {
             return Err((420, Some(("Unsupported", unknown))));
         }
         let rules = &settings.rules;
-        let requested_timer = Asked::by(invite);
+        let requested_timer = RequestedTimer::by(invite);
         if requested_timer.is_too_short(rules) {
             return Err((422, Some(("Min-SE", rules.min_se_s.to_string()))));
         }
@@ -138,7 +138,7 @@ impl Setup {
         Ok(Self {
             origin: Origin::Invite { served: Box::new(served), tag: String::new() },
             invite: StoredMessage::new(invite.clone()),
-            asked: uri.text,
+            requested_uri: uri.text,
             caller_at: (from.to_owned(), side),
             called_as: (from.to_owned(), side),
             targets,

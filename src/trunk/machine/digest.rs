@@ -172,7 +172,7 @@ impl Step<'_> {
             self.notes(Note::NotTrusted { peer, status: response.status().unwrap_or_default() });
             return false;
         };
-        self.ask_again(at, request, &name, response);
+        self.resend(at, request, &name, response);
         true
     }
 }

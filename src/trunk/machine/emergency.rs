@@ -47,7 +47,7 @@ impl Step<'_> {
     /// Marks the call if it is an emergency call. A redirection or a transfer can make it one.
     pub fn recognise_emergency(&mut self) {
         let Some(setup) = self.call.setup.as_mut() else { return };
-        if Uri::parse(&setup.asked).is_ok_and(|uri| is_emergency(&setup.invite, &uri, self.at.settings)) {
+        if Uri::parse(&setup.requested_uri).is_ok_and(|uri| is_emergency(&setup.invite, &uri, self.at.settings)) {
             let until = *self.call.emergency_until.get_or_insert(self.at.now.after_ms(EXEMPT_MS));
             setup.rings_until = setup.rings_until.max(until);
         }

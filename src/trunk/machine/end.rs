@@ -19,7 +19,7 @@ impl Step<'_> {
         self.answer(no, served, 200, None);
         let Some(leg) = self.leg(no) else { return };
         let (state, peer_leg) = (std::mem::replace(&mut leg.state, State::Ending), leg.mate.take());
-        self.settle(no);
+        self.answer_open_requests(no);
         if state != State::Early {
             self.call.ended.get_or_insert(Reason::HungUp);
             return;
@@ -92,22 +92,22 @@ impl Step<'_> {
             crossing.pass(cause, &mut bye);
         }
         code::explain(&mut bye, if reason == Reason::Lost { 503 } else { 200 });
-        self.settle(no);
-        self.ask(no, bye, RequestKind::Bye);
+        self.answer_open_requests(no);
+        self.send_request(no, bye, RequestKind::Bye);
     }
 
     /// Removes dialogs without another message to the peer.
     pub fn drop_legs(&mut self, is_dropped: impl Fn(&Leg) -> bool) {
         let dropped: Vec<u32> = self.call.legs.iter().filter(|leg| is_dropped(leg)).map(|leg| leg.no).collect();
         for no in dropped {
-            self.settle(no);
+            self.answer_open_requests(no);
             self.call.legs.retain(|leg| leg.no != no);
         }
     }
 
     /// Answers the open requests that this leg has sent, and those that were passed on to it (RFC 3261 §15.1.2). The
     /// peer still answers ours.
-    fn settle(&mut self, no: u32) {
+    fn answer_open_requests(&mut self, no: u32) {
         let until = timeout_at(self.now());
         let mut open = Vec::new();
         for sent in &mut self.call.sent {

@@ -2,7 +2,7 @@
 
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::session_timer::{Agreed, Refresher};
-use lyncpin_proto::machine::transaction::{Order, RemoteCSeq};
+use lyncpin_proto::machine::transaction::{CSeqOrder, RemoteCSeq};
 use lyncpin_proto::sip::Message;
 use lyncpin_proto::sip::dialog::{self, DialogId, Request};
 use serde::{Deserialize, Serialize};
@@ -197,7 +197,7 @@ impl Leg {
 
     /// Whether a request with this number is new and in order (RFC 3261 §12.2.2). Only the highest one is stored.
     pub fn is_next(&self, cseq: u32) -> bool {
-        self.remote_cseq.is_none_or(|highest| RemoteCSeq::starting_at(highest).order(cseq) == Order::Next)
+        self.remote_cseq.is_none_or(|highest| RemoteCSeq::starting_at(highest).order(cseq) == CSeqOrder::Next)
     }
 
     /// Whether a request or response belongs to this dialog (RFC 3261 §12).

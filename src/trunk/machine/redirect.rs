@@ -54,7 +54,7 @@ impl Step<'_> {
         let Alternative { uri, named_by } = self.call.alternatives.remove(0);
         let targets = Uri::parse(&uri).map(|uri| self.targets_of(&uri, named_by.1, named_by.1)).unwrap_or_default();
         let Some(setup) = self.call.setup.as_mut() else { return false };
-        (setup.asked, setup.called_as, setup.exact, setup.targets) = (uri, named_by, None, targets);
+        (setup.requested_uri, setup.called_as, setup.exact, setup.targets) = (uri, named_by, None, targets);
         true
     }
 }

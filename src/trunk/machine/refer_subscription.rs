@@ -94,6 +94,6 @@ impl Step<'_> {
         notify.headers.push("Subscription-State", state);
         notify.headers.push("Content-Type", "message/sipfrag;version=2.0");
         notify.body = format!("SIP/2.0 {status} {}\r\n", reason_of(status)).into();
-        self.ask(by, notify, RequestKind::Notify);
+        self.send_request(by, notify, RequestKind::Notify);
     }
 }

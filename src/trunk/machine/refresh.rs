@@ -81,13 +81,13 @@ impl Step<'_> {
             && let Some(mut message) = self.refresh_request(to, "UPDATE")
         {
             self.crossing(Some(from), to).pass_sender_and_body(update, &mut message);
-            self.ask(to, message, RequestKind::Unwanted);
+            self.send_request(to, message, RequestKind::Unwanted);
         }
     }
 
     fn send_refresh(&mut self, no: u32, method: &str, kind: RequestKind) {
         if let Some(message) = self.refresh_request(no, method) {
-            self.ask(no, message, kind);
+            self.send_request(no, message, kind);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Requests and responses in a dialog that pass from one side to the other.
 
 use lyncpin_proto::machine::input::FlowId;
-use lyncpin_proto::machine::session_timer::Asked;
+use lyncpin_proto::machine::session_timer::RequestedTimer;
 use lyncpin_proto::sip::Message;
 
 use super::address::LocalAddress;
@@ -66,7 +66,7 @@ impl Step<'_> {
     /// A re-INVITE or UPDATE (RFC 3261 §14.2, RFC 3311 §5.2).
     fn changes_session(&mut self, no: u32, mut served: Served, message: &Message) {
         let (now, settings) = (self.now(), self.at.settings);
-        let requested_timer = Asked::by(message);
+        let requested_timer = RequestedTimer::by(message);
         if requested_timer.is_too_short(&settings.rules) {
             return self.answer(no, &served, 422, Some(("Min-SE", settings.rules.min_se_s.to_string())));
         }
@@ -186,7 +186,7 @@ impl Step<'_> {
         if method == "INVITE" {
             self.effects.push(served.respond(served.response(100, None, settings)));
         }
-        self.ask(to, forward, RequestKind::Relay { from: no, served: Box::new(served) });
+        self.send_request(to, forward, RequestKind::Relay { from: no, served: Box::new(served) });
     }
 
     /// A request of a party that waits for the target of a transfer, after the other party has hung up. The wait may

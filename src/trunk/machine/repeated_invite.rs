@@ -21,7 +21,7 @@ impl Step<'_> {
             && served.flow != flow
             && served.is_same(invite)
         {
-            served.comes_again(flow, invite);
+            served.on_retransmission(flow, invite);
             self.trying();
             is_again = true;
         }

@@ -189,12 +189,12 @@ impl Step<'_> {
         let name = self.call.names.name();
         let signed = Account::at(&peer, context).and_then(|account| account.sign(&request, refusal, &name, false));
         self.call.sent[at].tries += 1;
-        self.ask_again(at, signed.unwrap_or(request), &name, refusal);
+        self.resend(at, signed.unwrap_or(request), &name, refusal);
         true
     }
 
     /// Replaces a refused request by its corrected form, with the next CSeq (RFC 3261 §8.1.3.5). `name`: its branch.
-    pub fn ask_again(&mut self, at: usize, mut request: Message, name: &str, refusal: &Message) {
+    pub fn resend(&mut self, at: usize, mut request: Message, name: &str, refusal: &Message) {
         let (context, sent) = (self.at, &mut self.call.sent[at]);
         let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == sent.leg) else { return };
         leg.local_cseq += 1;

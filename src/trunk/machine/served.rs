@@ -55,7 +55,7 @@ impl Served {
     }
 
     /// The response goes where the request came from last.
-    pub fn comes_again(&mut self, flow: FlowId, request: &Message) {
+    pub fn on_retransmission(&mut self, flow: FlowId, request: &Message) {
         (self.flow, self.reply) = (flow, StoredMessage::new(answer_to(request, &self.reply)));
     }
 

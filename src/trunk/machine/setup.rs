@@ -25,7 +25,8 @@ pub(super) struct Setup {
     /// The caller's INVITE, or one made from a REFER.
     pub invite: StoredMessage,
     /// The URI that is called; a redirection changes it.
-    pub asked: String,
+    #[serde(rename = "asked")]
+    pub requested_uri: String,
     /// The peers in whose form caller and called number are written.
     pub caller_at: (String, Side),
     pub called_as: (String, Side),
@@ -122,7 +123,7 @@ impl Step<'_> {
         let uri = match &setup.exact {
             Some(exact) => dialled_target(&exact.target, peer, settings),
             None => {
-                let requested = Uri::parse(&setup.asked).ok()?;
+                let requested = Uri::parse(&setup.requested_uri).ok()?;
                 let (user, from) = (subscriber(&requested), (called_as.0.as_str(), called_as.1));
                 let number = emergency::number(&requested.user, settings).unwrap_or(user);
                 peer_uri(&called(&number, from, peer, settings)?, peer)

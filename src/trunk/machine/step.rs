@@ -73,7 +73,7 @@ impl Step<'_> {
             return self.cancels_request(no, flow, message);
         }
         if !leg.is_next(cseq) {
-            return self.comes_again(no, flow, message);
+            return self.on_retransmission(no, flow, message);
         }
         leg.remote_cseq = Some(cseq);
         self.in_dialog(no, flow, message);
@@ -81,14 +81,14 @@ impl Step<'_> {
 
     /// A request that was received before, or too late (RFC 3261 §12.2.2). If the peer has lost the connection, the
     /// request comes over another one, with the same CSeq and a new branch (RFC 3263 §4.3).
-    fn comes_again(&mut self, no: u32, flow: FlowId, message: &Message) {
+    fn on_retransmission(&mut self, no: u32, flow: FlowId, message: &Message) {
         let is_its = |response: &Message| transaction::is_repeated(message, response);
         for sent in &mut self.call.sent {
             if let RequestKind::Relay { from, served } = &mut sent.kind
                 && *from == no
                 && served.is_same(message)
             {
-                return served.comes_again(flow, message);
+                return served.on_retransmission(flow, message);
             }
         }
         if let Some(pending) =
@@ -219,7 +219,7 @@ impl Step<'_> {
     }
 
     /// Sends a request in a dialog, and keeps it until its final response.
-    pub fn ask(&mut self, no: u32, message: Message, kind: RequestKind) {
+    pub fn send_request(&mut self, no: u32, message: Message, kind: RequestKind) {
         let Some(leg) = self.leg(no) else { return };
         let peer = leg.peer.clone();
         let until = timeout_at(self.now());

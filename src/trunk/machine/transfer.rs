@@ -37,8 +37,8 @@ impl Setup {
         if matches!(self.origin, Origin::Refer { .. }) && Side::from(peer.side) == Side::Phones {
             invite.to_mut().body.clear();
         }
-        if self.asked.contains('?')
-            && let Some((uri, named_by)) = Uri::parse(&self.asked).ok().zip(settings.trunk.peer(&self.called_as.0))
+        if self.requested_uri.contains('?')
+            && let Some((uri, named_by)) = Uri::parse(&self.requested_uri).ok().zip(settings.trunk.peer(&self.called_as.0))
         {
             header::add_embedded(&uri, named_by, invite.to_mut());
         }
@@ -93,7 +93,7 @@ impl Step<'_> {
         Some(Setup {
             origin: Origin::Refer { by: by.no, with: with.no },
             invite: StoredMessage::new(invite),
-            asked: target.uri.text.clone(),
+            requested_uri: target.uri.text.clone(),
             caller_at: (with.peer.clone(), with.side),
             called_as: (by.peer.clone(), by.side),
             targets,
@@ -169,7 +169,7 @@ impl Step<'_> {
         header::repeat(&waiting.message, &mut invite);
         stays.described.send(&mut invite);
         stays.offer = Offer::Ours;
-        self.ask(with, invite, waiting.kind);
+        self.send_request(with, invite, waiting.kind);
     }
 
     /// Whether a re-INVITE or an offer is open in a dialog, in either direction.
@@ -234,7 +234,7 @@ impl Step<'_> {
         header::repeat(&offer, &mut invite);
         leg.described.send(&mut invite);
         leg.described.accepted();
-        self.ask(target, invite, RequestKind::Unwanted);
+        self.send_request(target, invite, RequestKind::Unwanted);
         if let Some(sent) = self.call.sent.last_mut() {
             sent.is_correction = true;
         }

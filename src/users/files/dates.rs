@@ -30,14 +30,14 @@ const MONTHS: [&str; 12] = [
 
 /// Which comes first in a date such as `3/4/2026`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Order {
+pub(super) enum DateOrder {
     #[default]
     Unknown,
     DayFirst,
     MonthFirst,
 }
 
-impl Order {
+impl DateOrder {
     /// The order that dates such as `3/31/2026` show, if they agree.
     pub fn shown_by(cells: impl Iterator<Item = String>) -> Self {
         let mut shown = cells.filter(|cell| !has_dots(cell)).filter_map(|cell| {
@@ -53,10 +53,10 @@ impl Order {
 }
 
 /// The dates that a cell can mean. `3/4/2026` has two in an unknown order, and `3.4.2026` has the day first.
-pub(super) fn readings(cell: &str, order: Order) -> Vec<Date> {
-    let order = if has_dots(cell) { Order::DayFirst } else { order };
-    match ([Order::DayFirst, Order::MonthFirst].map(|order| in_order(cell, order)), order) {
-        ([Some(date), _], Order::DayFirst) | ([_, Some(date)], Order::MonthFirst) => vec![date],
+pub(super) fn readings(cell: &str, order: DateOrder) -> Vec<Date> {
+    let order = if has_dots(cell) { DateOrder::DayFirst } else { order };
+    match ([DateOrder::DayFirst, DateOrder::MonthFirst].map(|order| in_order(cell, order)), order) {
+        ([Some(date), _], DateOrder::DayFirst) | ([_, Some(date)], DateOrder::MonthFirst) => vec![date],
         (dates, _) => dates.into_iter().flatten().collect(),
     }
 }
@@ -66,14 +66,14 @@ fn has_dots(cell: &str) -> bool {
 }
 
 /// The order counts only if the cell does not show it. A time after the date is ignored.
-fn in_order(cell: &str, order: Order) -> Option<Date> {
+fn in_order(cell: &str, order: DateOrder) -> Option<Date> {
     let parts = Vec::from_iter(cell.split(|c: char| !c.is_ascii_digit()).filter(|part| !part.is_empty()).take(3));
     let number = |part: &str| part.parse::<u32>().ok();
     let date = match (named_month(cell), parts.as_slice()) {
         (Some(month), [first, day, ..]) if first.len() == 4 => [year(first)?, month, number(day)?],
         (Some(month), [day, last, ..]) => [year(last)?, month, number(day)?],
         (None, [first, month, day]) if first.len() == 4 => [year(first)?, number(month)?, number(day)?],
-        (None, [month, day, last]) if order == Order::MonthFirst => [year(last)?, number(month)?, number(day)?],
+        (None, [month, day, last]) if order == DateOrder::MonthFirst => [year(last)?, number(month)?, number(day)?],
         (None, [day, month, last]) => [year(last)?, number(month)?, number(day)?],
         (None, [all]) if all.len() == 8 => number(all).map(|all| [all / 10_000, all / 100 % 100, all % 100])?,
         // A spreadsheet shows this number in a cell without the format of a date.
@@ -127,18 +127,18 @@ mod tests {
             "46112",
             "46112.5",
         ] {
-            let dates = readings(cell, Order::Unknown);
+            let dates = readings(cell, DateOrder::Unknown);
             assert!(!dates.is_empty() && dates.iter().all(|date| *date == [2026, 3, 31]), "{cell}: {dates:?}");
         }
         for cell in ["2", "end of March", "Mar-26", "13/13/2026", "2026"] {
-            assert_eq!(readings(cell, Order::Unknown).len(), 0, "{cell}");
+            assert_eq!(readings(cell, DateOrder::Unknown).len(), 0, "{cell}");
         }
     }
 
     #[test]
     fn the_other_dates_of_a_table_show_the_order() {
         let read =
-            |others: &[&str]| readings("1/5/2027", Order::shown_by(others.iter().map(|cell| (*cell).to_owned())));
+            |others: &[&str]| readings("1/5/2027", DateOrder::shown_by(others.iter().map(|cell| (*cell).to_owned())));
         assert_eq!(read(&["", "2026-03-31", "3/31/2026"]), [[2027, 1, 5]]);
         assert_eq!(read(&["31/3/26", "1/0/1900"]), [[2027, 5, 1]]);
         assert_eq!(read(&["31/3/26", "3/31/26"]), [[2027, 5, 1], [2027, 1, 5]]);

@@ -9,7 +9,7 @@ use lyncpin_proto::text::plural::listed;
 use super::boolean::parse_boolean;
 use super::columns::{ACCOUNT_DISABLED, ACCOUNT_ENABLED, COLUMNS, ENABLED, HAS_LEFT, HIRED_ON, LEFT_ON, STATUS};
 use super::csv::{in_cell, nearest};
-use super::dates::{Date, Order, YEAR_MIN, readings};
+use super::dates::{Date, DateOrder, YEAR_MIN, readings};
 use super::person::short;
 use super::records::Record;
 use super::spreadsheet::is_error_value;
@@ -80,7 +80,7 @@ enum Mark {
 /// Reads the statuses of one table, and collects what its warnings name.
 pub(super) struct Statuses {
     today: Date,
-    order: Order,
+    order: DateOrder,
     rows_count: usize,
     active_count: usize,
     unknown_count: usize,
@@ -104,8 +104,8 @@ impl Statuses {
         let dates = |row: Record| [LEFT_ON, HAS_LEFT, HIRED_ON].map(|column| table.value(&row, column).to_owned());
         let has_dates = table.has(LEFT_ON) || table.has(HAS_LEFT);
         Self {
-            today: readings(today, Order::Unknown).pop().unwrap_or_default(),
-            order: if has_dates { Order::shown_by(table.rows_ahead().flat_map(dates)) } else { Order::Unknown },
+            today: readings(today, DateOrder::Unknown).pop().unwrap_or_default(),
+            order: if has_dates { DateOrder::shown_by(table.rows_ahead().flat_map(dates)) } else { DateOrder::Unknown },
             rows_count: 0,
             active_count: 0,
             unknown_count: 0,

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::person_id::Address;
 
-use super::{Answer, Description, Key, Kind, Question, Resemblances};
+use super::{Answer, Description, Key, Kind, IdentityConflict, Resemblances};
 
 /// Rows that a question offers.
 const CANDIDATES_MAX: usize = 8;
@@ -63,7 +63,7 @@ pub struct Person {
     pub colleagues: Vec<Address>,
     pub answer: Option<Answer>,
     /// The kind of the open question about this person. It stays open, however few other ones remain.
-    pub asked: Option<Kind>,
+    pub conflict_kind: Option<Kind>,
 }
 
 /// All new rows of one address.
@@ -120,7 +120,7 @@ pub struct Comparison {
     /// For each person, the rows that share a fact.
     pub similar: Vec<Vec<usize>>,
     /// By the person's position. Those that are not held back are only for a preview.
-    pub questions: BTreeMap<usize, Question>,
+    pub conflicts: BTreeMap<usize, IdentityConflict>,
 }
 
 /// Applies the table above. The caller may leave out people whose rows are unchanged, together with those rows.
@@ -140,10 +140,10 @@ pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
     matching.pair_by_key(|_, _| true);
     matching.find_disabled(|person, rows| key_of(person, rows).is_some());
 
-    let questions = matching.ask(extent);
+    let conflicts = matching.find_conflicts(extent);
     matching.pair(is_correction);
     matching.replace();
-    Comparison { results: matching.results, similar: matching.similar, questions }
+    Comparison { results: matching.results, similar: matching.similar, conflicts }
 }
 
 /// A comparison in progress.
@@ -253,54 +253,54 @@ impl<'m> Matching<'m> {
     }
 
     /// `None`: no free row resembles this person.
-    fn question_about(&self, at: usize) -> Option<Question> {
+    fn conflict_about(&self, at: usize) -> Option<IdentityConflict> {
         let Person { address, description, without_row, .. } = &self.people[at];
         let mut candidates = Vec::new();
         for rows in self.free_rows(at, is_candidate).into_iter().take(CANDIDATES_MAX) {
             candidates.push((self.rows[rows].address.clone(), self.rows[rows].description.clone()));
         }
         let kind = Kind::of_change(description, &candidates.first()?.1);
-        let question = Question::new(address.clone(), description.clone(), candidates, kind);
-        Some(Question {
+        let conflict = IdentityConflict::new(address.clone(), description.clone(), candidates, kind);
+        Some(IdentityConflict {
             is_listed: matches!(without_row, WithoutRow::KeepsOtherPhones | WithoutRow::Stays),
-            ..question
+            ..conflict
         })
     }
 
     /// Returns the questions that are held back, and those about people who have something to lose.
-    fn ask(&mut self, extent: Extent) -> BTreeMap<usize, Question> {
+    fn find_conflicts(&mut self, extent: Extent) -> BTreeMap<usize, IdentityConflict> {
         let people = self.undecided_people().into_iter();
-        let mut questions = BTreeMap::from_iter(people.filter_map(|at| Some((at, self.question_about(at)?))));
-        let mass_change = self.mass_change(&questions, extent);
-        for (at, question) in &mut questions {
+        let mut conflicts = BTreeMap::from_iter(people.filter_map(|at| Some((at, self.conflict_about(at)?))));
+        let mass_change = self.mass_change(&conflicts, extent);
+        for (at, conflict) in &mut conflicts {
             let person = &self.people[*at];
-            let candidates = Vec::from_iter(question.candidates.iter().map(|(address, _)| self.by_address[address]));
+            let candidates = Vec::from_iter(conflict.candidates.iter().map(|(address, _)| self.by_address[address]));
             let is_displaced = self.by_address.get(&person.address).is_some_and(|own| !candidates.contains(own));
-            let stays_open = person.asked.is_some_and(|kind| kind == question.kind || !suggests_successor(question));
-            question.is_held_back = (stays_open || mass_change.contains(at)) && !is_displaced;
-            if question.is_held_back {
+            let stays_open = person.conflict_kind.is_some_and(|kind| kind == conflict.kind || !suggests_successor(conflict));
+            conflict.is_held_back = (stays_open || mass_change.contains(at)) && !is_displaced;
+            if conflict.is_held_back {
                 for rows in &candidates {
                     self.is_taken[*rows] = true;
                 }
                 self.results[*at] = MatchResult::HeldBack(candidates);
             }
         }
-        questions.retain(|at, question| question.is_held_back || is_at_stake(&self.people[*at], question));
-        questions
+        conflicts.retain(|at, conflict| conflict.is_held_back || is_at_stake(&self.people[*at], conflict));
+        conflicts
     }
 
     /// The people who have just lost their keys, if they are so many that a whole column has probably changed.
-    fn mass_change(&self, questions: &BTreeMap<usize, Question>, extent: Extent) -> BTreeSet<usize> {
+    fn mass_change(&self, conflicts: &BTreeMap<usize, IdentityConflict>, extent: Extent) -> BTreeSet<usize> {
         let is_sharer =
-            |at: usize| self.people[at].without_row == WithoutRow::Stays && questions[&at].kind == Kind::Phone;
-        let new = questions.keys().filter(|at| self.people[**at].asked.is_none() && !is_sharer(**at));
+            |at: usize| self.people[at].without_row == WithoutRow::Stays && conflicts[&at].kind == Kind::Phone;
+        let new = conflicts.keys().filter(|at| self.people[**at].conflict_kind.is_none() && !is_sharer(**at));
         let (mut leavers, mut changed): (BTreeSet<usize>, BTreeSet<usize>) =
-            new.copied().partition(|at| suggests_successor(&questions[at]));
+            new.copied().partition(|at| suggests_successor(&conflicts[at]));
         // A few leavers within a large change are no part of it, and lose their access at once.
         if changed.is_empty() || extent.are_many(leavers.len()) {
             changed.append(&mut leavers);
         }
-        let at_stake_count = changed.iter().filter(|at| is_at_stake(&self.people[**at], &questions[*at])).count();
+        let at_stake_count = changed.iter().filter(|at| is_at_stake(&self.people[**at], &conflicts[*at])).count();
         if extent.holds_back(changed.len(), at_stake_count) { changed } else { BTreeSet::new() }
     }
 
@@ -360,11 +360,11 @@ fn is_candidate(person: &Person, rows: &Rows) -> bool {
     }
 }
 
-fn is_at_stake(person: &Person, question: &Question) -> bool {
-    person.stake == Stake::Access || (person.stake == Stake::Calls && question.kind != Kind::Phone)
+fn is_at_stake(person: &Person, conflict: &IdentityConflict) -> bool {
+    person.stake == Stake::Access || (person.stake == Stake::Calls && conflict.kind != Kind::Phone)
 }
 
-fn suggests_successor(Question { before, candidates, kind, .. }: &Question) -> bool {
+fn suggests_successor(IdentityConflict { before, candidates, kind, .. }: &IdentityConflict) -> bool {
     *kind == Kind::Phone || candidates.iter().all(|(_, now)| before.has_entirely_other_name(now))
 }
 

@@ -1,7 +1,7 @@
 //! Whether the new rows of a source are the present people.
 //!
 //! `comparison` has the one rule, for imports, the users file and Active Directory. If many people lose their keys at
-//! once, each gets a [`Question`], and [`crate::waiting`] keeps their new rows out of the list until the answer.
+//! once, each gets an [`IdentityConflict`], and [`crate::waiting`] keeps their new rows out of the list until the answer.
 
 mod comparison;
 mod description;
@@ -24,7 +24,7 @@ pub use self::description::{Description, Key, Resemblances};
 pub use self::kind::Kind;
 pub use self::misplaced::remove_misplaced_ids;
 pub(crate) use self::misreading::are_readings_of_one_name;
-pub use self::question::{Answer, AnswerError, Answers, Question, WaitingRows};
+pub use self::question::{Answer, AnswerError, Answers, IdentityConflict, WaitingRows};
 pub(crate) use self::view::first_names;
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};
 use crate::routes::import::{Plan, PresentList};

@@ -20,7 +20,7 @@ const ALL: &str = "all";
 
 /// A person whose key no row has, with the new rows that resemble the person.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Question {
+pub struct IdentityConflict {
     pub address: Address,
     pub before: Description,
     pub candidates: Vec<(Address, Description)>,
@@ -58,7 +58,7 @@ pub enum Answer {
     Colleague,
 }
 
-impl Question {
+impl IdentityConflict {
     pub(crate) fn new(
         address: Address,
         before: Description,
@@ -106,29 +106,29 @@ pub(super) struct Group {
 }
 
 /// The likeliest successors come first.
-pub(super) fn groups(questions: &[Question]) -> Vec<Group> {
+pub(super) fn groups(conflicts: &[IdentityConflict]) -> Vec<Group> {
     let mut by_kind: BTreeMap<Kind, Vec<usize>> = BTreeMap::new();
-    for (at, question) in questions.iter().enumerate() {
-        by_kind.entry(question.kind).or_default().push(at);
+    for (at, conflict) in conflicts.iter().enumerate() {
+        by_kind.entry(conflict.kind).or_default().push(at);
     }
     let mut groups = Vec::new();
     for (kind, members) in by_kind {
-        let ids: BTreeSet<String> = members.iter().map(|at| questions[*at].id()).collect();
+        let ids: BTreeSet<String> = members.iter().map(|at| conflicts[*at].id()).collect();
         groups.push(Group { id: short_hash(&String::from_iter(ids)), kind, members });
     }
     groups
 }
 
 /// For each question, the candidate that fits its person better than any other one does, and than it fits any other.
-pub(super) fn clear_candidates(questions: &[Question]) -> Vec<Option<&Address>> {
+pub(super) fn clear_candidates(conflicts: &[IdentityConflict]) -> Vec<Option<&Address>> {
     let mut likenesses: BTreeMap<&Address, Vec<usize>> = BTreeMap::new();
-    for question in questions {
-        for (address, rows) in &question.candidates {
-            likenesses.entry(address).or_default().push(question.before.likeness(rows));
+    for conflict in conflicts {
+        for (address, rows) in &conflict.candidates {
+            likenesses.entry(address).or_default().push(conflict.before.likeness(rows));
         }
     }
     let mut clear = Vec::new();
-    for Question { before, candidates, .. } in questions {
+    for IdentityConflict { before, candidates, .. } in conflicts {
         let Some(((first, rows), others)) = candidates.split_first() else {
             clear.push(None);
             continue;
@@ -189,9 +189,9 @@ type Choices<'a> = BTreeMap<&'a str, BTreeSet<Choice>>;
 
 impl Answers {
     /// The questions that have an answer, each with it.
-    pub fn assign(&self, questions: &[Question]) -> Result<Vec<(Question, Answer)>, AnswerError> {
+    pub fn assign(&self, conflicts: &[IdentityConflict]) -> Result<Vec<(IdentityConflict, Answer)>, AnswerError> {
         let mut choices = self.choices();
-        let groups = groups(questions);
+        let groups = groups(conflicts);
         let mut of_groups = BTreeMap::new();
         for group in &groups {
             of_groups.insert(group.kind, take_for_group(&mut choices, group, groups.len() == 1));
@@ -199,23 +199,23 @@ impl Answers {
 
         let mut answered = Vec::new();
         let mut chosen = BTreeSet::new();
-        for (question, clear_candidate) in questions.iter().zip(clear_candidates(questions)) {
-            let mut given = take_own_answers(&mut choices, question)?;
+        for (conflict, clear_candidate) in conflicts.iter().zip(clear_candidates(conflicts)) {
+            let mut given = take_own_answers(&mut choices, conflict)?;
             if given.is_empty() {
-                for choice in &of_groups[&question.kind] {
-                    given.extend(choice.answer(question, clear_candidate));
+                for choice in &of_groups[&conflict.kind] {
+                    given.extend(choice.answer(conflict, clear_candidate));
                 }
             }
             let Some(answer) = given.pop() else { continue };
             if !given.is_empty() {
-                return Err(AnswerError::Contradictory { id: question.id() });
+                return Err(AnswerError::Contradictory { id: conflict.id() });
             }
             if let Answer::Same(address) = &answer
                 && !chosen.insert(address.clone())
             {
                 return Err(AnswerError::Shared);
             }
-            answered.push((question.clone(), answer));
+            answered.push((conflict.clone(), answer));
         }
 
         match choices.into_keys().rfind(|name| *name != ALL && Kind::from_word(name).is_none()) {
@@ -239,11 +239,11 @@ impl Answers {
 
 impl Choice {
     /// `None`: the question does not allow it. "Same person" needs a candidate.
-    fn answer(self, question: &Question, candidate: Option<&Address>) -> Option<Answer> {
+    fn answer(self, conflict: &IdentityConflict, candidate: Option<&Address>) -> Option<Answer> {
         match self {
             Self::Same => candidate.cloned().map(Answer::Same),
             Self::Successor => Some(Answer::Successor),
-            Self::Colleague => question.allows_colleague().then_some(Answer::Colleague),
+            Self::Colleague => conflict.allows_colleague().then_some(Answer::Colleague),
         }
     }
 }
@@ -263,16 +263,16 @@ fn take_for_group(choices: &mut Choices<'_>, group: &Group, is_only_group: bool)
 }
 
 /// The answers that name this question or one of its candidates. Their ids are removed.
-fn take_own_answers(choices: &mut Choices<'_>, question: &Question) -> Result<Vec<Answer>, AnswerError> {
-    let own_id = question.id();
-    let candidates = question.candidates.iter().map(|(address, _)| Some(address));
-    let mut named = Vec::from_iter(question.candidate_ids().into_iter().zip(candidates));
+fn take_own_answers(choices: &mut Choices<'_>, conflict: &IdentityConflict) -> Result<Vec<Answer>, AnswerError> {
+    let own_id = conflict.id();
+    let candidates = conflict.candidates.iter().map(|(address, _)| Some(address));
+    let mut named = Vec::from_iter(conflict.candidate_ids().into_iter().zip(candidates));
     named.push((own_id.clone(), None));
 
     let mut given = Vec::new();
     for (id, candidate) in named {
         for choice in choices.remove(id.as_str()).unwrap_or_default() {
-            match choice.answer(question, candidate) {
+            match choice.answer(conflict, candidate) {
                 Some(answer) if choice == Choice::Same || id == own_id => given.push(answer),
                 None if choice == Choice::Colleague => return Err(AnswerError::OneAddress { id }),
                 _ => return Err(AnswerError::Unknown { id }),
@@ -288,17 +288,17 @@ mod tests {
 
     #[test]
     fn no_answer_makes_two_people_one_or_applies_to_another_question() {
-        let question = |(person, candidate)| {
+        let conflict = |(person, candidate)| {
             let candidates = vec![(Address::of(candidate), Description::default())];
-            Question::new(Address::of(person), Description::default(), candidates, Kind::Name)
+            IdentityConflict::new(Address::of(person), Description::default(), candidates, Kind::Name)
         };
-        let questions = [("a@x", "new@x"), ("b@x", "new@x"), ("c@x", "other@x")].map(question);
-        let [a, b, _] = questions.each_ref().map(Question::id);
+        let conflicts = [("a@x", "new@x"), ("b@x", "new@x"), ("c@x", "other@x")].map(conflict);
+        let [a, b, _] = conflicts.each_ref().map(IdentityConflict::id);
         let assign = |same: &str, successor: &str| {
-            Answers { same: same.into(), successor: successor.into(), ..Answers::default() }.assign(&questions)
+            Answers { same: same.into(), successor: successor.into(), ..Answers::default() }.assign(&conflicts)
         };
-        let same = (questions[2].clone(), Answer::Same(Address::of("other@x")));
-        assert_eq!(assign("all", &a), Ok(vec![(questions[0].clone(), Answer::Successor), same.clone()]));
+        let same = (conflicts[2].clone(), Answer::Same(Address::of("other@x")));
+        assert_eq!(assign("all", &a), Ok(vec![(conflicts[0].clone(), Answer::Successor), same.clone()]));
         assert_eq!(assign("name, mail_domain", "all"), Ok(vec![same]));
         assert_eq!(assign(&format!("{a}, {b}"), ""), Err(AnswerError::Shared));
         assert_eq!(assign(&a, &a), Err(AnswerError::Contradictory { id: a }));

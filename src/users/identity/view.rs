@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::question::{clear_candidates, groups};
-use super::{Answer, Kind, Question};
+use super::{Answer, Kind, IdentityConflict};
 
 /// Questions of one group in one response.
 const QUESTIONS_SHOWN_MAX: usize = 200;
@@ -86,21 +86,21 @@ pub struct AnsweredView {
 }
 
 /// The sentence about the change that these questions hold back, if they do.
-pub fn held_back(questions: &[Question]) -> Option<String> {
+pub fn held_back(conflicts: &[IdentityConflict]) -> Option<String> {
     let mut counts: BTreeMap<Kind, usize> = BTreeMap::new();
-    for question in questions.iter().filter(|question| question.is_held_back) {
-        *counts.entry(question.kind).or_default() += 1;
+    for conflict in conflicts.iter().filter(|conflict| conflict.is_held_back) {
+        *counts.entry(conflict.kind).or_default() += 1;
     }
     let titles = Vec::from_iter(counts.into_iter().map(|(kind, count)| kind.title(count)));
-    let first = questions.iter().find(|question| question.is_held_back)?;
+    let first = conflicts.iter().find(|conflict| conflict.is_held_back)?;
     let change = if first.is_of_import() { "a part of the import" } else { "a change of the user list" };
     Some(format!("{change} is held back, because {}", titles.join(", and ")))
 }
 
 /// `successor: Zoe Winter; same person: Anna Berg, Bert Ulm, Carl Roth, 247 more`
-pub fn summary(answered: &[(Question, Answer)]) -> String {
+pub fn summary(answered: &[(IdentityConflict, Answer)]) -> String {
     let mut people = [("successor", Vec::new()), ("colleague", Vec::new()), ("same person", Vec::new())];
-    for (Question { address, before, .. }, answer) in answered {
+    for (IdentityConflict { address, before, .. }, answer) in answered {
         let (_, names) = match answer {
             Answer::Successor => &mut people[0],
             Answer::Colleague => &mut people[1],
@@ -124,25 +124,25 @@ pub(crate) fn first_names(mut names: Vec<String>, max: usize) -> Vec<String> {
 
 impl QuestionsView {
     /// `unanswered`: those of the questions that stay open.
-    pub fn new(questions: &[Question], unanswered: &[Question]) -> Self {
+    pub fn new(conflicts: &[IdentityConflict], unanswered: &[IdentityConflict]) -> Self {
         let mut view = Self {
-            questions_count: questions.len(),
+            questions_count: conflicts.len(),
             unanswered_count: unanswered.len(),
             held_back: held_back(unanswered),
             ..Self::default()
         };
-        let clear = clear_candidates(questions);
-        for group in groups(questions) {
+        let clear = clear_candidates(conflicts);
+        for group in groups(conflicts) {
             for at in group.members.iter().take(QUESTIONS_SHOWN_MAX) {
-                let question = &questions[*at];
-                let candidates = question.candidate_ids().into_iter().zip(&question.candidates);
+                let conflict = &conflicts[*at];
+                let candidates = conflict.candidate_ids().into_iter().zip(&conflict.candidates);
                 view.questions.push(QuestionView {
-                    id: question.id(),
-                    before: question.before.to_string(),
+                    id: conflict.id(),
+                    before: conflict.before.to_string(),
                     candidates: candidates.map(|(id, (_, row))| CandidateView { id, now: row.to_string() }).collect(),
                     is_ambiguous: clear[*at].is_none(),
                     group: group.id.clone(),
-                    is_closed: !question.is_held_back && !question.is_listed,
+                    is_closed: !conflict.is_held_back && !conflict.is_listed,
                 });
             }
             view.groups.push(GroupView {

@@ -17,7 +17,7 @@ use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
 use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::sort_order::SortOrder;
 use lyncpin_proto::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -55,7 +55,7 @@ struct Parameters {
     source: Option<Source>,
     /// A column by which the list is sorted; -user: from its last value. Without it, the order is that of addresses.
     #[param(value_type = Option<String>, pattern = "^-?(user|line|device|source)$", example = "-line")]
-    sort: Option<Order<UserColumn>>,
+    sort: Option<SortOrder<UserColumn>>,
     #[param(default = json!(USERS_USUAL), maximum = 200_000)]
     max: Option<usize>,
 }

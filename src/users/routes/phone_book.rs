@@ -10,7 +10,7 @@ use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::sort_order::SortOrder;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
@@ -37,7 +37,7 @@ struct Parameters {
     /// A column by which the list is sorted; -name: from its last value. Without it, those with words that begin as the
     /// search does come first, each in order of names.
     #[param(value_type = Option<String>, pattern = "^-?(name|department|number|state)$", example = "department")]
-    sort: Option<Order<DirectoryColumn>>,
+    sort: Option<SortOrder<DirectoryColumn>>,
     #[param(default = json!(LIMIT_USUAL), maximum = 1_000)]
     limit: Option<usize>,
 }

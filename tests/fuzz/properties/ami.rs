@@ -4,7 +4,7 @@ use lyncpin_cti::Output;
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
 
 use super::deliveries;
 
@@ -18,7 +18,7 @@ pub fn conversation(data: &[u8]) {
     let came = deliveries(data).map(|pieces| {
         let mut driver = lyncpin_cti::driver(&link, &Secret::new("a password"));
         driver.connected();
-        let opened = [driver.send_own(LinkRequest::Login, NOW), driver.send_own(LinkRequest::AskStatus, NOW)];
+        let opened = [driver.send_own(LinkRequest::Login, NOW), driver.send_own(LinkRequest::QueryStatus, NOW)];
         assert!(opened.iter().all(Result::is_ok));
         let monitor =
             |device: &str| Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };
@@ -30,15 +30,15 @@ pub fn conversation(data: &[u8]) {
         };
         let services = [monitor("5101"), monitor("5102"), call, Service::GetForwarding { device: "5101".to_owned() }];
         let mut came: Vec<Output> = Vec::new();
-        for (ticket, service) in (1..).zip(&services) {
-            came.extend(driver.send(Ticket(ticket), service, NOW).expect("a link takes a service"));
+        for (invoke_id, service) in (1..).zip(&services) {
+            came.extend(driver.send(InvokeId(invoke_id), service, NOW).expect("a link takes a service"));
         }
         for piece in pieces {
             came.extend(driver.received(piece, NOW).ok()?);
         }
         let call = ConnectionId::new("lyncpin-0123-1", "5101");
-        for (ticket, service) in (10..).zip([Service::HoldCall { call: call.clone() }, Service::AnswerCall { call }]) {
-            came.extend(driver.send(Ticket(ticket), &service, NOW).expect("a link takes a service"));
+        for (invoke_id, service) in (10..).zip([Service::HoldCall { call: call.clone() }, Service::AnswerCall { call }]) {
+            came.extend(driver.send(InvokeId(invoke_id), &service, NOW).expect("a link takes a service"));
         }
         for _ in 0..1_000 {
             let Some(at) = driver.deadline() else { return Some(came) };

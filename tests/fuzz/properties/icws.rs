@@ -5,7 +5,7 @@ use lyncpin_cti::icws::sse::EventReader;
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
 
 use super::deliveries;
 
@@ -30,8 +30,8 @@ pub fn conversation(data: &[u8]) {
         let mut came: Vec<Output> = driver.send_own(LinkRequest::Login, NOW).expect("a log-in can be written");
         let monitor =
             |device: &str| Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };
-        for (ticket, device) in [(1, "5101"), (2, "5102")] {
-            came.extend(driver.send(Ticket(ticket), &monitor(device), NOW).expect("a link takes a service"));
+        for (invoke_id, device) in [(1, "5101"), (2, "5102")] {
+            came.extend(driver.send(InvokeId(invoke_id), &monitor(device), NOW).expect("a link takes a service"));
         }
         for piece in pieces {
             came.extend(driver.received(piece, NOW).ok()?);
@@ -43,8 +43,8 @@ pub fn conversation(data: &[u8]) {
             Service::ConferenceCall { held, active },
             Service::SnapshotDevice { device: "5101".to_owned() },
         ];
-        for (ticket, service) in (10..).zip(&services) {
-            came.extend(driver.send(Ticket(ticket), service, NOW).expect("a link takes a service"));
+        for (invoke_id, service) in (10..).zip(&services) {
+            came.extend(driver.send(InvokeId(invoke_id), service, NOW).expect("a link takes a service"));
         }
         for _ in 0..20 {
             let Some(at) = driver.deadline() else { break };

@@ -5,7 +5,7 @@ use lyncpin_cti::csta::frame::{self, FRAME_BYTES_MAX, Frame, FrameReader};
 use lyncpin_proto::config::{Cti, PhoneSystem, Secret};
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
 
 use super::deliveries;
 
@@ -54,21 +54,21 @@ fn conversation(system: PhoneSystem, data: &[u8]) {
     let came = deliveries(&stream).map(|pieces| {
         let mut driver = lyncpin_cti::driver(&link, &Secret::new("a password"));
         driver.connected();
-        let opened = [driver.send_own(LinkRequest::Login, NOW), driver.send_own(LinkRequest::AskStatus, NOW)];
+        let opened = [driver.send_own(LinkRequest::Login, NOW), driver.send_own(LinkRequest::QueryStatus, NOW)];
         assert!(opened.iter().all(Result::is_ok));
         let service = Service::SnapshotDevice { device: "5101".into() };
         // A protocol may refuse a service before the log-in.
-        let _ = driver.send(Ticket(1), &service, NOW);
+        let _ = driver.send(InvokeId(1), &service, NOW);
         let mut came: Vec<Output> = Vec::new();
         for piece in pieces {
             came.extend(driver.received(piece, NOW).ok()?);
         }
         let _ = (
             driver.send_own(LinkRequest::ResetTimer, NOW),
-            driver.send(Ticket(2), &service, NOW),
+            driver.send(InvokeId(2), &service, NOW),
             driver.send_own(LinkRequest::Logout, NOW),
         );
-        driver.abandon(Ticket(2), NOW);
+        driver.abandon(InvokeId(2), NOW);
         Some(came)
     });
     let [whole, others @ ..] = &came;

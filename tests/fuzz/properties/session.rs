@@ -14,7 +14,7 @@ use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::{FlowId, Input, Retire};
 use lyncpin_proto::machine::rules::Rules;
-use lyncpin_proto::machine::service_request::ServiceId;
+use lyncpin_proto::machine::service_request::RequestId;
 use lyncpin_proto::machine::session::{Context, Session};
 use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
 use lyncpin_proto::machine::transaction::OpenRequest;
@@ -50,7 +50,7 @@ fn signed_in() -> Session {
 }
 
 /// Checks that the session's messages are well-formed. Collects its open services.
-fn carried_out(effects: Vec<Effect>, asks: &mut Vec<ServiceId>) -> bool {
+fn carried_out(effects: Vec<Effect>, request_ids: &mut Vec<RequestId>) -> bool {
     let mut is_over = false;
     for effect in effects {
         match effect {
@@ -58,7 +58,7 @@ fn carried_out(effects: Vec<Effect>, asks: &mut Vec<ServiceId>) -> bool {
                 let read = Message::parse(&message.to_bytes()).expect("what is written can be read");
                 read.check().expect("what is written makes sense");
             }
-            Effect::Invoke { ask, .. } => asks.push(ask),
+            Effect::Invoke { request_id, .. } => request_ids.push(request_id),
             Effect::End(_) => is_over = true,
             _ => {}
         }
@@ -84,12 +84,12 @@ pub fn record(data: &[u8]) {
     let (again, _) = envelope::decode::<Session>(Session::KIND, Session::KEYS, &written).expect("it was just written");
     assert_eq!(record_of(&again), record_of(&session));
     let cx = Context { rules: &RULES, now: BEGAN };
-    let mut asks = Vec::new();
+    let mut request_ids = Vec::new();
     // The messages may repeat damaged content of the record, so they are not checked.
     session.resume(cx);
     for input in [Input::LinkUp { features: None }, Input::Tick, Input::Retire { why: Retire::Closed }] {
         session.deadline();
-        asks.extend(session.step(cx, input).into_iter().filter(|effect| matches!(effect, Effect::Invoke { .. })));
+        request_ids.extend(session.step(cx, input).into_iter().filter(|effect| matches!(effect, Effect::Invoke { .. })));
     }
 }
 
@@ -97,7 +97,7 @@ pub fn record(data: &[u8]) {
 /// to the oldest open service, `T` a time in milliseconds, `U` and `D` the link goes up or down, `R`
 /// another node takes over.
 pub fn steps(data: &[u8]) {
-    let (mut session, mut asks, mut now, mut cseq) = (signed_in(), Vec::new(), BEGAN, 1_u32);
+    let (mut session, mut request_ids, mut now, mut cseq) = (signed_in(), Vec::new(), BEGAN, 1_u32);
     for line in super::lines(data).take(STEPS_MAX) {
         let Some((word, text)) = line.split_at_checked(1) else { continue };
         let payload = || decode(text.as_bytes()).ok().map(|document| document.payload.sent_by_switch());
@@ -113,9 +113,9 @@ pub fn steps(data: &[u8]) {
                 Some(Payload::Event(event)) => Input::PbxEvent { event },
                 _ => continue,
             },
-            "O" if asks.is_empty() => continue,
+            "O" if request_ids.is_empty() => continue,
             "O" => match payload() {
-                Some(Payload::Outcome(outcome)) => Input::Settled { ask: asks.remove(0), result: Ok(outcome) },
+                Some(Payload::Outcome(outcome)) => Input::Completed { request_id: request_ids.remove(0), result: Ok(outcome) },
                 _ => continue,
             },
             "T" => {
@@ -130,15 +130,15 @@ pub fn steps(data: &[u8]) {
                     .expect("a session reads its own record");
                 assert!(unknown.is_empty());
                 session = read;
-                asks.clear();
-                if carried_out(session.resume(Context { rules: &RULES, now }), &mut asks) {
+                request_ids.clear();
+                if carried_out(session.resume(Context { rules: &RULES, now }), &mut request_ids) {
                     return;
                 }
                 continue;
             }
             _ => continue,
         };
-        if carried_out(session.step(Context { rules: &RULES, now }, input), &mut asks) {
+        if carried_out(session.step(Context { rules: &RULES, now }, input), &mut request_ids) {
             return;
         }
         session.deadline();

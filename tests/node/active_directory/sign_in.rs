@@ -20,7 +20,7 @@ use super::administrator::Administrator;
 use super::gateway::start;
 use super::lab::{Lab, WAIT_FOR_DOMAIN};
 use crate::support::gateway::users_of;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 
 const HOUR_MS: u64 = 3_600_000;
 const PASSWORD: &str = "Person-Passw0rd";
@@ -29,11 +29,11 @@ const INNER_GROUP: &str = "CN=Berlin Phones,OU=Groups,DC=contoso,DC=test";
 
 async fn sign_in(at: SocketAddr, name: &str, password: &str) -> (u16, Value) {
     let body = json!({ "name": name, "password": password });
-    ask(at, "", "POST", "/api/v1/sign-in", body).await
+    send_request(at, "", "POST", "/api/v1/sign-in", body).await
 }
 
 async fn me(at: SocketAddr, token: &Value) -> (u16, Value) {
-    ask(at, token.as_str().unwrap(), "GET", "/api/v1/me", Value::Null).await
+    send_request(at, token.as_str().unwrap(), "GET", "/api/v1/me", Value::Null).await
 }
 
 #[tokio::test]
@@ -147,7 +147,7 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         // The phone page needs no group, but a phone.
         let phone = async |name: &str, password: &str| {
             let body = json!({ "name": name, "password": password });
-            let asking = ask(at, "", "POST", "/api/v1/phone/sign-in", body);
+            let asking = send_request(at, "", "POST", "/api/v1/phone/sign-in", body);
             asking.await
         };
         let (status, person) = phone("user8", PASSWORD).await;

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::administrator::Administrator;
 use super::lab::{Lab, WAIT_FOR_DOMAIN};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair, run, until};
 use crate::support::retry::sign_in;
 use crate::support::voters::Phones;
@@ -26,7 +26,7 @@ async fn start(lab: &Lab, phones: &Phones, host: &str) -> Pair {
 async fn until_users(pair: &Pair, numbers: &[usize]) {
     for id in [1, 2] {
         let read =
-            async || ask(pair.admin_address(id), "", "GET", "/api/v1/users?like=contoso.test", Value::Null).await.1;
+            async || send_request(pair.admin_address(id), "", "GET", "/api/v1/users?like=contoso.test", Value::Null).await.1;
         let has_them = |list: &Value| {
             list["total"] == numbers.len()
                 && numbers.iter().all(|n| list.to_string().contains(&format!("sip:user{n}@")))
@@ -62,8 +62,8 @@ fn a_user_moves_to_the_other_pair_during_a_call_without_a_restart() {
         let (moving, staying) = (client(&east, 1), client(&east, 2));
         tokio::join!(sign_in(&moving), sign_in(&staying));
         assert!(client(&west, 1).sign_in().await.is_err());
-        phones.ask(Request::Ring { device: "10001".into(), from: Some("+14165550199".into()) }).await;
-        phones.ask(Request::Answer { device: Some("10001".into()), call: None }).await;
+        phones.request(Request::Ring { device: "10001".into(), from: Some("+14165550199".into()) }).await;
+        phones.request(Request::Answer { device: Some("10001".into()), call: None }).await;
 
         administrator.set(1, LINE_SERVER, "sip:rcc@west.contoso.test").await;
         tokio::join!(until_users(&east, &[2]), until_users(&west, &[1, 5]));

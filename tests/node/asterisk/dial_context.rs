@@ -44,7 +44,7 @@ fn a_missing_context_is_not_saved() {
             let address = format!("ami://lyncpin@{}", lab.hosts[0]);
             let link = json!({ "name": "pbx", "address": address, "password_file": secret, "dial_context": context });
             let change = json!({ "base": base, "sections": { "cti": [link] } });
-            let (status, reply) = gateway.ask("POST", "/api/v1/settings", change).await;
+            let (status, reply) = gateway.request("POST", "/api/v1/settings", change).await;
             assert_eq!(status, expected, "{context}: {reply}");
             assert_eq!(reply.to_string().contains("does not exist in Asterisk"), expected == 422, "{reply}");
         }

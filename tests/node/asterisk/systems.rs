@@ -39,7 +39,7 @@ impl Trunk<'_> {
         Some((call.call.clone(), state(true), state(false)))
     }
 
-    async fn order(&self, request: Request) {
+    async fn execute(&self, request: Request) {
         // Err: that phone has just left the call.
         let _ = self.csta.control(request).await;
     }
@@ -54,7 +54,7 @@ impl Trunk<'_> {
             match (near, far) {
                 (Some(near), None) if !is_joined && near.state == "ringing" => {
                     let from = Some(format!("+1425555{}", self.near));
-                    self.order(Request::Ring { device: device.clone(), from }).await;
+                    self.execute(Request::Ring { device: device.clone(), from }).await;
                     is_joined = true;
                 }
                 (None, Some(_)) if !is_joined => {
@@ -65,11 +65,11 @@ impl Trunk<'_> {
                     lab_command(self.asterisk, "outside answer");
                 }
                 (Some(near), Some((call, _, Some(LocalState::Alerting)))) if near.state == "up" => {
-                    self.order(Request::Answer { device: None, call: Some(call) }).await;
+                    self.execute(Request::Answer { device: None, call: Some(call) }).await;
                 }
-                (Some(_), None) if is_joined => drop(self.asterisk.ask("outside hangup")),
+                (Some(_), None) if is_joined => drop(self.asterisk.request("outside hangup")),
                 (None, Some((call, ..))) => {
-                    self.order(Request::Hangup { device: device.clone(), call: Some(call) }).await;
+                    self.execute(Request::Hangup { device: device.clone(), call: Some(call) }).await;
                 }
                 (None, None) => is_joined = false,
                 _ => {}

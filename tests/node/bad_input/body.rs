@@ -19,7 +19,7 @@ fn a_body_cut_at_any_byte_is_refused_and_dials_nothing() {
             let mut made = HandMade::sign_in(rig.address(), 2, "cut").await;
             let body = make_call("+14255550199");
             for length in 1..body.len() {
-                let status = made.ask(&body[..length]).await.status();
+                let status = made.exchange(&body[..length]).await.status();
                 assert_eq!(status, Some(400), "cut at {length}: {}", &body[..length]);
             }
             let entries = history(rig.pbx()).await;
@@ -56,7 +56,7 @@ fn xml_that_explodes_refers_or_nests_is_refused() {
                 "&".repeat(60_000),
             ];
             for body in wrong {
-                let answer = made.ask(&body).await;
+                let answer = made.exchange(&body).await;
                 let text = String::from_utf8_lossy(&answer.body).into_owned();
                 let is_refused = answer.status() == Some(400) || text.contains("CSTAErrorCode");
                 assert!(is_refused, "{:?} {text} to {:.80}", answer.status(), body);

@@ -75,7 +75,7 @@ fn a_session_that_crashes_during_make_call_answers_it_and_dials_once() {
         let asking = carol.clone();
         let asked = tokio::task::spawn_local(async move { asking.make_call("tel:+14255550104").await });
         let tag = carol.remote_tag().unwrap();
-        until("it is asked", || !rig.record(&tag).asked.is_empty()).await;
+        until("it is asked", || !rig.record(&tag).pending_commands.is_empty()).await;
         kill(rig, &carol).await;
         rig.pbx().control(Request::Heal { link: None }).await;
         let reply = asked.await.unwrap().expect("an answer, although its actor crashed");
@@ -91,9 +91,9 @@ fn a_session_that_crashes_during_make_call_answers_it_and_dials_once() {
 
 /// Number of questions about "do not disturb" that the PBX has received.
 async fn questions(rig: &Rig) -> usize {
-    let is_question =
+    let is_query =
         |entry: &&Entry| matches!(&entry.kind, Occurrence::Service { service: Service::GetDoNotDisturb { .. }, .. });
-    history(rig.pbx()).await.iter().filter(is_question).count()
+    history(rig.pbx()).await.iter().filter(is_query).count()
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn messages_in_the_mailbox_of_a_crashed_session_are_answered() {
             let done = answers.iter().filter(|answer| answer.status() == Some(200)).count();
             assert_eq!(refused + done, 200, "no 481 for a dialog that exists, and no silence");
             until("it has crashed", || rig.counted("session", "died") >= round).await;
-            let is_served = async || made.ask(&service("GetCSTAFeatures", "")).await.status() == Some(200);
+            let is_served = async || made.exchange(&service("GetCSTAFeatures", "")).await.status() == Some(200);
             until_async("the session is served again", is_served).await;
         }
         made.bye().await;
@@ -220,7 +220,7 @@ fn a_request_that_crashes_its_session_three_times_is_answered_500() {
         carol.sign_in().await.unwrap();
         dave.sign_in().await.unwrap();
         let mut made = HandMade::sign_in(rig.address(), 2, "grudge").await;
-        assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200));
+        assert_eq!(made.exchange(&service("GetCSTAFeatures", "")).await.status(), Some(200));
         let _grudge = tracing::subscriber::set_default(PanicOnOldCSeq);
         // pidgin-sipe's refresh: CSeq 1 again, in a new transaction.
         let poison = |made: &HandMade, nth: u32| {
@@ -233,12 +233,12 @@ fn a_request_that_crashes_its_session_three_times_is_answered_500() {
             made.raw.send(poison(&made, nth)).await;
             until("it crashes", || rig.counted("session", "died") == u64::from(nth)).await;
             // Each restarted actor works.
-            assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200), "start {nth}");
+            assert_eq!(made.exchange(&service("GetCSTAFeatures", "")).await.status(), Some(200), "start {nth}");
         }
         until("it is parked", || sessions.parked().len() == 1).await;
         for nth in 4..=6 {
-            assert_eq!(made.raw.ask(poison(&made, nth)).await, Some(500));
-            assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200));
+            assert_eq!(made.raw.request(poison(&made, nth)).await, Some(500));
+            assert_eq!(made.exchange(&service("GetCSTAFeatures", "")).await.status(), Some(200));
         }
         let counted = ["died", "parked", "input_parked"].map(|name| rig.counted("session", name));
         assert_eq!(counted, [3, 1, 3], "it did not crash again");

@@ -18,7 +18,7 @@ fn a_cseq_that_cannot_be_is_refused_and_the_dialog_continues() {
     run("", "", async |rig| {
         rig.under(async {
             let mut made = HandMade::sign_in(rig.address(), 2, "cseq").await;
-            assert_eq!(made.ask(&features()).await.status(), Some(200));
+            assert_eq!(made.exchange(&features()).await.status(), Some(200));
             for (cseq, method, expected) in [
                 ("2147483648", "INFO", Some(400)),
                 ("4294967295", "INFO", Some(400)),
@@ -26,32 +26,32 @@ fn a_cseq_that_cannot_be_is_refused_and_the_dialog_continues() {
                 ("3", "info", Some(400)),
             ] {
                 let text = made.request("INFO", cseq, method, CSTA, &features());
-                assert_eq!(made.raw.ask(text).await, expected, "{cseq} {method}");
+                assert_eq!(made.raw.request(text).await, expected, "{cseq} {method}");
             }
             // Not a valid number: the response repeats the field unchanged, and the flow stays open.
             for cseq in ["4294967296", "-1", "x", ""] {
                 let text = made.request("INFO", cseq, "INFO", CSTA, &features());
-                assert_eq!(made.raw.ask(text).await, Some(400), "{cseq:?}");
+                assert_eq!(made.raw.request(text).await, Some(400), "{cseq:?}");
             }
             made.raw.send(options("marker", "")).await;
             assert_eq!(made.raw.status().await, Some(200));
             // A lower number than before, and the same number for another request.
             for (cseq, body) in [(1, features()), (2, service("GetDoNotDisturb", "<device>5103</device>"))] {
                 let text = made.request("INFO", cseq, "INFO", CSTA, &body);
-                assert_eq!(made.raw.ask(text).await, Some(500), "{cseq}");
+                assert_eq!(made.raw.request(text).await, Some(500), "{cseq}");
             }
             // The same request again gets the same response.
             let again = made.request("INFO", 2, "INFO", CSTA, &features());
-            assert_eq!(made.raw.ask(again).await, Some(200));
-            assert_eq!(made.ask(&features()).await.status(), Some(200));
+            assert_eq!(made.raw.request(again).await, Some(200));
+            assert_eq!(made.exchange(&features()).await.status(), Some(200));
             // An attacker who knows the tag, but not the whole dialog.
             let stranger = made.request("BYE", 99, "BYE", "", "").replace("tag=m1", "tag=guess");
             let mut raw = Raw::connect(rig.address()).await;
-            assert_eq!(raw.ask(stranger).await, Some(481));
+            assert_eq!(raw.request(stranger).await, Some(481));
             let other = made.request("BYE", 99, "BYE", "", "").replace("Call-ID: cseq", "Call-ID: guess");
-            assert_eq!(raw.ask(other).await, Some(481));
+            assert_eq!(raw.request(other).await, Some(481));
             let unknown = made.request("BYE", 99, "BYE", "", "").replace(&made.to_tag, "0123456789abcdef");
-            assert_eq!(raw.ask(unknown).await, Some(481));
+            assert_eq!(raw.request(unknown).await, Some(481));
             made.bye().await;
         })
         .await;
@@ -74,7 +74,7 @@ fn a_dialog_that_is_flooded_answers_each_once_or_refuses_it() {
             let refused = answers.values().filter(|status| **status == 500).count();
             assert!(answers.values().all(|status| matches!(status, 200 | 500)), "{answers:?}");
             assert!(rig.counted("session", "mailbox_full") as usize >= refused);
-            assert_eq!(made.ask(&features()).await.status(), Some(200));
+            assert_eq!(made.exchange(&features()).await.status(), Some(200));
             made.bye().await;
         })
         .await;
@@ -94,15 +94,15 @@ fn thousands_of_open_services_of_one_dialog_are_bounded() {
             rig.pbx().control(Request::DropAnswers { link, every: 1 }).await;
             // A command, because the record does not contain questions.
             let device = format!("<device>{}</device><doNotDisturbOn>true</doNotDisturbOn>", account(2).line);
-            let ask = service("SetDoNotDisturb", &device);
-            let flood: String = (0..2_000).map(|_| made.info(&ask)).collect();
+            let request = service("SetDoNotDisturb", &device);
+            let flood: String = (0..2_000).map(|_| made.info(&request)).collect();
             let answers = made.raw.flood(flood, 1_992).await;
             let later =
                 |answer: &&Message| answer.status() == Some(500) && answer.headers.get("Retry-After") == Some("1");
             let refused = answers.iter().filter(later).count();
             assert!(refused >= 1_900, "{refused} refused");
             let record = rig.record(&made.to_tag);
-            assert!(record.asked.len() + record.waiting.len() <= 8, "{} open", record.asked.len());
+            assert!(record.pending_commands.len() + record.waiting.len() <= 8, "{} open", record.pending_commands.len());
             rig.pbx().control(Request::Heal { link: None }).await;
             made.cseq += 1;
             let bye = made.request("BYE", made.cseq, "BYE", "", "");

@@ -19,15 +19,15 @@ fn any_via_is_answered_and_our_own_is_a_loop() {
             assert_eq!((answer.status(), answer.headers.fields("Via").count()), (Some(200), 70));
             // Microsoft clients omit the branch.
             let branchless = options("branchless", "").replace(";branch=z9hG4bKbranchless", "");
-            assert_eq!(raw.ask(branchless).await, Some(200));
+            assert_eq!(raw.request(branchless).await, Some(200));
             let ours = format!("Via: SIP/2.0/TCP localhost:{};branch=z9hG4bKours\r\n", rig.address().port());
-            assert_eq!(raw.ask(options("loop", &ours)).await, Some(482), "RFC 3261 §8.2.2.2");
+            assert_eq!(raw.request(options("loop", &ours)).await, Some(482), "RFC 3261 §8.2.2.2");
             // The gateway is the final recipient, so Max-Forwards 0 is no problem (RFC 3261 §16.3 is for proxies).
             let last = options("last", "").replace("Max-Forwards: 70", "Max-Forwards: 0");
-            assert_eq!(raw.ask(last).await, Some(200));
+            assert_eq!(raw.request(last).await, Some(200));
             for bad in ["Max-Forwards: -1", "Max-Forwards: x", "Max-Forwards: 4294967296"] {
                 let text = options("bad", "").replace("Max-Forwards: 70", bad);
-                assert_eq!(raw.ask(text).await, Some(400), "{bad}");
+                assert_eq!(raw.request(text).await, Some(400), "{bad}");
             }
             raw.send(options("none", "").replace("Via: ", "X-Via: ")).await;
             assert!(raw.is_open().await, "without a Via there is no address for the response");
@@ -119,7 +119,7 @@ fn a_field_of_any_length_gets_an_answer_or_ends_its_flow() {
                         let tag = answer.headers.to().unwrap().tag().unwrap().to_owned();
                         let bye = format!("BYE sip:rccgw@localhost SIP/2.0\r\n{}CSeq: 4711 BYE\r\n", to(&format!(";tag={tag}")));
                         let mut raw = Raw::connect(rig.address()).await;
-                        assert_eq!(raw.ask(whole(bye, "")).await, Some(200), "{call_id}");
+                        assert_eq!(raw.request(whole(bye, "")).await, Some(200), "{call_id}");
                     }
                 }
             }

@@ -60,7 +60,7 @@ fn a_late_cancel_changes_nothing_and_an_unmatched_one_is_denied() {
             let (status, tag) = status_and_tag(&made.raw.answer().await.unwrap());
             assert!(status == "481 CANCEL" && tag.is_some(), "{call_id} {branch}: {status} {tag:?}");
         }
-        assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200));
+        assert_eq!(made.exchange(&service("GetCSTAFeatures", "")).await.status(), Some(200));
         made.bye().await;
     });
 }
@@ -71,7 +71,7 @@ fn a_new_attempt_is_another_sign_in_and_a_forked_copy_is_merged() {
     run("", "", async |rig| {
         let mut made = HandMade::sign_in(rig.address(), 2, "again").await;
         let first = invite(&made.user, &made.line, "again", "");
-        assert_eq!(made.raw.ask(next_invite(&first, 1, "z9hG4bKfork")).await, Some(482));
+        assert_eq!(made.raw.request(next_invite(&first, 1, "z9hG4bKfork")).await, Some(482));
         made.raw.send(next_invite(&first, 2, "z9hG4bKnext")).await;
         let (status, tag) = status_and_tag(&made.raw.answer().await.unwrap());
         assert_eq!(status, "200 INVITE");
@@ -80,9 +80,9 @@ fn a_new_attempt_is_another_sign_in_and_a_forked_copy_is_merged() {
         made.cseq = 2;
         let ack = made.request("ACK", 2, "ACK", "", "");
         made.raw.send(ack).await;
-        assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200));
+        assert_eq!(made.exchange(&service("GetCSTAFeatures", "")).await.status(), Some(200));
         let left = made.request("INFO", 9, "INFO", CSTA, &service("GetCSTAFeatures", "")).replace(&made.to_tag, &old);
-        assert_eq!(made.raw.ask(left).await, Some(481), "the dialog that was given up");
+        assert_eq!(made.raw.request(left).await, Some(481), "the dialog that was given up");
         assert_eq!(rig.sessions_count(), 1);
         made.bye().await;
     });

@@ -68,7 +68,7 @@ impl Raw {
     }
 
     /// Sends bytes, and waits for the final response.
-    pub async fn ask(&mut self, bytes: impl AsRef<[u8]>) -> Option<u16> {
+    pub async fn request(&mut self, bytes: impl AsRef<[u8]>) -> Option<u16> {
         self.send(bytes).await;
         self.status().await
     }
@@ -84,7 +84,7 @@ impl Raw {
 
     /// Whether the connection still works.
     pub async fn is_open(&mut self) -> bool {
-        self.ask(options("still-open", "")).await == Some(200)
+        self.request(options("still-open", "")).await == Some(200)
     }
 }
 
@@ -211,7 +211,7 @@ impl HandMade {
         self.request("INFO", self.cseq, "INFO", CSTA, body)
     }
 
-    pub async fn ask(&mut self, body: &str) -> Message {
+    pub async fn exchange(&mut self, body: &str) -> Message {
         let info = self.info(body);
         self.raw.send(info).await;
         self.raw.answer().await.expect("an answer")
@@ -219,7 +219,7 @@ impl HandMade {
 
     pub async fn bye(mut self) {
         let bye = self.request("BYE", self.cseq + 1, "BYE", "", "");
-        assert_eq!(self.raw.ask(bye).await, Some(200));
+        assert_eq!(self.raw.request(bye).await, Some(200));
     }
 }
 

@@ -63,15 +63,15 @@ fn an_oversized_body_is_refused_before_it_is_buffered() {
             let head = options("long", "Content-Length: 4294967295\r\n");
             assert_eq!(statuses(&one_shot(rig.address(), head, false).await), [400]);
             let mut raw = Raw::connect(rig.address()).await;
-            assert_eq!(raw.ask(options("fits", &format!("Content-Length: 8192\r\n\r\n{:8190}", ""))).await, Some(200));
+            assert_eq!(raw.request(options("fits", &format!("Content-Length: 8192\r\n\r\n{:8190}", ""))).await, Some(200));
             let endless =
                 options("endless", "").trim_end().to_owned() + "\r\n" + &"X-Long: abcdefgh\r\n".repeat(60_000);
             assert_eq!(statuses(&one_shot(rig.address(), endless, false).await), [513]);
             let one_line = format!("OPTIONS {}", "a".repeat(1_000_000));
             assert_eq!(one_shot(rig.address(), one_line, false).await, []);
             let mut raw = Raw::connect(rig.address()).await;
-            assert_eq!(raw.ask(options("many", &"X: 1\r\n".repeat(59))).await, Some(400), "65 header fields");
-            assert_eq!(raw.ask(options("just", &"X: 1\r\n".repeat(58))).await, Some(200), "64 header fields");
+            assert_eq!(raw.request(options("many", &"X: 1\r\n".repeat(59))).await, Some(400), "65 header fields");
+            assert_eq!(raw.request(options("just", &"X: 1\r\n".repeat(58))).await, Some(200), "64 header fields");
         })
         .await;
     });

@@ -85,7 +85,7 @@ fn a_full_or_draining_gateway_refuses_new_users_and_serves_the_others() {
             rig.gateway.drain();
             assert_eq!(status_of(carol.sign_in().await), (480, Some(60)));
             let mut raw = super::raw::Raw::connect(rig.address()).await;
-            assert_eq!(raw.ask(super::raw::options("health", "")).await, Some(503));
+            assert_eq!(raw.request(super::raw::options("health", "")).await, Some(503));
         })
         .await;
     });

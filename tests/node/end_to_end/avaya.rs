@@ -19,7 +19,7 @@ fn at_an_aes(test: impl AsyncFnOnce(&Rig, &RccUser, &RccUser)) {
 
 /// The id of a call from outside that rings at Alice's phone.
 async fn rings(rig: &Rig, alice: &RccUser, from: Option<&str>) -> String {
-    rig.ask_pbx(Request::Ring { device: "5101".into(), from: from.map(str::to_owned) }).await;
+    rig.pbx_request(Request::Ring { device: "5101".into(), from: from.map(str::to_owned) }).await;
     alice.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.expect("it rings")
 }
 
@@ -63,7 +63,7 @@ fn only_the_ids_of_monitored_phones_stay_at_the_aes() {
 fn a_link_waits_while_the_aes_has_no_link_to_its_switch() {
     at_an_aes(async |rig, _, _| {
         let link = rig.gateway.node().links.iter().next().unwrap().clone();
-        rig.ask_pbx(Request::Status { link: rig.pbx_link(0), status: "disabled".into() }).await;
+        rig.pbx_request(Request::Status { link: rig.pbx_link(0), status: "disabled".into() }).await;
         // The link connects again, and the AES answers `normal` with `tlinkDown`.
         let has_answer = async || {
             let view = rig.gateway.backend().links().await.remove(0);

@@ -72,9 +72,9 @@ fn an_update_with_a_new_record_route_moves_the_events() {
             alice.use_flow(old);
             alice.sign_in().await.unwrap();
             let rings = async || {
-                rig.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
+                rig.pbx_request(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
                 let id = alice.until(PATIENCE, |view| Some(view.calls().first()?.id.clone())).await.expect("it rings");
-                rig.ask_pbx(Request::Hangup { device: "5101".into(), call: Some(id) }).await;
+                rig.pbx_request(Request::Hangup { device: "5101".into(), call: Some(id) }).await;
                 alice.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.expect("it ends");
                 std::mem::take(&mut *tap.0.lock().unwrap())
             };
@@ -111,7 +111,7 @@ fn an_event_whose_route_is_gone_is_sent_when_the_client_has_repaired_it() {
             let dialog = (alice.remote_tag(), alice.xref());
             let recovery_action = Some("Wait-For-Session-Update".to_owned());
             alice.answer_events(EventAnswer::Refused { status: 430, recovery_action });
-            rig.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
+            rig.pbx_request(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
             let session =
                 || rig.gateway.node().records.load::<Session>(&format!("session/{}", dialog.0.as_ref().unwrap()));
             let is_held_back = || session().unwrap().is_some_and(|session| session.value.is_held_back());
@@ -189,7 +189,7 @@ fn an_event_whose_connection_is_gone_is_carried_to_where_the_latest_route_leads(
                 }
                 front_end.flows().into_iter().for_each(|flow| front_end.close(flow));
                 until("the gateway has seen it", || rig.gateway.node().flows.count() == 0).await;
-                rig.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
+                rig.pbx_request(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
                 let call =
                     alice.until(PATIENCE, |view| Some(view.calls().first()?.id.clone())).await.expect("it rings");
                 expected.push(hop(host));

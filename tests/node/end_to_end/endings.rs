@@ -110,7 +110,7 @@ fn a_service_open_when_the_node_stops_is_never_reported_as_not_done() {
         Files::new(),
         async |rig| {
             let [alice] = rig.sign_in().await;
-            rig.ask_pbx(Request::Delay { link: rig.pbx_link(0), ms: 500 }).await;
+            rig.pbx_request(Request::Delay { link: rig.pbx_link(0), ms: 500 }).await;
             let asking = alice.clone();
             let asked = tokio::task::spawn_local(async move { asking.make_call("tel:+14255550102").await });
             until_async("the PBX is asked", async || rig.asked("MakeCall").await > 0).await;

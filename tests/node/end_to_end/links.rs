@@ -37,14 +37,14 @@ fn sessions_go_round_robin_over_the_links_that_are_up_and_stay_there() {
                 assert_eq!(first.iter().filter(|own| *own == link).count(), 2, "{first:?}");
             }
             let before = links();
-            rig.ask_pbx(Request::Refuse { link: rig.pbx_link(1), on: true }).await;
-            rig.ask_pbx(Request::Drop { link: rig.pbx_link(1) }).await;
+            rig.pbx_request(Request::Refuse { link: rig.pbx_link(1), on: true }).await;
+            rig.pbx_request(Request::Drop { link: rig.pbx_link(1) }).await;
             until("the link is down", || !rig.gateway.node().links.iter().nth(1).unwrap().is_up()).await;
             for user in &users[6..] {
                 user.sign_in().await.unwrap();
             }
             assert!(links().iter().skip(6).all(|(_, link)| link != "cm1"), "{:?}", links());
-            rig.ask_pbx(Request::Heal { link: None }).await;
+            rig.pbx_request(Request::Heal { link: None }).await;
             until("the link is back", || rig.gateway.node().links.iter().all(|link| link.is_up())).await;
             assert_eq!(links().iter().filter(|own| before.contains(own)).count(), 6, "no session has moved");
             one_call(&users[0], &users[1]).await;
@@ -85,9 +85,9 @@ fn a_lost_dmcc_connection_renews_each_monitor_once() {
         let monitors = rig.asked("MonitorStart").await;
         assert_eq!(monitors, 2);
         let ups = rig.gateway.node().counters.value("link", "up");
-        rig.ask_pbx(Request::Drop { link: rig.pbx_link(0) }).await;
+        rig.pbx_request(Request::Drop { link: rig.pbx_link(0) }).await;
         until("the link went and came", || rig.gateway.node().counters.value("link", "up") > ups).await;
-        rig.ask_pbx(Request::Hangup { device: "5102".into(), call: None }).await;
+        rig.pbx_request(Request::Hangup { device: "5102".into(), call: None }).await;
         for (user, id) in [(&alice, &call), (&bob, &theirs)] {
             user.until(PATIENCE, |view| view.phase(id).is_none().then_some(())).await.expect("the call ends");
         }
@@ -105,15 +105,15 @@ fn changes_during_a_dmcc_disconnection_are_reported_afterwards() {
         let link = rig.gateway.node().links.iter().next().unwrap().clone();
         for round in 1..=3 {
             let id = rig.pbx_link(0);
-            rig.ask_pbx(Request::Refuse { link: id.clone(), on: true }).await;
-            rig.ask_pbx(Request::Drop { link: id.clone() }).await;
+            rig.pbx_request(Request::Refuse { link: id.clone(), on: true }).await;
+            rig.pbx_request(Request::Drop { link: id.clone() }).await;
             until("the link is down", || !link.is_up()).await;
             // A call arrives, and in the first round another one ends. No event reports it.
-            rig.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
+            rig.pbx_request(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
             if round == 1 {
-                rig.ask_pbx(Request::Hangup { device: "5102".into(), call: None }).await;
+                rig.pbx_request(Request::Hangup { device: "5102".into(), call: None }).await;
             }
-            rig.ask_pbx(Request::Refuse { link: id, on: false }).await;
+            rig.pbx_request(Request::Refuse { link: id, on: false }).await;
             let rings = alice.until(PATIENCE, |view| {
                 view.calls().iter().find(|shown| shown.id != call).map(|shown| shown.id.clone())
             });
@@ -123,7 +123,7 @@ fn changes_during_a_dmcc_disconnection_are_reported_afterwards() {
                     .await
                     .expect("the old call is over");
             }
-            rig.ask_pbx(Request::Hangup { device: "5101".into(), call: Some(rings) }).await;
+            rig.pbx_request(Request::Hangup { device: "5101".into(), call: Some(rings) }).await;
             alice.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.expect("the event of its end");
             one_call(&bob, &alice).await;
             assert_eq!(
@@ -141,7 +141,7 @@ fn clients_keep_their_sessions_through_a_restart_of_the_aes() {
     run(dmcc(), credentials, with_password(), async |rig| {
         let [alice, bob] = rig.sign_in().await;
         let (who, ups) = ((alice.remote_tag(), alice.xref()), rig.gateway.node().counters.value("link", "up"));
-        rig.ask_pbx(Request::Restart { link: None, forget_calls: false }).await;
+        rig.pbx_request(Request::Restart { link: None, forget_calls: false }).await;
         until("the link went and came", || rig.gateway.node().counters.value("link", "up") > ups).await;
         until("all are in service", || [&alice, &bob].iter().all(|user| user.with_view(|view| view.is_in_service)))
             .await;
@@ -167,8 +167,8 @@ fn a_command_is_carried_out_while_its_phone_waits_for_its_turn_after_a_lost_link
                 user.sign_in().await.unwrap();
             }
             let ups = rig.gateway.node().counters.value("link", "up");
-            rig.ask_pbx(Request::Delay { link: rig.pbx_link(0), ms: 100 }).await;
-            rig.ask_pbx(Request::Drop { link: rig.pbx_link(0) }).await;
+            rig.pbx_request(Request::Delay { link: rig.pbx_link(0), ms: 100 }).await;
+            rig.pbx_request(Request::Drop { link: rig.pbx_link(0) }).await;
             until("the link went and came", || rig.gateway.node().counters.value("link", "up") > ups).await;
             one_call(&users[7], &users[6]).await;
             is_clean(&Vec::from_iter(&users));

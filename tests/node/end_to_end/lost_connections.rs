@@ -92,7 +92,7 @@ impl Reachable {
 
     /// Alice dials, and her connection is cut before the PBX has responded.
     async fn cut_while_alice_dials(&self, rig: &Rig, alice: &RccUser) {
-        rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
+        rig.pbx_request(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
         let ((), reply) = join!(self.cut_before_the_pbx_responds(rig), alice.make_call("tel:+14165550199"));
         assert!(reply.is_err(), "her front end sees only that the connection is lost");
     }
@@ -104,12 +104,12 @@ impl Reachable {
         until("the gateway has her request", || requests.load(Ordering::Relaxed) > before).await;
         self.cut();
         until("the gateway has seen it", || rig.gateway.node().flows.count() == 0).await;
-        rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: false }).await;
+        rig.pbx_request(Request::Freeze { link: rig.pbx_link(0), on: false }).await;
     }
 
     /// An outside call rings at Alice's phone. Returns the event that reported it.
     async fn ring(&self, rig: &Rig, alice: &RccUser) -> (String, String) {
-        rig.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
+        rig.pbx_request(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
         let rings = |view: &CallView| (view.calls().first()?.phase() == Phase::Alerting).then_some(());
         alice.until(PATIENCE, rings).await.expect("it rings");
         self.received.lock().unwrap().last().cloned().expect("an event")
@@ -210,7 +210,7 @@ fn an_answer_stops_waiting_for_a_connection_when_the_repeated_request_is_answere
                 until("the answer waits for a connection", || !front_end.dialled().is_empty()).await;
                 front_end.front_end.get().unwrap().connect(rig.address(0)).await.unwrap();
             };
-            rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
+            rig.pbx_request(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
             let ((), reply) = join!(returning, alice.make_call("tel:+14165550199"));
             assert!(reply.unwrap().is_done());
             front_end.is_answered_once(rig).await;

@@ -65,7 +65,7 @@ async fn tls_in_front_of(pbx: SocketAddr, files: &Files) -> SocketAddr {
     std::fs::write(files.path("aes.key"), key).unwrap();
     let (certificate, key) = (files.path("aes.pem"), files.path("aes.key"));
     let mut options = TlsOptions::new(TlsFiles { certificate, key, authorities: files.path("ca.pem") });
-    options.clients = ClientCertificates::NotAsked;
+    options.clients = ClientCertificates::NotRequested;
     let engine = Arc::new(RustlsEngine::new(options).unwrap());
     let mut listener = Listener::bind(ListenOptions::default(), Some(engine)).await.unwrap();
     let address = listener.address();

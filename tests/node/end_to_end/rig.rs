@@ -108,8 +108,8 @@ impl Rig {
         users
     }
 
-    pub async fn ask_pbx(&self, request: Request) -> Reply {
-        pbx::order(&self.pbx, request).await
+    pub async fn pbx_request(&self, request: Request) -> Reply {
+        pbx::execute(&self.pbx, request).await
     }
 
     /// The PBX's name for the address of a link.

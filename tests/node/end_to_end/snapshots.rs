@@ -12,9 +12,9 @@ fn a_snapshot_right_after_the_sign_in_has_the_present_call() {
         |_| {},
         Files::new(),
         async |rig| {
-            rig.ask_pbx(Request::Dial { device: "5101".into(), to: "5102".into() }).await;
-            rig.ask_pbx(Request::Answer { device: Some("5102".into()), call: None }).await;
-            rig.ask_pbx(Request::Delay { link: rig.pbx_link(0), ms: 200 }).await;
+            rig.pbx_request(Request::Dial { device: "5101".into(), to: "5102".into() }).await;
+            rig.pbx_request(Request::Answer { device: Some("5102".into()), call: None }).await;
+            rig.pbx_request(Request::Delay { link: rig.pbx_link(0), ms: 200 }).await;
             let [alice] = rig.sign_in().await;
             let outcome = alice.snapshot_device().await.unwrap().outcome;
             let Outcome::SnapshotDevice { calls, .. } = outcome else { panic!("{outcome:?}") };

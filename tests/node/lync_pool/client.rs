@@ -65,16 +65,16 @@ impl Client {
         Self { requests, events, memory: PoolMemory::default(), task }
     }
 
-    pub async fn ask(&self, request: PoolRequest) {
+    pub async fn request(&self, request: PoolRequest) {
         self.requests.send(request).await.expect("it runs");
     }
 
     pub async fn follow(&self, sip: &str) {
-        self.ask(PoolRequest::Follow { sip: sip.into(), memory: self.memory.clone() }).await;
+        self.request(PoolRequest::Follow { sip: sip.into(), memory: self.memory.clone() }).await;
     }
 
     pub async fn publish(&self, availability: u32, text: &str) {
-        self.ask(PoolRequest::Publish { sip: ALICE.into(), presence: presence(availability, text) }).await;
+        self.request(PoolRequest::Publish { sip: ALICE.into(), presence: presence(availability, text) }).await;
     }
 
     /// Waits for an event. The ones before it are dropped.

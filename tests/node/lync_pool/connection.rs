@@ -21,7 +21,7 @@ async fn a_status_is_shown_in_lync_and_a_choice_in_lync_is_reported() {
     assert_eq!(pool.seen(ALICE), presence(6_500, "On Phone"));
     pool.choose(ALICE, &presence(12_500, ""));
     assert!(!client.until_shown(&presence(12_500, "")).await, "the person has chosen it");
-    client.ask(PoolRequest::Forget { sip: ALICE.into() }).await;
+    client.request(PoolRequest::Forget { sip: ALICE.into() }).await;
     WAIT_FOR_POOL.until("the person is not registered", || pool.endpoints(ALICE) == 0).await;
     assert_eq!(pool.seen(ALICE), presence(12_500, ""), "that choice stays");
     assert_eq!(pool.faults(), Vec::<String>::new());
@@ -126,7 +126,7 @@ async fn after_a_takeover_the_same_endpoint_continues() {
 #[tokio::test]
 async fn an_application_outside_the_topology_gets_the_reason() {
     let pool = pool().await;
-    pool.ask_for_passwords(true);
+    pool.require_passwords(true);
     let mut client = Client::start(&pool);
     client.follow(ALICE).await;
     let event = client.until(|event| matches!(event, PoolEvent::Down { .. })).await;
@@ -140,7 +140,7 @@ async fn people_of_two_pools_are_watched() {
     let mut client = Client::start(&pool);
     let people = ["sip:bob@contoso.com", "sip:eve@contoso.com"];
     for sip in people {
-        client.ask(PoolRequest::Watch { sip: sip.into() }).await;
+        client.request(PoolRequest::Watch { sip: sip.into() }).await;
     }
     for (sip, availability) in people.into_iter().zip([6_500, 12_500]) {
         // Offline comes first, and shows that the subscription stands.

@@ -54,12 +54,12 @@ fn a_silent_connection_is_replaced_and_a_slow_pool_is_served() {
 fn the_status_has_the_next_attempt_and_a_reload_ends_each_pause() {
     run(async {
         let plan = Plan::new(front_ends(1)).await;
-        plan.pool.ask_for_passwords(true);
+        plan.pool.require_passwords(true);
         plan.pool.refuse("REGISTER", &person(0), 404, u32::MAX);
         let site = plan.start().await;
         site.until_status_has("asks for a password").await;
         site.until_status_has("the next attempt is in").await;
-        site.pool.ask_for_passwords(false);
+        site.pool.require_passwords(false);
         assert!(site.node.ctl(&["reload"]).0);
         site.until_status_has("no presence for 1 person,").await;
         site.until_shown(1, "Available (In Queue)").await;

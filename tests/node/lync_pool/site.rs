@@ -9,7 +9,7 @@ use lyncpin_node::client::{RccUser, UserOptions};
 
 use super::client::WAIT_FOR_POOL;
 use crate::support::node::Node;
-use crate::support::pbx::order;
+use crate::support::pbx::execute;
 use crate::support::users::front_end;
 use crate::support::wait::Lazy;
 
@@ -116,7 +116,7 @@ impl Site {
     }
 
     pub async fn set_status(&self, n: usize, status: &str) {
-        order(&self.centre, Request::SetStatus { user: device(n), status: status.to_owned() }).await;
+        execute(&self.centre, Request::SetStatus { user: device(n), status: status.to_owned() }).await;
     }
 
     /// The person chooses a status in the contact centre, and Lync shows it.

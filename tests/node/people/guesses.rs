@@ -4,13 +4,13 @@ use futures_util::future::join_all;
 use serde_json::json;
 
 use super::domain::Domain;
-use super::site::{PASSWORD, Site, ask};
+use super::site::{PASSWORD, Site, send_request};
 use crate::support::voters::run;
 
 /// Sends a wrong password for each name at once, in turn to the phone page at either port. Returns the statuses.
 async fn guess(site: &Site, names: &[impl AsRef<str>]) -> Vec<u16> {
     let one = async |(name, at): (&str, _)| {
-        ask(at, "", "POST", "phone/sign-in", json!({ "name": name, "password": "wrong" })).await.0
+        send_request(at, "", "POST", "phone/sign-in", json!({ "name": name, "password": "wrong" })).await.0
     };
     let ports = [site.page, site.node.admin].into_iter().cycle();
     let mut statuses = join_all(names.iter().map(AsRef::as_ref).zip(ports).map(one)).await;

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API, ask};
+use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API, send_request};
 use crate::support::voters::run;
 
 /// Enters a user with an account, who signs in and controls the phone.
@@ -79,7 +79,7 @@ fn a_person_changes_the_own_password_at_the_phone_page_and_stays_signed_in_there
         let site = Site::open("").await;
         let (here, there) = (person(&site, "anna", "10001").await, site.token("anna").await);
         let change = async |token: &str, old: &str, new: &str| {
-            ask(site.page, token, "PUT", "phone/password", json!({ "old": old, "new": new })).await
+            send_request(site.page, token, "PUT", "phone/password", json!({ "old": old, "new": new })).await
         };
         for (old, new, why) in [("wrong", OTHER_PASSWORD, "old password"), (PASSWORD, "short", "12 characters")] {
             let (status, reply) = change(&here, old, new).await;

@@ -4,7 +4,7 @@ use lyncpin_lab::pbx::Request::{Hangup, Ring};
 use serde_json::{Value, json};
 
 use super::domain::Domain;
-use super::site::{PASSWORD, Site, WAIT_FOR_API, ask, line};
+use super::site::{PASSWORD, Site, WAIT_FOR_API, send_request, line};
 use crate::support::voters::run;
 
 async fn until_user(site: &Site, token: &str, name: &str) {
@@ -25,10 +25,10 @@ fn a_person_gets_no_call_from_before_the_address_was_theirs() {
         // She never opens the phone page, so only the journal of her phone has her address.
         let is_watched = async || site.get("sessions?like=former").await["total"] == 1;
         WAIT_FOR_API.until_async("her phone is watched", is_watched).await;
-        assert!(site.phones.ask(Ring { device: "10001".into(), from: Some("+15035550100".into()) }).await.is_ok());
+        assert!(site.phones.request(Ring { device: "10001".into(), from: Some("+15035550100".into()) }).await.is_ok());
         let rings = async || site.get("sessions?like=former").await["sessions"][0]["calls"][0].is_object();
         WAIT_FOR_API.until_async("it rings", rings).await;
-        assert!(site.phones.ask(Hangup { device: "10001".into(), call: None }).await.is_ok());
+        assert!(site.phones.request(Hangup { device: "10001".into(), call: None }).await.is_ok());
 
         domain.delete("former").await;
         let is_gone = async || site.get("users?like=former").await["total"] == 0;
@@ -62,7 +62,7 @@ fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_f
         site.until_listed("amiller", "10002").await;
         for token in [&anna, &spare] {
             let choice = json!({ "line": line("10002"), "device": "10002" });
-            assert_ne!(ask(site.page, token, "PUT", "phone/appearance", choice).await.0, 200);
+            assert_ne!(send_request(site.page, token, "PUT", "phone/appearance", choice).await.0, 200);
             until_user(&site, token, "aberg").await;
         }
 

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::domain::Domain;
 use super::relay::{Relay, Way};
-use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API, ask};
+use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API, send_request};
 use crate::support::voters::run;
 
 async fn until_signed_out(site: &Site, token: &str) {
@@ -100,7 +100,7 @@ fn a_new_password_in_the_domain_ends_the_sign_ins_at_both_pages() {
         let (site, phone, admin) = at_both_pages(&mut domain, "robbed", "").await;
         let create_token = async |sign_in: &str| {
             let request = json!({ "name": "CRM", "scope": "dial" });
-            ask(site.page, sign_in, "POST", "phone/tokens", request).await.1["token"].as_str().unwrap().to_owned()
+            send_request(site.page, sign_in, "POST", "phone/tokens", request).await.1["token"].as_str().unwrap().to_owned()
         };
         let stolen = create_token(&phone).await;
         // 403: it is valid, but not for this route.

@@ -22,7 +22,7 @@ pub fn line(device: &str) -> String {
 }
 
 /// Sends one request. Returns status and body; status 0: there is no connection.
-pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+pub async fn send_request(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
     let request = Request::new(at, method, &format!("/api/v1/{path}")).token(token).operator("test").json(&body);
     request.send_async().await.map_or((0, Value::Null), Response::status_and_json)
 }
@@ -79,11 +79,11 @@ impl Site {
     }
 
     pub async fn get(&self, path: &str) -> Value {
-        ask(self.node.admin, "", "GET", path, Value::Null).await.1
+        send_request(self.node.admin, "", "GET", path, Value::Null).await.1
     }
 
     pub async fn administer(&self, method: &str, path: &str, body: Value) {
-        self.node.order(method, &format!("/api/v1/{path}"), body).await;
+        self.node.execute(method, &format!("/api/v1/{path}"), body).await;
     }
 
     /// Enters a user, or changes the entry.
@@ -119,11 +119,11 @@ impl Site {
 
     /// At the phone page.
     pub async fn sign_in(&self, name: &str, password: &str) -> (u16, Value) {
-        ask(self.page, "", "POST", "phone/sign-in", json!({ "name": name, "password": password })).await
+        send_request(self.page, "", "POST", "phone/sign-in", json!({ "name": name, "password": password })).await
     }
 
     pub async fn sign_in_as_operator(&self, name: &str, password: &str) -> (u16, Value) {
-        ask(self.node.admin, "", "POST", "sign-in", json!({ "name": name, "password": password })).await
+        send_request(self.node.admin, "", "POST", "sign-in", json!({ "name": name, "password": password })).await
     }
 
     pub async fn token(&self, name: &str) -> String {
@@ -147,11 +147,11 @@ impl Site {
 
     /// The role of a sign-in to the admin page. Null: it has ended.
     pub async fn role(&self, token: &str) -> Value {
-        ask(self.node.admin, token, "GET", "me", Value::Null).await.1["role"].clone()
+        send_request(self.node.admin, token, "GET", "me", Value::Null).await.1["role"].clone()
     }
 
     pub async fn phone(&self, token: &str) -> (u16, Value) {
-        ask(self.page, token, "GET", "phone", Value::Null).await
+        send_request(self.page, token, "GET", "phone", Value::Null).await
     }
 
     pub async fn until_signed_out(&self, token: &str) {
@@ -169,7 +169,7 @@ impl Site {
     /// Dials on the page. Returns the phone from which the phone system has called.
     pub async fn dial(&self, token: &str) -> Option<String> {
         let call = json!({ "do": "call", "number": "+15035550100" });
-        if ask(self.page, token, "POST", "phone/command", call).await.0 != 200 {
+        if send_request(self.page, token, "POST", "phone/command", call).await.0 != 200 {
             return None;
         }
         self.phones.history(0).await.into_iter().rev().find_map(|entry| match entry.kind {
@@ -182,11 +182,11 @@ impl Site {
     pub async fn miss_a_call(&self, token: &str, device: &str) {
         use lyncpin_lab::pbx::Request::{Dial, Hangup};
         self.until_ready(token, device).await;
-        assert!(self.phones.ask(Dial { device: "10010".into(), to: device.into() }).await.is_ok());
+        assert!(self.phones.request(Dial { device: "10010".into(), to: device.into() }).await.is_ok());
         WAIT_FOR_API
             .until_async("it rings", async || self.phone(token).await.1["calls"][0]["state"] == "incoming")
             .await;
-        assert!(self.phones.ask(Hangup { device: "10010".into(), call: None }).await.is_ok());
+        assert!(self.phones.request(Hangup { device: "10010".into(), call: None }).await.is_ok());
         WAIT_FOR_API.until_async("the call is missed", async || self.missed(token).await == 1).await;
     }
 

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::domain::Domain;
 use super::relay::{Relay, Way};
 use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::voters::run;
 use crate::support::wait::accept_if;
 
@@ -73,7 +73,7 @@ fn the_networks_of_the_page_may_be_narrowed_but_not_so_that_its_people_lose_it()
         site.token("reception").await;
         for (network, expected) in [("192.168.0.0/16", 422), ("127.0.0.0/24", 200)] {
             let change = json!({ "base": 0, "sections": { "phone_page": { "trusted_peers": [network] } } });
-            let (status, reply) = ask(site.node.admin, "", "POST", "/api/v1/settings", change).await;
+            let (status, reply) = send_request(site.node.admin, "", "POST", "/api/v1/settings", change).await;
             assert_eq!(status, expected, "{network}: {reply}");
             assert_eq!(reply.to_string().contains("such as those at 127.0.0.1"), expected == 422, "{reply}");
         }

@@ -37,10 +37,10 @@ fn a_status_that_is_taken_back_before_the_next_log_in_stays_taken_back() {
         let site = polled_agent().await;
         site.choose(9_500);
         site.has_status("Do Not disturb").await;
-        site.order(Request::Refuse { link: "ic".into(), on: true }).await;
+        site.execute(Request::Refuse { link: "ic".into(), on: true }).await;
         site.set_status("Available").await;
         sleep(QUIET).await;
-        site.order(Request::Refuse { link: "ic".into(), on: false }).await;
+        site.execute(Request::Refuse { link: "ic".into(), on: false }).await;
         site.stays("Available", IN_QUEUE).await;
     });
 }

@@ -39,7 +39,7 @@ fn a_person_who_has_logged_out_and_closed_lync_is_offline() {
                 site.set_status(status).await;
                 sleep(QUIET).await;
             }
-            site.order(Request::LoggedIn { user: site.phone(), on: false }).await;
+            site.execute(Request::LoggedIn { user: site.phone(), on: false }).await;
             site.lync(Close);
             site.stays(status.unwrap_or("Available"), "18500").await;
         };
@@ -117,7 +117,7 @@ fn only_a_choice_in_lync_ends_a_forwarding() {
     run(async {
         let site = agent("Rcc", None).await;
         let to = Some("+12065550100".to_owned());
-        site.order(Request::Forward { device: site.phone(), to, forwarding_type: None }).await;
+        site.execute(Request::Forward { device: site.phone(), to, forwarding_type: None }).await;
         for action in [Lock, Unlock] {
             sleep(QUIET).await;
             site.lync(action);

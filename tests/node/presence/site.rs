@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use super::QUIET;
 use crate::support::node::Node;
-use crate::support::pbx::order;
+use crate::support::pbx::execute;
 use crate::support::voters::{FIRST, device};
 use crate::support::wait::{WAIT, accept_if, until, until_async};
 
@@ -90,18 +90,18 @@ impl Site {
         device(0)
     }
 
-    pub async fn order(&self, request: Request) {
-        order(&self.phones, request).await;
+    pub async fn execute(&self, request: Request) {
+        execute(&self.phones, request).await;
     }
 
     pub async fn set_status(&self, status: &str) {
-        self.order(Request::SetStatus { user: self.phone(), status: status.to_owned() }).await;
+        self.execute(Request::SetStatus { user: self.phone(), status: status.to_owned() }).await;
     }
 
     /// The person calls a colleague. They could not be called in every status.
     pub async fn begin_call(&self) {
-        self.order(Request::Dial { device: self.phone(), to: device(1) }).await;
-        self.order(Request::Answer { device: Some(device(1)), call: None }).await;
+        self.execute(Request::Dial { device: self.phone(), to: device(1) }).await;
+        self.execute(Request::Answer { device: Some(device(1)), call: None }).await;
     }
 
     /// Begins a call, and waits until the pool has taken it and shows this presence.
@@ -113,7 +113,7 @@ impl Site {
     }
 
     pub async fn end_call(&self) {
-        self.order(Request::Hangup { device: self.phone(), call: None }).await;
+        self.execute(Request::Hangup { device: self.phone(), call: None }).await;
     }
 
     pub fn lync(&self, action: ClientAction) {

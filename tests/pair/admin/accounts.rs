@@ -14,12 +14,12 @@ use crate::support::http::{Request, TOKEN};
 use crate::support::pair::{Pair, run, until};
 
 /// Sends one request. Returns status and body.
-fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+fn send_request(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
     Request::new(at, method, path).token(token).operator("mallory").json(&body).send().unwrap().status_and_json()
 }
 
 fn sign_in(at: SocketAddr, name: &str, password: &str) -> (u16, Value) {
-    ask(at, "", "POST", "/api/v1/sign-in", json!({ "name": name, "password": password }))
+    send_request(at, "", "POST", "/api/v1/sign-in", json!({ "name": name, "password": password }))
 }
 
 fn token_of(at: SocketAddr, name: &str) -> String {
@@ -52,7 +52,7 @@ async fn each_role_has_its_permissions() {
         ("GET", "/api/v1/accounts", [403, 403, 200]),
         ("DELETE", "/api/v1/accounts/nobody", [403, 403, 409]),
     ] {
-        let answers = tokens.each_ref().map(|token| ask(at, token, method, path, json!({})).0);
+        let answers = tokens.each_ref().map(|token| send_request(at, token, method, path, json!({})).0);
         assert_eq!(answers, expected, "{method} {path}");
     }
     // A backup is no text.
@@ -67,15 +67,15 @@ async fn a_sign_in_lasts_until_it_is_ended_and_names_its_account() {
     let (status, reply) = sign_in(at, " Grace ", PASSWORD);
     assert_eq!((status, &reply["name"], &reply["role"]), (200, &json!("grace"), &json!("operator")));
     let token = reply["token"].as_str().unwrap();
-    let me = |token: &str| ask(at, token, "GET", "/api/v1/me", Value::Null);
+    let me = |token: &str| send_request(at, token, "GET", "/api/v1/me", Value::Null);
     // Not the name in the header.
     assert_eq!(me(token), (200, json!({ "name": "grace", "role": "operator", "proof": "password" })));
     let by_token = json!({ "name": "mallory", "role": "administrator", "proof": "token" });
     assert_eq!(me("a long enough token"), (200, by_token));
     let other = token_of(at, "grace");
-    assert_eq!(ask(at, token, "DELETE", "/api/v1/sign-in", Value::Null).0, 200);
+    assert_eq!(send_request(at, token, "DELETE", "/api/v1/sign-in", Value::Null).0, 200);
     assert_eq!((me(token).0, me(&other).0), (401, 200));
-    assert_eq!(ask(at, "a long enough token", "DELETE", "/api/v1/sign-in", Value::Null).0, 409);
+    assert_eq!(send_request(at, "a long enough token", "DELETE", "/api/v1/sign-in", Value::Null).0, 409);
     // Pages left open with an ended sign-in lock no address out.
     assert!((0..30).all(|_| me(token).0 == 401));
     assert_eq!(me("a long enough token").0, 200);
@@ -94,7 +94,7 @@ async fn names_and_passwords_cannot_be_guessed() {
     let answers: Vec<u16> = (0..10).map(|n| sign_in(at, "grace", &format!("guess {n}")).0).collect();
     assert_eq!(answers, [[401; 8].as_slice(), &[429; 2]].concat());
     assert_eq!(sign_in(at, "grace", PASSWORD).0, 429, "even the right one, for a minute");
-    assert_eq!(ask(at, "a long enough token", "GET", "/api/v1/node", Value::Null).0, 200);
+    assert_eq!(send_request(at, "a long enough token", "GET", "/api/v1/node", Value::Null).0, 200);
 }
 
 #[tokio::test]
@@ -102,7 +102,7 @@ async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays()
     let rig = AdminRig::open().await;
     let at = rig.address();
     let accounts =
-        |method: &str, name: &str, body: Value| ask(at, "", method, &format!("/api/v1/accounts{name}"), body);
+        |method: &str, name: &str, body: Value| send_request(at, "", method, &format!("/api/v1/accounts{name}"), body);
     let new = |name: &str, password: &str| json!({ "name": name, "role": "administrator", "password": password });
     let (status, reply) = accounts("POST", "", new("ada", "short"));
     assert!(status == 409 && reply["error"].as_str().is_some_and(|why| why.contains("12 characters")), "{reply}");
@@ -113,14 +113,14 @@ async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays()
     let listed = json!([{ "name": "ada", "role": "administrator", "sign_ins": 1, "user": null }]);
     assert_eq!(accounts("GET", "", Value::Null), (200, listed));
     for (method, body) in [("DELETE", Value::Null), ("PUT", json!({ "role": "viewer" }))] {
-        let (status, reply) = ask(at, &token, method, "/api/v1/accounts/ada", body);
+        let (status, reply) = send_request(at, &token, method, "/api/v1/accounts/ada", body);
         assert!(
             status == 409 && reply["error"].as_str().is_some_and(|why| why.contains("last administrator")),
             "{reply}"
         );
     }
     assert_eq!(accounts("PUT", "/ada", json!({ "password": "another long password" })).0, 200);
-    assert_eq!(ask(at, &token, "GET", "/api/v1/me", Value::Null).0, 401, "the old password is worth nothing");
+    assert_eq!(send_request(at, &token, "GET", "/api/v1/me", Value::Null).0, 401, "the old password is worth nothing");
     assert_eq!((sign_in(at, "ada", PASSWORD).0, sign_in(at, "ada", "another long password").0), (401, 200));
 }
 
@@ -131,7 +131,7 @@ async fn people_change_their_own_password_and_stay_signed_in_there() {
     rig.add_account("grace", Role::Viewer).await;
     let [here, there] = [token_of(at, "grace"), token_of(at, "grace")];
     let change = |token: &str, old: &str, new: &str| {
-        ask(at, token, "PUT", "/api/v1/me/password", json!({ "old": old, "new": new }))
+        send_request(at, token, "PUT", "/api/v1/me/password", json!({ "old": old, "new": new }))
     };
     assert_eq!(change("a long enough token", PASSWORD, "another long password").0, 409, "a token is no account");
     for (old, new, why) in [("wrong", "another long password", "old password"), (PASSWORD, "short", "12 characters")] {
@@ -139,7 +139,7 @@ async fn people_change_their_own_password_and_stay_signed_in_there() {
         assert!(status == 409 && reply["error"].as_str().is_some_and(|reply| reply.contains(why)), "{reply}");
     }
     assert_eq!(change(&here, PASSWORD, "another long password").0, 200);
-    let me = |token: &str| ask(at, token, "GET", "/api/v1/me", Value::Null).0;
+    let me = |token: &str| send_request(at, token, "GET", "/api/v1/me", Value::Null).0;
     assert_eq!((me(&here), me(&there)), (200, 401));
     assert_eq!((sign_in(at, "grace", PASSWORD).0, sign_in(at, "grace", "another long password").0), (401, 200));
 }
@@ -156,7 +156,7 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
         ["node", "cluster", "sessions", "links", "refusals", "log-level", "me"].map(|name| format!("/api/v1/{name}"))
     {
         let (whole, masked) =
-            ["a long enough token", &token].map(|token| ask(at, token, "GET", &path, Value::Null)).into();
+            ["a long enough token", &token].map(|token| send_request(at, token, "GET", &path, Value::Null)).into();
         assert_eq!(whole.0, masked.0, "{path}");
         numbers += whole.1.to_string().matches(number).count();
         assert!(
@@ -166,7 +166,7 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
         );
     }
     assert_eq!(numbers, 2, "an operator sees it in the session and beside the refusal");
-    let finds = |token: &str| ask(at, token, "GET", "/api/v1/sessions?like=10103", Value::Null).1["total"] != 0;
+    let finds = |token: &str| send_request(at, token, "GET", "/api/v1/sessions?like=10103", Value::Null).1["total"] != 0;
     assert_eq!([finds(TOKEN), finds(&token)], [true, false], "a search confirms no masked digit");
 
     let mut stream = TcpStream::connect(at).unwrap();
@@ -175,7 +175,7 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
     let mut events = BufReader::new(stream).lines().map_while(Result::ok);
     assert!(events.any(|line| line == "event: hello"));
     let account = "/api/v1/accounts/help.desk";
-    assert_eq!(ask(at, "a long enough token", "DELETE", account, Value::Null).0, 200);
+    assert_eq!(send_request(at, "a long enough token", "DELETE", account, Value::Null).0, 200);
     // The end of the body: an empty chunk.
     assert!(events.any(|line| line == "0"), "the stream has ended");
 }
@@ -199,7 +199,7 @@ fn a_sign_in_outlives_the_node_where_it_began() {
         let (is_done, reply) = ctl(one, &add, &format!("{PASSWORD}\n"));
         assert!(is_done && reply == "grace may sign in as administrator\n", "{reply}");
         let token = token_of(one, "grace");
-        let me = |at: SocketAddr| ask(at, &token, "GET", "/api/v1/me", Value::Null).0;
+        let me = |at: SocketAddr| send_request(at, &token, "GET", "/api/v1/me", Value::Null).0;
         until("node 2 has the sign-in", || me(other) == 200).await;
         pair.kill(1);
         assert_eq!(me(other), 200);

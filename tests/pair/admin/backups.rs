@@ -17,7 +17,7 @@ const MIB: usize = 1024 * 1024;
 
 /// "anna@contoso.com 5201" for each entered user.
 async fn entered(node: &SingleNode) -> Vec<String> {
-    let list = node.order("GET", "/api/v1/users?source=entered", Value::Null).await;
+    let list = node.execute("GET", "/api/v1/users?source=entered", Value::Null).await;
     let entry = |one: &Value| format!("{} {}", &one["user"].as_str().unwrap()[4..], one["device"].as_str().unwrap());
     list["users"].as_array().unwrap().iter().map(entry).collect()
 }
@@ -53,10 +53,10 @@ fn a_single_node_restores_its_backup_but_no_removed_right() {
         node.add_account("leaver", "administrator").await;
         let (is_done, output) = node.ctl(&["backup", "older"]);
         assert!(is_done, "{output}");
-        node.order("DELETE", "/api/v1/accounts/leaver", Value::Null).await;
+        node.execute("DELETE", "/api/v1/accounts/leaver", Value::Null).await;
         let second = "/api/v1/users/anna@contoso.com%232";
-        let version = node.order("GET", second, Value::Null).await["version"].clone();
-        node.order("DELETE", &format!("{second}?version={version}"), Value::Null).await;
+        let version = node.execute("GET", second, Value::Null).await["version"].clone();
+        node.execute("DELETE", &format!("{second}?version={version}"), Value::Null).await;
         let removed =
             ["1 account (leaver): removed after", "1 entered user (sip:anna@contoso.com at 5202): removed after"];
         assert!(restore(&node, &["older"], &[&["0 accounts, 0 entered users"], &removed[..]].concat()));
@@ -219,7 +219,7 @@ fn a_missed_nightly_backup_is_written_and_only_the_last_ones_are_kept() {
         fs::write(&folder, "no folder").unwrap();
         node.start_again().await;
         until("it is a trouble", || node.ctl(&["status"]).1.contains("the nightly backup cannot be written")).await;
-        let metrics = node.order("GET", "/metrics", Value::Null).await;
+        let metrics = node.execute("GET", "/metrics", Value::Null).await;
         assert!(metrics.as_str().unwrap().contains("lyncpin_input_broken{input=\"backup\"} 1"));
     });
 }

@@ -9,7 +9,7 @@ use super::people::rows;
 use super::restore::{ctl, lose_all_disks};
 use super::rig::PASSWORD;
 use crate::phone_page::site::Site;
-use crate::support::http::{Request, ask};
+use crate::support::http::{Request, send_request};
 use crate::support::pair::run;
 use crate::support::wait::{WAIT, accept_if, until, until_async};
 
@@ -27,7 +27,7 @@ async fn until_valid(site: &Site, token: &str, is_valid: bool) {
     let expected = if is_valid { "403 token_scope" } else { "401 token_invalid" };
     for node in site.pages.values() {
         let probe =
-            async || accept_if(coded(ask(*node, token, "GET", OWN_TOKENS, Value::Null).await), |is| is == expected);
+            async || accept_if(coded(send_request(*node, token, "GET", OWN_TOKENS, Value::Null).await), |is| is == expected);
         WAIT.every_ms(50).until_async(expected, probe).await;
     }
 }
@@ -35,7 +35,7 @@ async fn until_valid(site: &Site, token: &str, is_valid: bool) {
 /// `sign_in`: `None` for a token of the site. The token is named after its scope.
 async fn issue(site: &Site, sign_in: Option<&str>, scope: &str) -> String {
     let created = match sign_in {
-        Some(own) => ask(site.page, own, "POST", OWN_TOKENS, json!({ "name": scope, "scope": scope })).await.1,
+        Some(own) => send_request(site.page, own, "POST", OWN_TOKENS, json!({ "name": scope, "scope": scope })).await.1,
         None => ctl(&site.pair, &["token", "add", scope, "--scope", scope]).await,
     };
     let token = created["token"].as_str().unwrap_or_else(|| panic!("{created}"));
@@ -70,7 +70,7 @@ fn a_retry_never_dials_twice_also_after_a_kill() {
             assert_eq!(dial(second, token, key, user, "+12065550101").await, expected);
         }
         until("the call is answered", || all.events().len() == 2).await;
-        site.ask_pbx(hang_up(LINUS)).await;
+        site.pbx_request(hang_up(LINUS)).await;
         until("it has ended", || all.events().len() == 3).await;
         assert_eq!(rows(&json!(all.events()), &["type"]), ["call.ringing", "call.answered", "call.ended"]);
 
@@ -99,12 +99,12 @@ fn tokens_end_with_revocation_or_their_account_and_come_back_with_a_restore() {
         let zoe = site.token("zoe").await;
         let stolen = issue(&site, Some(&zoe), "dial").await;
         let passwords = json!({ "old": PASSWORD, "new": "another long password" });
-        assert_eq!(ask(site.page, &zoe, "PUT", "/api/v1/phone/password", passwords).await.0, 200);
+        assert_eq!(send_request(site.page, &zoe, "PUT", "/api/v1/phone/password", passwords).await.0, 200);
         until_valid(&site, &stolen, false).await;
 
         let (of_site, own) = (issue(&site, None, "events").await, issue(&site, Some(&zoe), "events").await);
         let dials = issue(&site, Some(&zoe), "dial").await;
-        let as_zoe = async |method: &str, path: &str, body: Value| ask(site.page, &zoe, method, path, body).await;
+        let as_zoe = async |method: &str, path: &str, body: Value| send_request(site.page, &zoe, method, path, body).await;
         for (name, expected) in [(" ", "409 token_name"), ("dial", "409 token_name_taken")] {
             assert_eq!(coded(as_zoe("POST", OWN_TOKENS, json!({ "name": name, "scope": "dial" })).await), expected);
         }

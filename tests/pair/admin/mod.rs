@@ -144,12 +144,12 @@ impl AdminRig {
     }
 
     /// Sends one request with this head. Returns status and body.
-    fn ask(&self, head: &str) -> (u16, String) {
+    fn request(&self, head: &str) -> (u16, String) {
         self.send(&format!("{head}\r\nConnection: close\r\n\r\n"))
     }
 
-    fn ask_with_token(&self, head: &str) -> (u16, String) {
-        self.ask(&format!("{head}\r\nAuthorization: Bearer {TOKEN}"))
+    fn request_with_token(&self, head: &str) -> (u16, String) {
+        self.request(&format!("{head}\r\nAuthorization: Bearer {TOKEN}"))
     }
 
     fn send(&self, request: &str) -> (u16, String) {
@@ -170,10 +170,10 @@ async fn health_is_public_and_the_rest_needs_the_token() {
     let hash = hash_of("a long enough token").unwrap();
     for secret in ["a long enough token", &hash] {
         let rig = AdminRig::with_token(secret).await;
-        assert_eq!(rig.ask("GET /livez HTTP/1.1\r\nHost: lb").0, 200);
-        assert_eq!(rig.ask("GET /readyz HTTP/1.1\r\nHost: lb").0, 200);
+        assert_eq!(rig.request("GET /livez HTTP/1.1\r\nHost: lb").0, 200);
+        assert_eq!(rig.request("GET /readyz HTTP/1.1\r\nHost: lb").0, 200);
         for path in ["/metrics", "/api/v1/node", "/api/v1/sessions", "/api/v1/history.csv"] {
-            let asked = |more: &str| rig.ask(&format!("GET {path} HTTP/1.1\r\nHost: rccgw.contoso.com{more}")).0;
+            let asked = |more: &str| rig.request(&format!("GET {path} HTTP/1.1\r\nHost: rccgw.contoso.com{more}")).0;
             assert_eq!(asked(""), 401, "{path}");
             assert_eq!(asked("\r\nAuthorization: Bearer a long enough tokem"), 401, "{path}");
             assert_eq!(asked("\r\nAuthorization: Bearer a long enough token"), 200, "{path}");
@@ -182,12 +182,12 @@ async fn health_is_public_and_the_rest_needs_the_token() {
             assert_eq!(asked(basic), 200, "{path}");
         }
         // Without the token the response is a refusal. With it, the event stream would not end.
-        assert_eq!(rig.ask("GET /api/v1/events HTTP/1.1\r\nHost: rccgw.contoso.com").0, 401);
+        assert_eq!(rig.request("GET /api/v1/events HTTP/1.1\r\nHost: rccgw.contoso.com").0, 401);
         let drain = "POST /api/v1/drain HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\nlyncpin-operator: me";
-        assert_eq!((rig.ask(drain).0, rig.executed()), (401, 0));
-        assert_eq!(rig.ask(&format!("{drain}\r\nAuthorization: Bearer a long enough token")).0, 200);
+        assert_eq!((rig.request(drain).0, rig.executed()), (401, 0));
+        assert_eq!(rig.request(&format!("{drain}\r\nAuthorization: Bearer a long enough token")).0, 200);
         assert_eq!(rig.executed(), 1);
-        let (status, body) = rig.ask("GET /readyz HTTP/1.1\r\nHost: lb");
+        let (status, body) = rig.request("GET /readyz HTTP/1.1\r\nHost: lb");
         assert_eq!((status, body.as_str()), (503, "not ready: it is draining\n"));
     }
 }
@@ -196,11 +196,11 @@ async fn health_is_public_and_the_rest_needs_the_token() {
 async fn wrong_tokens_lock_the_client_out() {
     let rig = AdminRig::with_token("a long enough token").await;
     let guess =
-        |token: &str| rig.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}")).0;
+        |token: &str| rig.request(&format!("GET /api/v1/node HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}")).0;
     let answers: Vec<u16> = (0..12).map(|n| guess(&format!("guess {n}"))).collect();
     assert_eq!((answers[9], answers[10], answers[11]), (401, 429, 429));
     assert_eq!(guess("a long enough token"), 429, "even the right one, for a minute");
-    assert_eq!(rig.ask("GET /livez HTTP/1.1\r\nHost: x").0, 200);
+    assert_eq!(rig.request("GET /livez HTTP/1.1\r\nHost: x").0, 200);
 }
 
 #[tokio::test]
@@ -208,11 +208,11 @@ async fn a_foreign_page_in_the_operators_browser_can_do_nothing() {
     let rig = AdminRig::open(|_, _| {}).await;
     // No host name is a credential, because a foreign one may resolve to this address (DNS rebinding).
     for host in ["evil.example:8480", "127.0.0.1", "localhost:8480", "[::1]:8480"] {
-        assert_eq!(rig.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: {host}")).0, 401, "{host}");
+        assert_eq!(rig.request(&format!("GET /api/v1/node HTTP/1.1\r\nHost: {host}")).0, 401, "{host}");
     }
     // A request by a foreign form or image lacks the header for which a browser must ask permission first.
     for method in ["POST /api/v1/drain", "DELETE /api/v1/drain", "POST /api/v1/restore", "DELETE /api/v1/voters/2"] {
-        let (status, body) = rig.ask_with_token(&format!("{method} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0"));
+        let (status, body) = rig.request_with_token(&format!("{method} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0"));
         assert!(status == 403 && body.contains("lyncpin-operator"), "{method}: {status} {body}");
     }
     assert_eq!(rig.executed(), 0);
@@ -232,9 +232,9 @@ async fn invalid_requests_are_explained_and_oversized_ones_are_not_read() {
     assert!(status == 400 && body.contains("host:port") && body.contains("address"), "{status} {body}");
     assert_eq!(voters("{\"id\": 4, \"address\": \"10.0.0.4:7400\"}").0, 409, "it is valid, but this is no pair");
     assert_eq!(voters(&"x".repeat(70_000)).0, 413);
-    let (status, body) = rig.ask_with_token("GET /api/v2/node HTTP/1.1\r\nHost: localhost");
+    let (status, body) = rig.request_with_token("GET /api/v2/node HTTP/1.1\r\nHost: localhost");
     assert!(status == 404 && body.contains("/api/v1"), "{status} {body}");
-    assert_eq!(rig.ask_with_token("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
+    assert_eq!(rig.request_with_token("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
     assert_eq!(rig.send("no HTTP at all\r\n\r\n").0, 400);
 }
 
@@ -284,7 +284,7 @@ impl AdminRig {
 async fn beyond_this_machine_the_api_uses_tls() {
     let (certificate, key) = certificate();
     let rig = AdminRig::with_tls(&certificate, &key).await;
-    assert_eq!(rig.ask("GET /livez HTTP/1.1\r\nHost: x").0, 0, "plain HTTP gets no byte of HTTP back");
+    assert_eq!(rig.request("GET /livez HTTP/1.1\r\nHost: x").0, 0, "plain HTTP gets no byte of HTTP back");
     let (is_done, output) = rig.status(&certificate).await;
     assert_eq!((is_done, &output["node"]["version"]), (true, &"9.9.9".into()), "{output:#}");
 }
@@ -317,9 +317,9 @@ async fn the_page_is_public_and_contains_no_data() {
     }
     assert!(head.contains("x-content-type-options: nosniff") && !head.contains("unsafe"), "{head}");
     assert!(!page.contains("node1") && !page.contains("9.9.9"), "{page}");
-    assert_eq!(rig.ask("GET /page/main.js HTTP/1.1\r\nHost: x").0, 200);
+    assert_eq!(rig.request("GET /page/main.js HTTP/1.1\r\nHost: x").0, 200);
     for no in ["/page/", "/page/../Cargo.toml", "/page/..%2fapi.rs", "/page/none.js"] {
-        assert_eq!(rig.ask(&format!("GET {no} HTTP/1.1\r\nHost: x")).0, 404, "{no}");
+        assert_eq!(rig.request(&format!("GET {no} HTTP/1.1\r\nHost: x")).0, 404, "{no}");
     }
 }
 
@@ -329,21 +329,21 @@ async fn listing_all_users_delays_no_health_check() {
     let (let_go, waits) = channel();
     *rig.backend.users.let_go.lock().unwrap() = Some(waits);
     let address = rig.address();
-    let ask = move || {
+    let request = move || {
         let mut stream = TcpStream::connect(address).unwrap();
         let head = "GET /api/v1/directory HTTP/1.1\r\nHost: localhost\r\nConnection: close";
         write!(stream, "{head}\r\nAuthorization: Bearer {TOKEN}\r\n\r\n").unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).map(|_| answer).unwrap()
     };
-    let first = std::thread::spawn(ask);
+    let first = std::thread::spawn(request);
     while rig.backend.users.begun.load(Ordering::SeqCst) == 0 {
         std::thread::yield_now();
     }
-    let others: Vec<_> = (0..8).map(|_| std::thread::spawn(ask)).collect();
+    let others: Vec<_> = (0..8).map(|_| std::thread::spawn(request)).collect();
     // The thread that is not blocked by the slow request answers. Twice, because the other requests arrive meanwhile.
     for _ in 0..2 {
-        let (status, body) = rig.ask("GET /livez HTTP/1.1\r\nHost: localhost");
+        let (status, body) = rig.request("GET /livez HTTP/1.1\r\nHost: localhost");
         assert_eq!((status, body.as_str()), (200, "ok\n"));
     }
     let_go.send(()).unwrap();

@@ -118,7 +118,7 @@ pub struct Answer {
     pub body: Value,
 }
 
-fn ask(rig: &AdminRig, method: &str, path: &str) -> Answer {
+fn send_request(rig: &AdminRig, method: &str, path: &str) -> Answer {
     send(rig, method, path, "")
 }
 
@@ -188,7 +188,7 @@ fn example(path: &str, operation: &Value) -> Option<(String, String)> {
 }
 
 async fn document(rig: &AdminRig) -> Document {
-    Document(ask(rig, "GET", "/api/openapi.json").body)
+    Document(send_request(rig, "GET", "/api/openapi.json").body)
 }
 
 #[tokio::test(flavor = "multi_thread")]

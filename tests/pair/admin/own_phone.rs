@@ -12,7 +12,7 @@ use super::rig::PASSWORD;
 use super::single_node::{SingleNode, head_of, send_from, token_of};
 use crate::phone_page::site::Site;
 use crate::support::asterisk::{lab, lab_command};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::run;
 use crate::support::wait::{accept_if, until, until_async};
 
@@ -74,7 +74,7 @@ pub fn coded((status, body): (u16, Value)) -> String {
 }
 
 async fn command(node: SocketAddr, token: &str, command: Value) -> String {
-    coded(ask(node, token, "POST", "/api/v1/phone/command", command).await)
+    coded(send_request(node, token, "POST", "/api/v1/phone/command", command).await)
 }
 
 pub fn hang_up(device: &str) -> Request {
@@ -105,7 +105,7 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
     run(async {
         let more = "crm_url = \"https://crm.test/{name}?n={number}\"\n[calls]\nwatch = true\nlist = \"full\"";
         let site = Site::start(false, more).await;
-        site.ask_pbx(Request::Mwi { device: ZOE.into(), on: true }).await;
+        site.pbx_request(Request::Mwi { device: ZOE.into(), on: true }).await;
         let zoe = site.token("zoe").await;
         let (home, other) = site.home_and_other().await;
         let (node, path) = (site.pages[&other], "events?people=true");
@@ -117,7 +117,7 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
             }
         };
         let ring = async || {
-            site.ask_pbx(Request::Ring { device: ZOE.into(), from: Some(CALLER.into()) }).await;
+            site.pbx_request(Request::Ring { device: ZOE.into(), from: Some(CALLER.into()) }).await;
             page.until_rows("calls", &["state", "crm_url"], &["incoming https://crm.test/?n=%2B14165550199"]).await;
             page.last("calls")[0]["id"].clone()
         };
@@ -127,7 +127,7 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         recent(&["declined true true"]).await;
         page.until("calls", json!([])).await;
         ring().await;
-        site.ask_pbx(hang_up(CALLER)).await;
+        site.pbx_request(hang_up(CALLER)).await;
         recent(&["missed true true", "declined true true"]).await;
         page.until_rows("missed", &["is_seen"], &["false"]).await;
         order(json!({ "do": "see_missed" })).await;
@@ -135,7 +135,7 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         order(json!({ "do": "call", "number": page.last("recent")[0]["number"] })).await;
         tokio::time::sleep(std::time::Duration::from_millis(lyncpin_proto::machine::call_back::CONVERSATION_MS)).await;
         recent(&["missed false false", "declined false false"]).await;
-        site.ask_pbx(hang_up(ZOE)).await;
+        site.pbx_request(hang_up(ZOE)).await;
         recent(&["answered false false", "missed false false", "declined false false"]).await;
         order(json!({ "do": "clear_recent" })).await;
         recent(&[]).await;
@@ -144,11 +144,11 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         assert_eq!(command(node, &zoe, json!({ "do": "add_favourite", "number": "<b>" })).await, "409 invalid_number");
         page.until_rows("favourites", &["name", "state"], &["Linus <b>Bold</b> idle"]).await;
         page.until_rows("colleagues", &["name"], &["Grace Hopper"]).await;
-        site.ask_pbx(Request::Dnd { device: LINUS.into(), on: true }).await;
+        site.pbx_request(Request::Dnd { device: LINUS.into(), on: true }).await;
         order(json!({ "do": "call", "number": "100 03" })).await;
         page.until_rows("failed", &["number", "reason"], &["100 03 declined"]).await;
-        site.pair.ask_pbx(hang_up(ZOE)).await;
-        site.ask_pbx(Request::Dnd { device: LINUS.into(), on: false }).await;
+        site.pair.pbx_request(hang_up(ZOE)).await;
+        site.pbx_request(Request::Dnd { device: LINUS.into(), on: false }).await;
         recent(&["failed false false"]).await;
 
         site.pair.kill(home);
@@ -158,7 +158,7 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         let link = "failed https://crm.test/Linus%20%3Cb%3EBold%3C%2Fb%3E?n=%2B142555510003";
         page.until_rows("recent", &["result", "crm_url"], &[link]).await;
         order(json!({ "do": "answer", "call": ring().await })).await;
-        let answer = async || site.ask_pbx(Request::Answer { device: Some(LINUS.into()), call: None }).await;
+        let answer = async || site.pbx_request(Request::Answer { device: Some(LINUS.into()), call: None }).await;
         consult_and_confer(&page, node, &zoe, LINUS, answer).await;
         page.until_rows("favourites", &["state"], &["in_call"]).await;
         order(json!({ "do": "remove_favourite", "number": LINUS })).await;
@@ -187,7 +187,7 @@ async fn the_view_is_true_for_each_phone_of_an_asterisk() {
     let node = SingleNode::start("", &link).await;
     let open = async |device: &str, can_answer: bool| {
         let person = json!({ "name": "Erin", "device": device, "system": "office", "password": PASSWORD });
-        node.order("POST", "/api/v1/people", person).await;
+        node.execute("POST", "/api/v1/people", person).await;
         let token = token_of(node.page, "/api/v1/phone/sign-in", device).await;
         let page = Stream::open(node.page, &token, "events").await;
         page.until("status", json!("ready")).await;

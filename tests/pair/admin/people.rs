@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::rig::PASSWORD;
 use super::single_node::{SingleNode, token_of};
 use crate::support::asterisk::{lab, lab_command};
-use crate::support::http::{Request, ask};
+use crate::support::http::{Request, send_request};
 use crate::support::wait::until;
 
 const PEOPLE: &str = "/api/v1/people";
@@ -19,7 +19,7 @@ pub fn rows(list: &Value, members: &[&str]) -> Vec<String> {
 }
 
 async fn entered(node: &SingleNode, members: &[&str]) -> Vec<String> {
-    rows(&node.order("GET", "/api/v1/users?source=entered", Value::Null).await["users"], members)
+    rows(&node.execute("GET", "/api/v1/users?source=entered", Value::Null).await["users"], members)
 }
 
 async fn import(node: &SingleNode, query: &str, file: impl AsRef<[u8]>) -> (u16, Value) {
@@ -44,20 +44,20 @@ async fn a_person_is_added_whole_or_not_at_all() {
     for (field, value) in [("name", ""), ("device", ""), ("password", "short"), ("account", "Otto"), ("system", "x")] {
         let mut wrong = erin.clone();
         wrong[field] = json!(value);
-        let (status, reply) = node.ask("POST", PEOPLE, wrong).await;
+        let (status, reply) = node.request("POST", PEOPLE, wrong).await;
         assert_eq!((status, rows(&reply["fields"], &["field"])), (422, vec![field.to_owned()]));
     }
     let operator = token_of(node.admin, "/api/v1/sign-in", "otto").await;
-    assert_reply(ask(node.admin, &operator, "POST", PEOPLE, erin.clone()).await, 403, "administrator");
+    assert_reply(send_request(node.admin, &operator, "POST", PEOPLE, erin.clone()).await, 403, "administrator");
     assert_eq!(entered(&node, &["name"]).await, [""; 0]);
 
-    let added = node.order("POST", PEOPLE, erin.clone()).await;
-    assert_eq!(node.order("POST", PEOPLE, erin).await, added, "a retry adds no copy");
+    let added = node.execute("POST", PEOPLE, erin.clone()).await;
+    assert_eq!(node.execute("POST", PEOPLE, erin).await, added, "a retry adds no copy");
     assert_eq!(entered(&node, &["name", "line"]).await, ["Erin Ager tel:+498912345105"]);
     token_of(node.page, PHONE_SIGN_IN, "5105").await;
 
     // The next person at this phone is another user, whom Erin's account does not control.
-    let frank = node.ask("POST", PEOPLE, json!({ "name": "Frank", "device": "5105" })).await;
+    let frank = node.request("POST", PEOPLE, json!({ "name": "Frank", "device": "5105" })).await;
     assert_reply(frank, 200, "Erin Ager has this phone too");
     let addresses = entered(&node, &["user"]).await;
     assert_ne!(addresses[0], addresses[1]);
@@ -67,16 +67,16 @@ async fn a_person_is_added_whole_or_not_at_all() {
 async fn refusals_of_the_phone_page_are_listed_without_the_typed_name() {
     let node = SingleNode::start("", "").await;
     let account = json!({ "name": "bob", "role": "user", "password": PASSWORD, "user": "bob@contoso.com" });
-    assert_reply(node.ask("POST", "/api/v1/accounts", account).await, 200, "bob@contoso.com is not in the user list");
+    assert_reply(node.request("POST", "/api/v1/accounts", account).await, 200, "bob@contoso.com is not in the user list");
     for (name, password) in [("my-secret", "x"), ("bob", "x"), ("bob", "y"), ("bob", PASSWORD)] {
-        ask(node.page, "", "POST", PHONE_SIGN_IN, json!({ "name": name, "password": password })).await;
+        send_request(node.page, "", "POST", PHONE_SIGN_IN, json!({ "name": name, "password": password })).await;
     }
-    let refusals = rows(&node.order("GET", "/api/v1/refusals", Value::Null).await, &["user", "reason"]);
+    let refusals = rows(&node.execute("GET", "/api/v1/refusals", Value::Null).await, &["user", "reason"]);
     assert_eq!(refusals, ["sip:bob@contoso.com no_phone", "sip:bob@contoso.com wrong_password", " account_unknown"]);
     let (_, table) = node.ctl(&["refusals"]);
     assert!(table.matches("sip:bob@").count() == 1 && table.contains("has no phone in the user list"), "{table}");
     node.enter_user("bob", "5102").await;
-    let fixed = async || rows(&node.order("GET", "/api/v1/refusals", Value::Null).await, &["is_fixed"]);
+    let fixed = async || rows(&node.execute("GET", "/api/v1/refusals", Value::Null).await, &["is_fixed"]);
     assert_eq!(fixed().await, ["true", "false", "false"]);
     token_of(node.page, PHONE_SIGN_IN, "bob").await;
     assert_eq!(fixed().await, ["true", "true", "false"]);
@@ -132,18 +132,18 @@ async fn asterisk_lists_its_extensions_and_places_a_first_call() {
     );
     let node = SingleNode::start("", &link).await;
     let systems = json!([{ "system": null, "links": ["cm1"] }, { "system": "office", "links": ["pbx"] }]);
-    assert_eq!(node.order("GET", "/api/v1/systems", Value::Null).await, systems);
-    assert_reply(node.ask("GET", "/api/v1/links/cm1/extensions", Value::Null).await, 409, "cannot list");
+    assert_eq!(node.execute("GET", "/api/v1/systems", Value::Null).await, systems);
+    assert_reply(node.request("GET", "/api/v1/links/cm1/extensions", Value::Null).await, 409, "cannot list");
 
-    node.order("POST", PEOPLE, json!({ "name": "Erin", "device": "5001", "system": "office" })).await;
-    let listed = node.order("GET", "/api/v1/links/pbx/extensions", Value::Null).await;
+    node.execute("POST", PEOPLE, json!({ "name": "Erin", "device": "5001", "system": "office" })).await;
+    let listed = node.execute("GET", "/api/v1/links/pbx/extensions", Value::Null).await;
     let listed = rows(&listed, &["device", "name", "used_by"]);
     for phone in ["5000 Phone 5000 null", "5001 Phone 5001 Erin", "0004f2aabbcc Named by MAC null"] {
         assert!(listed.iter().any(|row| row == phone), "{phone} in {listed:?}");
     }
 
     let call = async |phone: &str, number: &str| {
-        node.ask("POST", "/api/v1/links/pbx/call", json!({ "phone": phone, "number": number })).await
+        node.request("POST", "/api/v1/links/pbx/call", json!({ "phone": phone, "number": number })).await
     };
     assert_reply(call("5999", "5001").await, 409, "no phone 5999");
     assert_reply(call("5002", "5001").await, 409, "registered");

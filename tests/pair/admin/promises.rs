@@ -4,14 +4,14 @@ use serde_json::{Value, json};
 
 use super::rig::PASSWORD;
 use super::single_node::{SingleNode, head_of, send_from, token_of};
-use crate::support::http::{TOKEN, ask};
+use crate::support::http::{TOKEN, send_request};
 use crate::support::pair::run;
 use crate::support::wait::until_async;
 
 /// The changes in the history, oldest first, once the last one begins with this text.
 async fn changes(node: &SingleNode, last: &str) -> Vec<String> {
     let read = async || {
-        let history = node.order("GET", "/api/v1/history?kind=change", Value::Null).await;
+        let history = node.execute("GET", "/api/v1/history?kind=change", Value::Null).await;
         let entries = history["entries"].as_array().unwrap().iter().rev();
         entries.map(|entry| entry["says"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
@@ -26,10 +26,10 @@ fn the_audit_names_accounts_roles_and_downloads() {
         let node = SingleNode::start("", "").await;
         node.add_account("mallet", "administrator").await;
         node.add_account("desk", "viewer").await;
-        node.order("PUT", "/api/v1/accounts/desk", json!({ "role": "operator", "password": PASSWORD })).await;
+        node.execute("PUT", "/api/v1/accounts/desk", json!({ "role": "operator", "password": PASSWORD })).await;
         node.ctl(&["backup", "file"]);
-        node.order("GET", "/api/v1/history.csv", Value::Null).await;
-        node.order("DELETE", "/api/v1/accounts/desk", Value::Null).await;
+        node.execute("GET", "/api/v1/history.csv", Value::Null).await;
+        node.execute("DELETE", "/api/v1/accounts/desk", Value::Null).await;
         let (history, log) = (changes(&node, "removed the account desk").await, node.log());
         for expected in [
             "added an account: mallet may sign in as administrator",
@@ -49,9 +49,9 @@ fn dry_run_changes_nothing_at_any_route_and_hides_no_change() {
     run(async {
         let node = SingleNode::start("", "").await;
         node.add_account("desk", "viewer").await;
-        let (status, reply) = node.ask("DELETE", "/api/v1/accounts/desk?dry_run=true", Value::Null).await;
+        let (status, reply) = node.request("DELETE", "/api/v1/accounts/desk?dry_run=true", Value::Null).await;
         assert!(status == 400 && reply["error"].as_str().unwrap().starts_with("nothing was changed"), "{reply}");
-        let document = node.order("GET", "/api/openapi.json", Value::Null).await;
+        let document = node.execute("GET", "/api/openapi.json", Value::Null).await;
         let mut refused = 0;
         for (route, methods) in document["paths"].as_object().unwrap() {
             let path = route.replace(['{', '}'], "");
@@ -62,7 +62,7 @@ fn dry_run_changes_nothing_at_any_route_and_hides_no_change() {
                     if !has_preview || query != "dry_run=true" {
                         let at = if path.starts_with("/api/v1/phone") { node.page } else { node.admin };
                         let (_, reply) =
-                            ask(at, "", &method.to_uppercase(), &format!("{path}?{query}"), json!({})).await;
+                            send_request(at, "", &method.to_uppercase(), &format!("{path}?{query}"), json!({})).await;
                         assert!(
                             reply["error"].to_string().contains("has a preview"),
                             "{method} {path}?{query}: {reply}"
@@ -99,25 +99,25 @@ fn a_viewer_finds_no_whole_number_in_any_answer() {
             // It overrules the file's entry, whose problem then names the phones.
             json!({ "user": "sip:alice@contoso.com", "line": "tel:+14255550107", "device": "5107" }),
         ] {
-            node.order("POST", "/api/v1/users", user).await;
+            node.execute("POST", "/api/v1/users", user).await;
         }
-        node.order("POST", "/api/v1/trace", json!({ "who": "5104", "for_s": 1 })).await;
+        node.execute("POST", "/api/v1/trace", json!({ "who": "5104", "for_s": 1 })).await;
         changes(&node, "followed").await;
         let token = token_of(node.admin, "/api/v1/sign-in", "desk").await;
         let numbers = ["5101", "5104", "5106", "5107", "0101", "0106", "0107"];
         for path in ["users", "users/sources", "directory", "history", "refusals", "sessions"] {
-            let (status, answer) = ask(node.admin, &token, "GET", &format!("/api/v1/{path}"), Value::Null).await;
+            let (status, answer) = send_request(node.admin, &token, "GET", &format!("/api/v1/{path}"), Value::Null).await;
             // Times are JSON numbers, which may contain any digits.
             let texts: String = answer.to_string().split('"').skip(1).step_by(2).collect::<Vec<_>>().join("\n");
             assert!(status == 200 && !numbers.iter().any(|number| texts.contains(number)), "{path}: {answer:#}");
         }
-        let (_, found) = ask(node.admin, &token, "GET", "/api/v1/users?like=Phone", Value::Null).await;
+        let (_, found) = send_request(node.admin, &token, "GET", "/api/v1/users?like=Phone", Value::Null).await;
         let card = format!("/api/v1/users/{}", found["users"][0]["id"].as_str().unwrap());
-        let (status, user) = ask(node.admin, &token, "GET", &card, Value::Null).await;
+        let (status, user) = send_request(node.admin, &token, "GET", &card, Value::Null).await;
         assert_eq!((status, &user["name"]), (200, &json!("Phone xx06")), "the masked id opens the user's card");
 
         let get = async |token: &str, path: &str| {
-            ask(node.admin, token, "GET", &format!("/api/v1/{path}"), Value::Null).await
+            send_request(node.admin, token, "GET", &format!("/api/v1/{path}"), Value::Null).await
         };
         for (route, right, wrong) in [
             ("directory?search=", "phone+106", "phone+206"),
@@ -154,13 +154,13 @@ fn no_answer_of_the_api_may_be_cached() {
 fn an_account_with_the_role_user_always_names_its_user() {
     run(async {
         let node = SingleNode::start("", "").await;
-        node.order("POST", "/api/v1/accounts", json!({ "name": "desk", "role": "viewer", "password": PASSWORD })).await;
+        node.execute("POST", "/api/v1/accounts", json!({ "name": "desk", "role": "viewer", "password": PASSWORD })).await;
         node.add_account("alice", "user").await;
         for (name, change) in [("desk", json!({ "role": "user" })), ("alice", json!({ "user": "" }))] {
-            let (status, reply) = node.ask("PUT", &format!("/api/v1/accounts/{name}"), change).await;
+            let (status, reply) = node.request("PUT", &format!("/api/v1/accounts/{name}"), change).await;
             assert!(status == 409 && reply["error"].to_string().contains("needs the SIP address"), "{name}: {reply}");
         }
-        node.order("PUT", "/api/v1/accounts/desk", json!({ "role": "user", "user": "sip:alice@contoso.com" })).await;
+        node.execute("PUT", "/api/v1/accounts/desk", json!({ "role": "user", "user": "sip:alice@contoso.com" })).await;
     });
 }
 

@@ -6,13 +6,13 @@ use std::io::{copy, sink};
 use serde_json::{Value, json};
 
 use super::single_node::{SingleNode, head_of, send_from};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::wait::until;
 
 const TOKENS: &str = "/api/v1/tokens";
 
 async fn add(node: &SingleNode) -> String {
-    let created = node.order("POST", TOKENS, json!({ "name": "nagios", "scope": "read" })).await;
+    let created = node.execute("POST", TOKENS, json!({ "name": "nagios", "scope": "read" })).await;
     created["token"].as_str().unwrap().to_owned()
 }
 
@@ -30,13 +30,13 @@ async fn it_changes_nothing_and_reads_no_secret_or_whole_number() {
         ("POST", "drain"),
         ("DELETE", "sign-in"),
     ] {
-        let (status, _) = ask(node.admin, &token, method, &format!("/api/v1/{path}"), Value::Null).await;
+        let (status, _) = send_request(node.admin, &token, method, &format!("/api/v1/{path}"), Value::Null).await;
         assert_eq!(status, 403, "{method} {path}");
     }
-    assert_eq!(ask(node.page, &token, "GET", "/api/v1/phone/call-events", Value::Null).await.0, 401);
-    let users = ask(node.admin, &token, "GET", "/api/v1/users", Value::Null).await.1.to_string();
+    assert_eq!(send_request(node.page, &token, "GET", "/api/v1/phone/call-events", Value::Null).await.0, 401);
+    let users = send_request(node.admin, &token, "GET", "/api/v1/users", Value::Null).await.1.to_string();
     assert!(users.contains("alice") && !users.contains("4255550101"), "{users}");
-    assert_eq!(node.ask("POST", TOKENS, json!({ "name": "nagios", "scope": "dial" })).await.0, 409);
+    assert_eq!(node.request("POST", TOKENS, json!({ "name": "nagios", "scope": "dial" })).await.0, 409);
 }
 
 #[tokio::test]
@@ -48,7 +48,7 @@ async fn it_needs_no_phone_page_and_a_revocation_is_final() {
     // The start waits for this port.
     node.page = node.admin;
     node.start_again().await;
-    assert_eq!(node.ask("POST", TOKENS, json!({ "name": "crm", "scope": "dial" })).await.0, 409);
+    assert_eq!(node.request("POST", TOKENS, json!({ "name": "crm", "scope": "dial" })).await.0, 409);
 
     let token = add(&node).await;
     let backup = node.path("backup").display().to_string();
@@ -61,6 +61,6 @@ async fn it_needs_no_phone_page_and_a_revocation_is_final() {
 
     assert!(node.ctl(&["token", "revoke", "nagios"]).0);
     assert!(node.ctl(&["restore", &backup, "--also-removed"]).0);
-    assert_eq!(ask(node.admin, &token, "GET", "/metrics", Value::Null).await.0, 401);
+    assert_eq!(send_request(node.admin, &token, "GET", "/metrics", Value::Null).await.0, 401);
     until("the open stream has ended", || reader.is_finished()).await;
 }

@@ -161,7 +161,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
 
 /// Sends a request that changes something, as the administrator grace.
 /// It must not block this thread, because a drain waits for the phone system that runs on it.
-async fn order(pair: &Pair, id: u32, path: &str) -> Response {
+async fn execute(pair: &Pair, id: u32, path: &str) -> Response {
     http::Request::new(pair.admin_address(id), "POST", path).operator("grace").send_async().await.unwrap()
 }
 
@@ -188,17 +188,17 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
             .await;
         }
 
-        let answer = order(&pair, 1, "/api/v1/nodes/node2/reload").await;
+        let answer = execute(&pair, 1, "/api/v1/nodes/node2/reload").await;
         assert!(answer.status == 200 && answer.text.contains("certificates are reloaded"), "{answer:?}");
         until("node 2 writes the audit line", || pair.count_logged(2, "an operator changed something") == 1).await;
         let reloaded = |found: &Value| has(found, "change", "node2", "reloaded users and certificates");
         let found = pair.until_ctl(1, &["history", "grace"], reloaded).await;
         assert_eq!((found["entries"].as_array().unwrap().len(), &found["entries"][0]["by"]), (1, &json!("grace")));
-        let answer = order(&pair, 1, "/api/v1/nodes/node9/drain").await;
+        let answer = execute(&pair, 1, "/api/v1/nodes/node9/drain").await;
         assert!(answer.status == 409 && answer.text.contains("no node node9"), "{answer:?}");
 
         pair.until_status(1, |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
-        let answer = order(&pair, 1, "/api/v1/nodes/node2/drain").await;
+        let answer = execute(&pair, 1, "/api/v1/nodes/node2/drain").await;
         assert!(answer.text.contains("node2 can be stopped now"), "{answer:?}");
         pair.until_status(1, |status| status["cluster"]["drained"]["can_be_stopped"] == "node2").await;
 

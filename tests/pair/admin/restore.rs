@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::rig::PASSWORD;
 use super::single_node::token_of;
 use crate::phone_page::site::{SECOND_PHONE, Site, line};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Pair, run};
 use crate::support::voters::Voters;
 
@@ -58,7 +58,7 @@ fn a_restore_brings_everything_back_while_clients_sign_in() {
         }
         let token = site.token("grace").await;
         let choice = json!({ "line": line(SECOND_PHONE), "device": SECOND_PHONE });
-        assert_eq!(ask(site.page, &token, "PUT", "/api/v1/phone/appearance", choice).await.0, 200);
+        assert_eq!(send_request(site.page, &token, "PUT", "/api/v1/phone/appearance", choice).await.0, 200);
         site.until_session("user10001", |session| session["device"] == SECOND_PHONE).await;
         ctl(&site.pair, &["backup", "FILE"]).await;
         lose_all_disks(&site.pair).await;
@@ -73,7 +73,7 @@ fn a_restore_brings_everything_back_while_clients_sign_in() {
         let expected = ["sessions signed_in sip:user10002@contoso.com", "sessions ended sip:user10001@contoso.com"];
         assert_eq!(skipped(report), expected);
         users[2].refresh().await.expect("the other client continues in its dialog");
-        assert_eq!(ask(site.pages[&2], &token, "GET", "/api/v1/phone", Value::Null).await.0, 401);
+        assert_eq!(send_request(site.pages[&2], &token, "GET", "/api/v1/phone", Value::Null).await.0, 401);
         let token = token_of(site.pages[&2], "/api/v1/phone/sign-in", "grace").await;
         site.until(&token, "the page controls a phone", |phone| phone.to_string().contains(SECOND_PHONE)).await;
         site.until_session("user10001", |session| session["device"] == SECOND_PHONE).await;
@@ -103,11 +103,11 @@ fn a_restore_brings_no_sign_in_back_and_no_session_of_a_former_user() {
         let at = pair.admin_address(2);
         let token = token_of(at, "/api/v1/sign-in", "anna").await;
         ctl(&pair, &["backup", "FILE"]).await;
-        assert_eq!(ask(at, &token, "DELETE", "/api/v1/sign-in", Value::Null).await.0, 200);
+        assert_eq!(send_request(at, &token, "DELETE", "/api/v1/sign-in", Value::Null).await.0, 200);
         std::fs::write(pair.folder().join("users.csv"), Voters::users_csv(1)).unwrap();
         lose_all_disks(&pair).await;
         let report = ctl(&pair, &["restore", "FILE"]).await;
-        assert_eq!(ask(at, &token, "GET", "/api/v1/me", Value::Null).await.0, 401, "she has signed out");
+        assert_eq!(send_request(at, &token, "GET", "/api/v1/me", Value::Null).await.0, 401, "she has signed out");
         assert_eq!(skipped(&report), ["sessions no_right sip:user10002@contoso.com"]);
         token_of(at, "/api/v1/sign-in", "anna").await;
         pair.stop();

@@ -19,7 +19,7 @@ use tempfile::TempDir;
 use tokio::sync::oneshot;
 
 use crate::support::gateway::{self, links_are_up};
-use crate::support::http::{admin_settings, ask};
+use crate::support::http::{admin_settings, send_request};
 use crate::support::users::{FRONT_ENDS, front_end};
 use crate::support::wait::until;
 
@@ -64,7 +64,7 @@ impl AdminRig {
 
         let line = "tel:+14255555102;ext=5102";
         let bob = json!({ "user": "sip:bob@contoso.com", "line": line, "device": "5102", "name": "Bob Ager" });
-        assert_eq!(ask(rig.address(), "", "POST", "/api/v1/users", bob).await.0, 200);
+        assert_eq!(send_request(rig.address(), "", "POST", "/api/v1/users", bob).await.0, 200);
         rig
     }
 

@@ -9,7 +9,7 @@ use serde_json::json;
 use socket2::{Domain, Socket, Type};
 
 use super::rig::PASSWORD;
-use crate::support::http::{Request, ask};
+use crate::support::http::{Request, send_request};
 use crate::support::node::Node;
 use crate::support::pair::{PATIENCE, until};
 
@@ -84,7 +84,7 @@ impl SingleNode {
     /// The account controls the phone of `sip:NAME@contoso.com`.
     pub async fn add_account(&self, name: &str, role: &str) {
         let user = format!("sip:{name}@contoso.com");
-        self.order(
+        self.execute(
             "POST",
             "/api/v1/accounts",
             json!({ "name": name, "role": role, "password": PASSWORD, "user": user }),
@@ -94,13 +94,13 @@ impl SingleNode {
 
     pub async fn enter_user(&self, name: &str, device: &str) {
         let user = json!({ "user": format!("sip:{name}@contoso.com"), "line": format!("tel:+1425555{device}"), "device": device });
-        self.order("POST", "/api/v1/users", user).await;
+        self.execute("POST", "/api/v1/users", user).await;
     }
 }
 
 /// Signs in at this route.
 pub async fn token_of(at: SocketAddr, path: &str, name: &str) -> String {
-    let (status, reply) = ask(at, "", "POST", path, json!({ "name": name, "password": PASSWORD })).await;
+    let (status, reply) = send_request(at, "", "POST", path, json!({ "name": name, "password": PASSWORD })).await;
     assert_eq!(status, 200, "{name}: {reply}");
     reply["token"].as_str().unwrap().to_owned()
 }

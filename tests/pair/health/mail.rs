@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::mail_server::MailServer;
 use super::{ctl, get, until_ctl};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair, run};
 use crate::support::wait::{WAIT, accept_if};
 
@@ -41,7 +41,7 @@ async fn pair_with_mail(server: &MailServer, password: &tempfile::NamedTempFile)
 /// Each node replaces its gateway to use new settings.
 async fn replace_the_gateways(pair: &Pair) {
     let change = json!({ "base": 0, "sections": { "history": { "days_max": 7 } } });
-    let store = async || ask(pair.admin_address(1), "", "POST", "/api/v1/settings", change.clone()).await;
+    let store = async || send_request(pair.admin_address(1), "", "POST", "/api/v1/settings", change.clone()).await;
     let wait = WAIT.every_ms(300).at_most_s(90);
     wait.until_async("they are stored", async || accept_if(store().await, |(status, _)| *status == 200)).await;
     let nodes = async || get(pair, "/api/v1/settings").await["nodes"].take();
@@ -55,17 +55,17 @@ fn an_alert_is_retried_and_not_repeated_after_new_settings_or_a_takeover() {
         let (server, password) = (MailServer::start().await, tempfile::NamedTempFile::new().unwrap());
         let pair = pair_with_mail(&server, &password).await;
         server.is_busy.set(true);
-        pair.ask_pbx(Request::Refuse { link: "pbx2".into(), on: true }).await;
-        pair.ask_pbx(Request::Drop { link: "pbx2".into() }).await;
+        pair.pbx_request(Request::Refuse { link: "pbx2".into(), on: true }).await;
+        pair.pbx_request(Request::Drop { link: "pbx2".into() }).await;
         until_ctl(&pair, 1, "check", 1, "Try again later").await;
         server.is_busy.set(false);
         until_reported(&server, "cm2 is down").await;
 
         // The sender's next mail shows that it has stored the first one.
         let sender = if server.mails.borrow().last().unwrap().contains("Lyncpin on node1") { 1 } else { 2 };
-        pair.order(sender, "drain").await;
+        pair.execute(sender, "drain").await;
         until_reported(&server, "can be stopped now").await;
-        pair.order(sender, "undrain").await;
+        pair.execute(sender, "undrain").await;
         replace_the_gateways(&pair).await;
         pair.kill(sender);
         until_reported(&server, &format!("node{sender} does not answer")).await;

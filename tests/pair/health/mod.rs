@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::admin::rig::PASSWORD;
 use crate::phone_page::site::{Site, line};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair, run};
 use crate::support::retry::sign_in;
 use crate::support::voters::Phones;
@@ -30,7 +30,7 @@ async fn until_ctl(pair: &Pair, id: u32, description: &str, status: i32, text: &
 }
 
 async fn get(pair: &Pair, path: &str) -> Value {
-    ask(pair.admin_address(1), "", "GET", path, Value::Null).await.1
+    send_request(pair.admin_address(1), "", "GET", path, Value::Null).await.1
 }
 
 /// These nodes have a link with default settings to a second phone system.
@@ -49,14 +49,14 @@ fn check_follows_a_silent_phone_system_a_drain_and_lost_machines() {
         let well = "LYNCPIN OK - All is well | sessions=0 calls=0 problems=0\n";
         assert!(until_ctl(&pair, 1, "check", 0, well).await.starts_with(well));
 
-        plant.ask(Request::Freeze { link: "pbx1".into(), on: true }).await;
+        plant.request(Request::Freeze { link: "pbx1".into(), on: true }).await;
         until_ctl(&pair, 1, "check", 1, "WARNING - plant1 does not answer node1 and node2").await;
-        plant.ask(Request::Freeze { link: "pbx1".into(), on: false }).await;
+        plant.request(Request::Freeze { link: "pbx1".into(), on: false }).await;
         until_ctl(&pair, 1, "check", 0, well).await;
         WAIT.until("the gauge is 0", || pair.page(3, "/metrics").unwrap().text.contains("\nlyncpin_verdict_level 0\n"))
             .await;
 
-        pair.order(2, "drain").await;
+        pair.execute(2, "drain").await;
         let status = until_ctl(&pair, 1, "status", 0, "node2 is drained: upgrade or restart it now.").await;
         assert!(!status.contains("NOT ready"), "{status}");
         let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap();
@@ -97,7 +97,7 @@ fn a_phone_that_does_not_exist_is_named_until_it_does() {
         let refused = entries.filter(|entry| entry["reason"] == "phone_refused").map(|entry| &entry["device"]);
         assert_eq!(refused.collect::<Vec<_>>(), [&json!("10007")], "{history:#}");
 
-        pair.ask_pbx(Request::AddDevices { first: "10007".into(), count: 1 }).await;
+        pair.pbx_request(Request::AddDevices { first: "10007".into(), count: 1 }).await;
         sign_in(&user).await;
         until_ctl(&pair, 1, "check", 0, "All is well").await;
     });
@@ -126,7 +126,7 @@ fn the_phone_page_waits_for_a_missing_phone_in_one_session() {
         WAIT.every_ms(200).at_most_s(90).until("it has tried again", || attempts() >= before + 2).await;
         assert_eq!(sessions().await, first);
 
-        site.ask_pbx(Request::AddDevices { first: "10007".into(), count: 1 }).await;
+        site.pbx_request(Request::AddDevices { first: "10007".into(), count: 1 }).await;
         site.until(&token, "the phone works", |phone| phone["status"] == "ready").await;
         until_ctl(pair, 1, "check", 0, "All is well").await;
     });

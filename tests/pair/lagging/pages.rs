@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::Lagging;
 use crate::admin::rig::{AdminRig, PASSWORD};
-use crate::support::http::{Request, ask};
+use crate::support::http::{Request, send_request};
 
 const PAGES: [&str; 2] = ["/api/v1", "/api/v1/phone"];
 
@@ -24,7 +24,7 @@ async fn start() -> (AdminRig, Arc<Lagging>) {
 /// Returns the token. Err: the status of the refusal.
 async fn sign_in(node: &AdminRig, page: &str) -> Result<String, u16> {
     let credentials = json!({ "name": "grace", "password": PASSWORD });
-    let (status, body) = ask(node.address(), "", "POST", &format!("{page}/sign-in"), credentials).await;
+    let (status, body) = send_request(node.address(), "", "POST", &format!("{page}/sign-in"), credentials).await;
     body["token"].as_str().map(str::to_owned).ok_or(status)
 }
 

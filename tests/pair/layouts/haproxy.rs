@@ -71,12 +71,12 @@ impl Haproxy {
 
     /// The answer is empty while HAProxy starts.
     fn command(&self, line: &str) -> String {
-        let ask = || {
+        let request = || {
             let mut stream = UnixStream::connect(socket(self.part.folder()))?;
             stream.write_all(format!("{line}\n").as_bytes())?;
             std::io::read_to_string(stream)
         };
-        ask().unwrap_or_default()
+        send_request().unwrap_or_default()
     }
 }
 
@@ -200,10 +200,10 @@ fn behind_haproxy_the_address_that_counts_is_the_one_behind_it() {
         let pair = start_pair(2, Haproxy::nodes(&())).await;
         let haproxy = Haproxy::start(&pair, ()).await;
         // A temporary 503 is fine, too: only the address filter is tested here.
-        assert!(ask(haproxy.address, "127.0.0.1").await.starts_with("SIP/2.0 "));
-        assert_eq!(ask(haproxy.address, "127.0.0.9").await, "", "a stranger behind the balancer");
-        assert_eq!(ask(pair.sip_address(1), "127.0.0.1").await, "", "the balancer's address without a PROXY header");
-        assert_eq!(ask(pair.sip_address(1), "127.0.0.9").await, "", "a stranger in front of it");
+        assert!(send_request(haproxy.address, "127.0.0.1").await.starts_with("SIP/2.0 "));
+        assert_eq!(send_request(haproxy.address, "127.0.0.9").await, "", "a stranger behind the balancer");
+        assert_eq!(send_request(pair.sip_address(1), "127.0.0.1").await, "", "the balancer's address without a PROXY header");
+        assert_eq!(send_request(pair.sip_address(1), "127.0.0.9").await, "", "a stranger in front of it");
     });
 }
 
@@ -238,7 +238,7 @@ pub const OPTIONS: &[u8] = b"OPTIONS sip:rccgw@rccgw.contoso.com SIP/2.0\r\nVia:
     CSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n";
 
 /// The status line of the response to an OPTIONS from this address. Empty if the connection ends instead.
-async fn ask(address: SocketAddr, from: &str) -> String {
+async fn send_request(address: SocketAddr, from: &str) -> String {
     let asked = async {
         let socket = TcpSocket::new_v4().ok()?;
         socket.bind(SocketAddr::new(from.parse().ok()?, 0)).ok()?;

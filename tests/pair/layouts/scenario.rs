@@ -93,7 +93,7 @@ impl<P: Proxy> Site<P> {
 
     /// An outside call rings at a user's phone.
     pub async fn ring(&self, user: usize) {
-        let reply = self.pair.ask_pbx(Request::Ring { device: device(user), from: Some("+14165550199".into()) }).await;
+        let reply = self.pair.pbx_request(Request::Ring { device: device(user), from: Some("+14165550199".into()) }).await;
         assert!(reply.is_ok(), "{reply:?}");
     }
 
@@ -142,11 +142,11 @@ impl<P: Proxy> Site<P> {
 
     /// `lyncpin ctl drain` and `undrain`: the proxy stops sending requests to the node, then resumes.
     pub async fn drain(&self, round: usize, id: u32) {
-        self.pair.order(id, "drain").await;
+        self.pair.execute(id, "drain").await;
         until("the proxy finds the node sick", || !self.proxy.is_up(id)).await;
         self.users.hold_and_retrieve(round).await;
         self.users.all_go_on(&self.pair).await;
-        self.pair.order(id, "undrain").await;
+        self.pair.execute(id, "undrain").await;
         self.proxy.until_up(id).await;
         self.users.all_go_on(&self.pair).await;
     }

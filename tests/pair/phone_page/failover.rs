@@ -7,7 +7,7 @@ use lyncpin_lab::pbx::Request;
 use serde_json::{Value, json};
 
 use super::site::Site;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{self, PATIENCE};
 use crate::support::wait::until_async;
 
@@ -58,7 +58,7 @@ impl Site {
     /// Zoë's sessions.
     async fn sessions(&self, node: u32) -> Vec<Value> {
         let path = format!("/api/v1/sessions?like={PHONE}");
-        let (_, found) = ask(self.pair.admin_address(node), "", "GET", &path, Value::Null).await;
+        let (_, found) = send_request(self.pair.admin_address(node), "", "GET", &path, Value::Null).await;
         found["sessions"].as_array().cloned().unwrap_or_default()
     }
 
@@ -69,14 +69,14 @@ impl Site {
     }
 
     async fn until_at(&self, node: u32, token: &str, is_so: impl Fn(&Value) -> bool) -> Value {
-        let phone = async || ask(self.pages[&node], token, "GET", "/api/v1/phone", Value::Null).await.1;
+        let phone = async || send_request(self.pages[&node], token, "GET", "/api/v1/phone", Value::Null).await.1;
         until_async("the page at that node shows it", async || is_so(&phone().await)).await;
         phone().await
     }
 
     async fn begin_call(&self) {
-        self.ask_pbx(Request::Ring { device: PHONE.into(), from: Some("+14165550199".into()) }).await;
-        self.ask_pbx(Request::Answer { device: Some(PHONE.into()), call: None }).await;
+        self.pbx_request(Request::Ring { device: PHONE.into(), from: Some("+14165550199".into()) }).await;
+        self.pbx_request(Request::Answer { device: Some(PHONE.into()), call: None }).await;
     }
 }
 
@@ -98,7 +98,7 @@ fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
         assert_eq!(before.len(), 1, "with a page at each node: {before:?}");
 
         // The session moves to the other node, and its client stays.
-        site.pair.order(home, "drain").await;
+        site.pair.execute(home, "drain").await;
         let call = site.until_at(other, &zoe, talks).await["calls"][0]["id"].clone();
         for description in ["hold", "resume"] {
             let command = json!({ "do": description, "call": call });
@@ -114,10 +114,10 @@ fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
         site.until_at(home, &zoe, talks).await;
         assert_eq!(site.sessions(other).await.len(), 1, "with a page at the restarted node");
 
-        site.ask_pbx(Request::Hangup { device: PHONE.into(), call: None }).await;
+        site.pbx_request(Request::Hangup { device: PHONE.into(), call: None }).await;
         let path = format!("/api/v1/history?kind=call&like={PHONE}");
         let calls =
-            async || ask(site.pair.admin_address(other), "", "GET", &path, Value::Null).await.1["entries"].clone();
+            async || send_request(site.pair.admin_address(other), "", "GET", &path, Value::Null).await.1["entries"].clone();
         until_async("the call is in the history", async || calls().await[0].is_object()).await;
         let calls = calls().await;
         assert!(calls[1].is_null() && calls[0]["says"].as_str().unwrap().contains("talked"), "{calls}");

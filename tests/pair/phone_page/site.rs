@@ -10,7 +10,7 @@ use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::admin::rig::PASSWORD;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair};
 use crate::support::wait::{WAIT, accept_if};
 
@@ -94,19 +94,19 @@ impl Site {
     }
 
     pub async fn administer(&self, path: &str, body: Value) -> (u16, Value) {
-        ask(self.pair.admin_address(1), "", "POST", path, body).await
+        send_request(self.pair.admin_address(1), "", "POST", path, body).await
     }
 
     pub async fn token(&self, name: &str) -> String {
         let credentials = json!({ "name": name, "password": PASSWORD });
-        let (status, reply) = ask(self.page, "", "POST", "/api/v1/phone/sign-in", credentials).await;
+        let (status, reply) = send_request(self.page, "", "POST", "/api/v1/phone/sign-in", credentials).await;
         assert_eq!(status, 200, "{reply}");
         reply["token"].as_str().unwrap().to_owned()
     }
 
     /// Waits until the phone's state is as wanted.
     pub async fn until(&self, token: &str, description: &str, is_so: impl Fn(&Value) -> bool) -> Value {
-        let read = async || ask(self.page, token, "GET", "/api/v1/phone", Value::Null).await;
+        let read = async || send_request(self.page, token, "GET", "/api/v1/phone", Value::Null).await;
         let probe = async || accept_if(read().await, |(status, phone)| *status == 200 && is_so(phone));
         WAIT.every_ms(50).until_async(description, probe).await.1
     }
@@ -114,13 +114,13 @@ impl Site {
     /// Waits until the session of this user is as wanted.
     pub async fn until_session(&self, user: &str, is_so: impl Fn(&Value) -> bool) {
         let path = format!("/api/v1/sessions?like={user}");
-        let read = async || ask(self.pair.admin_address(1), "", "GET", &path, Value::Null).await.1;
+        let read = async || send_request(self.pair.admin_address(1), "", "GET", &path, Value::Null).await.1;
         let probe = async || accept_if(read().await, |found| is_so(&found["sessions"][0]));
         WAIT.every_ms(50).until_async(format!("the session of {user} is as wanted"), probe).await;
     }
 
-    pub async fn ask_pbx(&self, request: Request) {
-        let reply = self.pair.ask_pbx(request).await;
+    pub async fn pbx_request(&self, request: Request) {
+        let reply = self.pair.pbx_request(request).await;
         assert!(reply.is_ok(), "{reply:?}");
     }
 }

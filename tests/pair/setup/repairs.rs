@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::add_phones;
 use super::machine::{Machine, tokens_in};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::voters::run;
 
 #[test]
@@ -106,6 +106,6 @@ fn one_command_and_two_joins_restore_a_lost_pair() {
             .await;
         let password = welcome.split_whitespace().skip_while(|word| *word != "Password").nth(1);
         let credentials = json!({ "name": "admin", "password": password });
-        assert_eq!(ask(SocketAddr::new(second.address, 8481), "", "POST", "/api/v1/sign-in", credentials).await.0, 200);
+        assert_eq!(send_request(SocketAddr::new(second.address, 8481), "", "POST", "/api/v1/sign-in", credentials).await.0, 200);
     });
 }

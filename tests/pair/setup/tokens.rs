@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::machine::{Machine, tokens_in};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::signal;
 use crate::support::voters::run;
 
@@ -81,7 +81,7 @@ fn init_starts_a_node_without_systemd_and_overwrites_nothing() {
         assert!(machine.run(&["init"]).await.unwrap().contains("set up already, and its service runs"));
         let credentials = json!({ "name": after("Name"), "password": after("Password") });
         let (status, me) =
-            ask(SocketAddr::new(machine.address, 8481), "", "POST", "/api/v1/sign-in", credentials).await;
+            send_request(SocketAddr::new(machine.address, 8481), "", "POST", "/api/v1/sign-in", credentials).await;
         assert_eq!((status, &me["role"]), (200, &json!("administrator")));
     });
 }

@@ -8,7 +8,7 @@ use tokio::time::sleep;
 
 use super::Callers;
 use super::site::{FILES, Site};
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Pair, run};
 use crate::support::size;
 use crate::support::voters::FIRST;
@@ -29,7 +29,7 @@ async fn keep_hanging(callers: &Callers) {
 
 /// Each node replaces its gateway for it.
 async fn save_a_setting(pair: &Pair) {
-    let request = async |method, body| ask(pair.admin_address(1), "", method, "/api/v1/settings", body).await;
+    let request = async |method, body| send_request(pair.admin_address(1), "", method, "/api/v1/settings", body).await;
     let change = json!({ "base": 0, "sections": { "history": { "days_max": 7 } } });
     let store = async || accept_if(request("POST", change.clone()).await, |(status, _)| *status == 200);
     WAIT_FOR_CTL.until_async("the setting is stored", store).await;

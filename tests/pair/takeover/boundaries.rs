@@ -43,8 +43,8 @@ async fn is_answered_again(stages: &[Stage], node: SocketAddr) {
             continue;
         }
         let again = exchange(node, &request).await;
-        let is_question = matches!(stage.act, Act::Welcome | Act::SystemStatus | Act::Features);
-        let body = |message: &Message| (!is_question).then(|| message.body.clone());
+        let is_query = matches!(stage.act, Act::Welcome | Act::SystemStatus | Act::Features);
+        let body = |message: &Message| (!is_query).then(|| message.body.clone());
         let to_tag = |message: &Message| message.headers.to().unwrap().tag().map(str::to_owned);
         assert_eq!(
             (again.status(), body(&again), to_tag(&again)),
@@ -95,7 +95,7 @@ async fn round(
         acting.push(tokio::task::spawn_local(stage.act()));
     }
     if moment != Moment::Sent {
-        assert!(pair.ask_pbx(ring.clone()).await.is_ok());
+        assert!(pair.pbx_request(ring.clone()).await.is_ok());
     }
     let are_there = async || {
         let history = pair.history(began).await;
@@ -159,7 +159,7 @@ async fn round(
     });
     pair.delay(0).await;
     if moment == Moment::Sent {
-        assert!(pair.ask_pbx(ring).await.is_ok());
+        assert!(pair.pbx_request(ring).await.is_ok());
     }
     let outcome: Vec<ClientOutcome> =
         join_all(acting).await.into_iter().map(|outcome| outcome.expect("no test of its own fails")).collect();

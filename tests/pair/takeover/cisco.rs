@@ -19,7 +19,7 @@ use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
 use crate::admin::rig::PASSWORD;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, until};
 use crate::support::programs::{Program, require};
 use crate::support::users::{have_their_dialogs, sees};
@@ -245,7 +245,7 @@ struct Page {
 impl Page {
     /// The offered phones; the one in use has a star.
     async fn phones(&self) -> Vec<String> {
-        let (status, all) = ask(self.at, &self.token, "GET", "/api/v1/phone/appearances", Value::Null).await;
+        let (status, all) = send_request(self.at, &self.token, "GET", "/api/v1/phone/appearances", Value::Null).await;
         assert_eq!(status, 200, "{all}");
         let name = |one: &Value| {
             let star = if one["is_chosen"] == true { "*" } else { "" };
@@ -256,7 +256,7 @@ impl Page {
 
     async fn choose(&self, user: &RccUser, device: &str) -> (u16, Value) {
         let choice = json!({ "line": user.line(), "device": device });
-        ask(self.at, &self.token, "PUT", "/api/v1/phone/appearance", choice).await
+        send_request(self.at, &self.token, "PUT", "/api/v1/phone/appearance", choice).await
     }
 }
 
@@ -290,9 +290,9 @@ fn a_cisco_user_chooses_a_phone_of_their_number_and_keeps_it_through_a_takeover_
         let were = identities(&users);
         let alice = &users[0];
         let account = json!({ "name": "alice", "role": "user", "password": PASSWORD, "user": pair::account(0).user });
-        assert_eq!(ask(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
+        assert_eq!(send_request(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
         let credentials = json!({ "name": "alice", "password": PASSWORD });
-        let (_, signed_in) = ask(pages[0].1, "", "POST", "/api/v1/phone/sign-in", credentials).await;
+        let (_, signed_in) = send_request(pages[0].1, "", "POST", "/api/v1/phone/sign-in", credentials).await;
         let mut page = Page { at: pages[0].1, token: signed_in["token"].as_str().unwrap().to_owned() };
 
         // The number is enough, and means the desk phone.

@@ -30,14 +30,14 @@ fn a_request_with_the_tag_of_no_dialog_is_denied_at_both_nodes() {
         let tag = line.user.remote_tag().expect("a dialog stands");
         let mut cseq = 10;
         for id in [1, 2] {
-            let mut ask = async |to: String| {
+            let mut request = async |to: String| {
                 cseq += 1;
                 exchange(pair.sip[&id], &altered(&info, &to, cseq)).await.status()
             };
-            assert_eq!(ask(format!("{server};tag=0123456789abcdef")).await, Some(481), "node {id}");
-            assert_eq!(ask(format!("{server};tag=x")).await, Some(481), "node {id}");
-            assert_eq!(ask(server.clone()).await, Some(481), "node {id}");
-            assert_eq!(ask(format!("{server};tag={tag}")).await, Some(200), "node {id}");
+            assert_eq!(request(format!("{server};tag=0123456789abcdef")).await, Some(481), "node {id}");
+            assert_eq!(request(format!("{server};tag=x")).await, Some(481), "node {id}");
+            assert_eq!(request(server.clone()).await, Some(481), "node {id}");
+            assert_eq!(request(format!("{server};tag={tag}")).await, Some(200), "node {id}");
             // For an answered INVITE the CANCEL is too late, also at the node that did not receive the INVITE.
             let via = invite.headers.get("Via").expect("Via").to_owned();
             let mut cancel = altered(&invite, &server, 1);

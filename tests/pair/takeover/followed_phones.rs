@@ -49,7 +49,7 @@ async fn monitors_for_takeover(pair: &Pair, users: &[RccUser]) -> usize {
     let before = history_end(pair).await;
     pair.kill(1);
     for n in 0..USERS {
-        pair.ask_pbx(Request::Ring { device: device(n), from: Some("+14165550199".into()) }).await;
+        pair.pbx_request(Request::Ring { device: device(n), from: Some("+14165550199".into()) }).await;
     }
     let shown = join_all(users.iter().map(|user| user.until(PATIENCE, |view| view.in_phase(Phase::Alerting)))).await;
     assert!(shown.iter().all(Option::is_some), "{shown:?}");

@@ -8,7 +8,7 @@ use lyncpin_node::client::{Phase, RccUser};
 use super::systems::{plant_account, plant_row};
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, answers, device, run};
-use crate::support::pbx::order;
+use crate::support::pbx::execute;
 use crate::support::wait::{until, until_async};
 
 const USERS: usize = 4;
@@ -44,7 +44,7 @@ impl Site {
     }
 
     async fn control(&self, request: Request) {
-        order(&self.plant, request).await;
+        execute(&self.plant, request).await;
     }
 
     async fn refuse(&self, node: u32) {

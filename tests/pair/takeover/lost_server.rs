@@ -56,7 +56,7 @@ impl Site {
     }
 
     async fn control(&self, request: Request) {
-        let reply = self.phones.ask(request).await;
+        let reply = self.phones.request(request).await;
         assert!(reply.is_ok(), "{reply:?}");
     }
 

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::{all_go_on, identities, talk};
 use crate::admin::single_node::SingleNode;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair, run};
 use crate::support::wait::WAIT;
 
@@ -35,12 +35,12 @@ fn shows_turn(status: &Value) -> bool {
 
 async fn change_settings(pair: &Pair) {
     let change = json!({ "base": 0, "sections": { "history": { "days_max": 7 } } });
-    assert_eq!(ask(pair.admin_address(1), "", "POST", "/api/v1/settings", change).await.0, 200);
+    assert_eq!(send_request(pair.admin_address(1), "", "POST", "/api/v1/settings", change).await.0, 200);
 }
 
 async fn until_both_use(pair: &Pair, version: u64) {
     let both_use = async || {
-        let (_, view) = ask(pair.admin_address(1), "", "GET", "/api/v1/settings", Value::Null).await;
+        let (_, view) = send_request(pair.admin_address(1), "", "GET", "/api/v1/settings", Value::Null).await;
         view["nodes"][0]["version"] == version && view["nodes"][1]["version"] == version
     };
     WAIT.every_ms(200).until_async(format!("both nodes use version {version}"), both_use).await;
@@ -94,7 +94,7 @@ fn without_the_witness_a_drain_succeeds_but_nothing_permits_the_stop() {
         is_refused(&pair, 1, "the witness does not answer").await;
         pair.spawn(3);
         prepare(&pair, 1, "1h").await;
-        pair.order(1, "undrain").await;
+        pair.execute(1, "undrain").await;
         is_refused(&pair, 2, "node1 has the turn to stop").await;
         assert!(pair.ctl(1, &["prepare-stop", "--cancel"]).await.0);
         until_ready(&pair, 2).await;
@@ -113,7 +113,7 @@ fn a_node_that_is_not_back_or_has_no_link_yet_keeps_the_other_one_running() {
         pair.until_status(1, |status| !shows_turn(status)).await;
         tokio::join!(is_refused(&pair, 1, "node2 does not answer"), is_refused(&pair, 3, "node2 does not answer"));
         for link in ["pbx1", "pbx2"] {
-            pair.ask_pbx(Request::Refuse { link: link.into(), on: true }).await;
+            pair.pbx_request(Request::Refuse { link: link.into(), on: true }).await;
         }
         pair.spawn(2);
         is_refused(&pair, 1, "node2 has no CTI link that is up").await;
@@ -130,7 +130,7 @@ fn a_turn_outlasts_a_repeated_command_and_excludes_machines_and_settings() {
         change_settings(&pair).await;
         prepare(&pair, 3, "1s").await;
         is_refused(&pair, 1, "the witness has the turn to stop").await;
-        assert_eq!(ask(at, "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await.0, 409);
+        assert_eq!(send_request(at, "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await.0, 409);
         let end = |status: &Value| status["cluster"]["troubles"][0]["remedy"].to_string();
         pair.until_status(1, |status| shows_turn(status) && end(status) >= end(&turn)).await;
         until_both_use(&pair, 0).await;
@@ -192,9 +192,9 @@ fn a_cut_between_the_other_machines_counts_before_the_status_shows_it() {
         let pair = Pair::start_at("wan", 1, true).await;
         until_ready(&pair, 1).await;
         // While node1 leads, the others keep their leases without each other.
-        pair.order(2, "switchover").await;
+        pair.execute(2, "switchover").await;
         pair.cut_between(2, 3);
-        let (status, answer) = ask(pair.admin_address(1), "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await;
+        let (status, answer) = send_request(pair.admin_address(1), "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await;
         assert_eq!(status, 503, "{answer}");
         is_refused(&pair, 1, "from node2 to the witness").await;
     });
@@ -206,6 +206,6 @@ fn a_single_node_has_nothing_to_wait_for_and_keeps_accepting_users() {
         let node = SingleNode::start("", "").await;
         let (is_done, output) = node.ctl(&["prepare-stop"]);
         assert!(is_done && output.contains("its users have no service while it is stopped"), "{output}");
-        assert_eq!(node.ask("GET", "/api/v1/node", Value::Null).await.1["service"]["is_draining"], false);
+        assert_eq!(node.request("GET", "/api/v1/node", Value::Null).await.1["service"]["is_draining"], false);
     });
 }

@@ -18,7 +18,7 @@ use crate::support::wait::until_async;
 /// From now on the phone system answers nothing. Events still arrive.
 pub async fn fall_silent(pair: &Pair) {
     for link in ["pbx1", "pbx2"] {
-        assert!(pair.ask_pbx(Request::DropAnswers { link: link.into(), every: 1 }).await.is_ok());
+        assert!(pair.pbx_request(Request::DropAnswers { link: link.into(), every: 1 }).await.is_ok());
     }
 }
 
@@ -59,10 +59,10 @@ fn a_question_that_is_open_when_its_node_is_killed_gets_one_true_answer() {
             let (user, seen) = (line.user.clone(), line.seen_count());
             asking.push((seen, tokio::task::spawn_local(async move { user.do_not_disturb().await })));
             is_asked(&pair, n).await;
-            assert!(pair.ask_pbx(Request::Dnd { device: device(n), on: true }).await.is_ok());
+            assert!(pair.pbx_request(Request::Dnd { device: device(n), on: true }).await.is_ok());
         }
         pair.kill(1);
-        assert!(pair.ask_pbx(Request::Heal { link: None }).await.is_ok());
+        assert!(pair.pbx_request(Request::Heal { link: None }).await.is_ok());
         lines[0].1.set(2);
         lines[0].0.leave();
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use super::talk;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::pair::{Beside, Pair, account, device, run};
 use crate::support::retry::{insist, sign_in};
 use crate::support::voters::{FIRST, Phones};
@@ -23,7 +23,7 @@ async fn until_health(pair: &Pair, id: u32, is_wanted: impl Fn(&str) -> bool) {
 }
 
 async fn until_ended(pair: &Pair, id: u32) -> Value {
-    let view = async || ask(pair.admin_address(id), "", "GET", PATH, Value::Null).await.1;
+    let view = async || send_request(pair.admin_address(id), "", "GET", PATH, Value::Null).await.1;
     WAIT.every_ms(100)
         .until_async("it ends", async || accept_if(view().await, |view| view["is_running"] == false))
         .await
@@ -62,7 +62,7 @@ fn a_call_continues_through_a_rehearsal_whose_result_outlasts_its_node() {
             sign_in(user).await;
         }
         talk(&users[0], &users[1]).await;
-        pair.order(2, "switchover").await;
+        pair.execute(2, "switchover").await;
         let passed = rehearse(&pair, 2).await;
         assert!(passed["passed_at_ms"].is_u64() && passed["failure"].is_null(), "{passed}");
         assert_eq!(pair.count_logged(1, "sessions handed over"), 1);
@@ -70,7 +70,7 @@ fn a_call_continues_through_a_rehearsal_whose_result_outlasts_its_node() {
         assert_eq!(until_ended(&pair, 1).await, passed);
 
         // The node that conducts the next one is lost meanwhile.
-        let begin = async || ask(pair.admin_address(1), "", "POST", PATH, Value::Null).await.0 == 200;
+        let begin = async || send_request(pair.admin_address(1), "", "POST", PATH, Value::Null).await.0 == 200;
         WAIT.every_ms(100).until_async("it begins", begin).await;
         pair.kill(1);
         pair.until_it_serves(2).await;
@@ -80,7 +80,7 @@ fn a_call_continues_through_a_rehearsal_whose_result_outlasts_its_node() {
         pair.restart(1).await;
         until_health(&pair, 1, |health| health.contains(PROMISE)).await;
         assert!(until_ended(&pair, 1).await["passed_at_ms"].is_u64());
-        pair.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
+        pair.pbx_request(Request::Hangup { device: device(0), call: None }).await;
         pair.views_are_true(&users).await;
     });
 }
@@ -92,20 +92,20 @@ fn users_return_from_a_standby_that_lacks_their_phone_and_the_verdict_names_the_
         let links = |id| if id == 1 { whole.links() } else { partial.links() };
         let mut pair = Pair::start_with("wan", 2, false, Some((&links, &|number| number.to_string()))).await;
         let users = reachable_users(&mut pair).await;
-        pair.order(2, "drain").await;
+        pair.execute(2, "drain").await;
         for user in &users {
             sign_in(user).await;
         }
-        pair.order(2, "undrain").await;
+        pair.execute(2, "undrain").await;
         let failure = rehearse(&pair, 1).await["error"].to_string();
         assert!(failure.contains("node2 failed the failover test") && failure.contains(&device(1)), "{failure}");
         until_node_1_has(&pair, 2).await;
-        whole.ask(Request::Ring { device: device(1), from: None }).await;
+        whole.request(Request::Ring { device: device(1), from: None }).await;
         whole.views_are_true(&users).await;
         let is_named = |health: &str| health.contains("node2: it failed the last failover test");
         until_health(&pair, 3, |health| is_named(health) && !health.contains(PROMISE)).await;
 
-        partial.ask(Request::AddDevices { first: (FIRST + 1).to_string(), count: 1 }).await;
+        partial.request(Request::AddDevices { first: (FIRST + 1).to_string(), count: 1 }).await;
         assert!(rehearse(&pair, 1).await["passed_at_ms"].is_u64());
         until_health(&pair, 3, |health| health.contains(PROMISE)).await;
     });
@@ -118,7 +118,7 @@ async fn sign_in_at_node_1(pair: &Pair, users: &[RccUser], front_end: &FrontEnd)
     for user in users {
         sign_in(user).await;
     }
-    pair.order(2, "switchover").await;
+    pair.execute(2, "switchover").await;
     until_node_1_has(pair, 2).await;
 }
 
@@ -140,8 +140,8 @@ fn a_rehearsal_moves_no_user_until_the_nodes_reach_the_front_end_and_then_needs_
 
         // Moved sessions keep the front end's own connection, in both directions.
         for (from, phone) in [(1, 0), (2, 1)] {
-            pair.order(from, "switchover").await;
-            pair.ask_pbx(Request::Ring { device: device(phone), from: None }).await;
+            pair.execute(from, "switchover").await;
+            pair.pbx_request(Request::Ring { device: device(phone), from: None }).await;
             pair.views_are_true(&users).await;
         }
 
@@ -165,7 +165,7 @@ fn undelivered_events_are_a_problem_and_a_takeover_proves_only_the_way_that_clie
         sign_in_at_node_1(&pair, &users, &front_end).await;
         until_health(&pair, 3, |health| health.contains("untested for requests from Lync at node2")).await;
         pair.kill(1);
-        pair.ask_pbx(Request::Ring { device: device(0), from: None }).await;
+        pair.pbx_request(Request::Ring { device: device(0), from: None }).await;
         let problem = format!("front end 127.0.0.1 at port {}, so the events of 1 session wait", address.port());
         until_health(&pair, 3, |health| health.contains(&problem)).await;
         front_end.connect(pair.sip[&2]).await.unwrap();

@@ -67,7 +67,7 @@ impl Site {
 
     async fn all_see_a_call(&self) {
         for n in 0..self.users.len() {
-            self.pair.ask_pbx(Request::Ring { device: device(n), from: Some("+14165550199".into()) }).await;
+            self.pair.pbx_request(Request::Ring { device: device(n), from: Some("+14165550199".into()) }).await;
         }
         let ringing = self.users.iter().map(|user| user.until(PATIENCE, |view| view.in_phase(Phase::Alerting)));
         assert!(join_all(ringing).await.iter().all(Option::is_some));
@@ -176,7 +176,7 @@ fn a_drain_ends_and_its_users_return_if_the_other_node_loses_the_phone_system() 
         limit_requests(&site.pair.phones.pbx, 50);
         let losing = async {
             site.pair.until_status(2, |status| sessions(status) > 0).await;
-            site.pair.ask_pbx(Request::DropAnswers { link: "pbx2".into(), every: 1 }).await;
+            site.pair.pbx_request(Request::DropAnswers { link: "pbx2".into(), every: 1 }).await;
             limit_requests(&site.pair.phones.pbx, 0);
         };
         let ((_, reply), ()) = tokio::join!(site.pair.ctl(1, &["drain"]), losing);

@@ -26,7 +26,7 @@ use crate::support::wait::{WAIT, WAIT_FOR_CTL, accept_if};
 const ASKED_AFTER: usize = 10;
 
 /// Sends one request after the other. Returns the errors.
-async fn ask_during(user: &RccUser, is_over: &Cell<bool>) -> Vec<String> {
+async fn request_during(user: &RccUser, is_over: &Cell<bool>) -> Vec<String> {
     let (mut after, mut wrong) = (0, Vec::new());
     while after < ASKED_AFTER {
         after += usize::from(is_over.get());
@@ -48,7 +48,7 @@ async fn all_ask<T>(users: &[RccUser], moving: impl Future<Output = T>) -> T {
         is_over.set(true);
         moved
     };
-    let asking = join_all(users.iter().map(|user| ask_during(user, &is_over)));
+    let asking = join_all(users.iter().map(|user| request_during(user, &is_over)));
     let (moved, wrong) = tokio::join!(moving, asking);
     assert_eq!(wrong.concat(), Vec::<String>::new());
     moved
@@ -278,7 +278,7 @@ fn a_question_that_is_open_at_a_switchover_is_asked_again_by_the_other_node() {
         let asking = tokio::task::spawn_local(async move { user.do_not_disturb().await });
         is_asked(&pair, 0).await;
         for request in [Request::Dnd { device: device(0), on: true }, Request::Heal { link: None }] {
-            assert!(pair.ask_pbx(request).await.is_ok());
+            assert!(pair.pbx_request(request).await.is_ok());
         }
         let (is_done, reply) = pair.ctl(from, &["switchover"]).await;
         assert!(is_done, "{reply:#}");

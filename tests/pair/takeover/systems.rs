@@ -10,7 +10,7 @@ use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
 use crate::support::pair::{self, Beside, PATIENCE, Pair, device};
-use crate::support::pbx::{calls, order};
+use crate::support::pbx::{calls, execute};
 use crate::support::wait::until_async;
 
 const USERS: usize = 4;
@@ -89,7 +89,7 @@ impl Site {
         let Reply::Call { call } = to.control(ring).await else { panic!("{extension} does not ring") };
         let is_answered = |party: &lyncpin_lab::pbx::PartySeen| party.is_device && party.state == LocalState::Connected;
         found(to, |seen| seen.call == call && seen.parties.iter().any(is_answered)).await;
-        order(from, Request::Answer { device: None, call: Some(dialled.call) }).await;
+        execute(from, Request::Answer { device: None, call: Some(dialled.call) }).await;
     }
 
     /// A user of one system calls a user of the other, who answers. Returns the call's id on either side.

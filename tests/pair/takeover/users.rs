@@ -101,7 +101,7 @@ fn a_loss_of_most_users_is_accepted_once_for_both_nodes_and_no_new_machine_cause
 }
 
 /// One request of an administrator. `None`: no answer.
-fn ask(node: SocketAddr, method: &str, path: &str, body: &Value) -> Option<(u16, Value)> {
+fn send_request(node: SocketAddr, method: &str, path: &str, body: &Value) -> Option<(u16, Value)> {
     let request = Request::new(node, method, path).operator("grace").json(body);
     request.timeout(Duration::from_secs(20)).send().ok().map(Response::status_and_json)
 }
@@ -123,14 +123,14 @@ fn count_up(
     let (mut done, mut unknown) = (Vec::new(), Vec::new());
     let path = format!("/api/v1/users/{}", ID.replace('@', "%40"));
     while !is_over.load(Ordering::Relaxed) {
-        let Some((200, entry_now)) = ask(node, "GET", &path, &Value::Null) else {
+        let Some((200, entry_now)) = send_request(node, "GET", &path, &Value::Null) else {
             std::thread::sleep(Duration::from_millis(20));
             continue;
         };
         let (title, version) = (entry_now["title"].as_str().unwrap_or_default(), &entry_now["version"]);
         let number: usize = title.split(' ').next().and_then(|number| number.parse().ok()).unwrap_or(0);
         let next = format!("{} {administrator}", number + 1);
-        match ask(node, "PUT", &format!("{path}?version={version}"), &entry(&next)) {
+        match send_request(node, "PUT", &format!("{path}?version={version}"), &entry(&next)) {
             Some((200, _)) => {
                 count.fetch_add(1, Ordering::Relaxed);
                 done.push(next);
@@ -147,10 +147,10 @@ fn count_up(
 async fn conflict(pair: &Pair, path: &str) {
     // Without an answer, or with 503, the outcome is unknown: the entry is read again.
     let change = |node: u32, version: &Value, title: &str| {
-        ask(pair.admin_address(node), "PUT", &format!("{path}?version={version}"), &entry(title))
+        send_request(pair.admin_address(node), "PUT", &format!("{path}?version={version}"), &entry(title))
     };
     let both = || {
-        let (200, seen) = ask(pair.admin_address(1), "GET", path, &Value::Null)? else { return None };
+        let (200, seen) = send_request(pair.admin_address(1), "GET", path, &Value::Null)? else { return None };
         let (200, _) = change(1, &seen["version"], "first")? else { return None };
         let (409, refused) = change(2, &seen["version"], "second")? else { return None };
         Some(refused)
@@ -169,9 +169,9 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
         fs::write(&file, three_of(&all)).unwrap();
         assert!(pair.ctl(1, &["reload"]).await.0);
         pair.until_status(2, |status| count(status) == Some(3)).await;
-        let entered = ask(pair.admin_address(1), "POST", "/api/v1/users", &entry("0")).unwrap();
+        let entered = send_request(pair.admin_address(1), "POST", "/api/v1/users", &entry("0")).unwrap();
         assert_eq!((entered.0, &entered.1["id"]), (200, &json!(ID)), "{entered:?}");
-        let at_node_2 = |path| ask(pair.admin_address(2), "GET", path, &Value::Null).unwrap().1;
+        let at_node_2 = |path| send_request(pair.admin_address(2), "GET", path, &Value::Null).unwrap().1;
         until("node 2 lists the user", || at_node_2("/api/v1/users?source=entered")["total"] == 1).await;
         assert_eq!(at_node_2("/api/v1/node")["service"]["users"]["count"], 4, "a listed user is in use");
         pair.kill(1);
@@ -205,7 +205,7 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
         let path = format!("/api/v1/users/{}", ID.replace('@', "%40"));
         for id in [1, 2] {
             let read = || -> usize {
-                let (_, entry) = ask(pair.admin_address(id), "GET", &path, &Value::Null).unwrap();
+                let (_, entry) = send_request(pair.admin_address(id), "GET", &path, &Value::Null).unwrap();
                 entry["title"].as_str().and_then(|title| title.split(' ').next()?.parse().ok()).unwrap()
             };
             // A node answers from its own copy, which may lag behind a change that the other node has acknowledged.

@@ -8,7 +8,7 @@ use lyncpin_lab::pbx::Request;
 use serde_json::Value;
 
 use self::tenant::Tenant;
-use crate::support::http::ask;
+use crate::support::http::send_request;
 use crate::support::lines::Cables;
 use crate::support::pair::{Beside, Pair, account, device, run};
 use crate::support::size;
@@ -17,12 +17,12 @@ use crate::support::wait::{WAIT, Wait, accept_if};
 const SLOWLY: Wait = WAIT.every_ms(200).at_most_s(120);
 
 async fn talk(pair: &Pair, n: usize) {
-    assert!(pair.ask_pbx(Request::Ring { device: device(n), from: Some("+14165550199".into()) }).await.is_ok());
-    assert!(pair.ask_pbx(Request::Answer { device: Some(device(n)), call: None }).await.is_ok());
+    assert!(pair.pbx_request(Request::Ring { device: device(n), from: Some("+14165550199".into()) }).await.is_ok());
+    assert!(pair.pbx_request(Request::Answer { device: Some(device(n)), call: None }).await.is_ok());
 }
 
 async fn hang_up(pair: &Pair, n: usize) {
-    assert!(pair.ask_pbx(Request::Hangup { device: device(n), call: None }).await.is_ok());
+    assert!(pair.pbx_request(Request::Hangup { device: device(n), call: None }).await.is_ok());
 }
 
 async fn until_shown(graph: &Graph, users: &[usize]) {
@@ -51,7 +51,7 @@ fn calls_are_shown_after_a_late_consent_and_through_a_drain_and_a_kill() {
             talk(&pair, n).await;
         }
 
-        let status = async || ask(pair.admin_address(1), "", "GET", "/api/v1/cluster", Value::Null).await.1;
+        let status = async || send_request(pair.admin_address(1), "", "GET", "/api/v1/cluster", Value::Null).await.1;
         let texts = ["Presence.ReadWrite.All", "the certificate of [teams] expires"];
         let is_reported = |status: &Value| {
             texts.iter().all(|text| status.to_string().contains(text))
@@ -82,9 +82,9 @@ fn calls_are_shown_after_a_late_consent_and_through_a_drain_and_a_kill() {
         }
 
         let before = [first, second].map(turns);
-        pair.order(first, "drain").await;
+        pair.execute(first, "drain").await;
         SLOWLY.until("the other node sends", || turns(second) > before[1]).await;
-        pair.order(first, "undrain").await;
+        pair.execute(first, "undrain").await;
         SLOWLY.until("the first node sends again", || turns(first) > before[0]).await;
 
         graph.set_unreliable(true);
@@ -119,7 +119,7 @@ fn a_refusal_for_one_person_names_that_person_and_renews_no_token() {
         let issued = graph.tokens_issued();
 
         talk(&pair, 0).await;
-        let status = async || ask(pair.admin_address(1), "", "GET", "/api/v1/cluster", Value::Null).await.1;
+        let status = async || send_request(pair.admin_address(1), "", "GET", "/api/v1/cluster", Value::Null).await.1;
         let names_person = |status: &Value| status.to_string().contains(&format!("fails for {}", account(0).user));
         SLOWLY.until_async("the person is named", async || accept_if(status().await, names_person)).await;
         talk(&pair, 2).await;

@@ -13,7 +13,7 @@ use lyncpin_proto::csta::{
     ConnectionId, DeviceRef, ED3, Event, EventBody, Outcome, Payload, RedirectionRef, Service, encode,
 };
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, InvokeId};
 use proptest::prelude::*;
 use quick_xml::Reader;
 use quick_xml::events::Event as Markup;
@@ -269,9 +269,9 @@ fn the_links_own_requests_have_the_schemas_types() {
         for step in 0..5 {
             let mut outputs = match step {
                 0 => driver.send_own(LinkRequest::Login, now),
-                1 => driver.send_own(LinkRequest::AskStatus, now),
+                1 => driver.send_own(LinkRequest::QueryStatus, now),
                 2 => driver.send_own(LinkRequest::ResetTimer, now),
-                3 => driver.send(Ticket(1), &service, now),
+                3 => driver.send(InvokeId(1), &service, now),
                 _ => driver.send_own(LinkRequest::Logout, now),
             }
             .expect("it can be written");

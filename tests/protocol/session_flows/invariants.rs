@@ -9,8 +9,8 @@ use super::rig::Rig;
 fn a_damaged_session_violates_an_invariant() {
     type Damage = fn(&mut Session);
     let cases: [(Damage, SessionViolation); 6] = [
-        (|session| session.asked.push(session.asked[0].clone()), SessionViolation::RequestTwice),
-        (|session| session.asked[0].open.is_question = true, SessionViolation::CommandNotRecorded),
+        (|session| session.pending_commands.push(session.pending_commands[0].clone()), SessionViolation::RequestTwice),
+        (|session| session.pending_commands[0].open.is_query = true, SessionViolation::CommandNotRecorded),
         (|session| session.monitors.clear(), SessionViolation::StrayMonitor),
         (|session| session.dialog.local_cseq = 0, SessionViolation::CSeqOutOfOrder),
         (|session| session.outbox.lane = Lane::Idle, SessionViolation::OutboxStalled),

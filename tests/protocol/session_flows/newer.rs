@@ -40,12 +40,12 @@ fn request(name: &str) -> Input {
     Input::Request { flow: FlowId(1), message: Box::new(sample(name)) }
 }
 
-fn settled(effects: &[Effect], outcome: Outcome) -> Input {
-    let ask = effects.iter().find_map(|effect| match effect {
-        Effect::Invoke { ask, .. } => Some(*ask),
+fn completed(effects: &[Effect], outcome: Outcome) -> Input {
+    let request_id = effects.iter().find_map(|effect| match effect {
+        Effect::Invoke { request_id, .. } => Some(*request_id),
         _ => None,
     });
-    Input::Settled { ask: ask.expect("the PBX is asked"), result: Ok(outcome) }
+    Input::Completed { request_id: request_id.expect("the PBX is asked"), result: Ok(outcome) }
 }
 
 /// A monitored session, with two open services and two waiting requests.
@@ -57,11 +57,11 @@ fn busy(cx: Context<'_>) -> Session {
     session.step(cx, request("A04-c2g-ACK.sip"));
     session.step(cx, Input::LinkUp { features: None });
     let asked = session.step(cx, request("A07-c2g-INFO-MonitorStart.sip"));
-    let asked = session.step(cx, settled(&asked, Outcome::MonitorStart { xref: "x1".into(), existing_calls: None }));
-    session.step(cx, settled(&asked, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None }));
+    let asked = session.step(cx, completed(&asked, Outcome::MonitorStart { xref: "x1".into(), existing_calls: None }));
+    session.step(cx, completed(&asked, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None }));
     session.step(cx, request("I01-c2g-INFO-SetForwarding.sip"));
     session.step(cx, request("I07-c2g-INFO-SetDoNotDisturb.sip"));
-    for asked in &session.asked {
+    for asked in &session.pending_commands {
         let (open, namespace, service) = (asked.open.clone(), asked.namespace.clone(), asked.service.clone());
         session.waiting.push(Waiting { open, namespace, service, until: asked.answer_by });
     }
@@ -93,9 +93,9 @@ async fn newer_fields_of_a_list_element_stay_with_that_element() {
     let loaded = older.load::<Session>(ID).unwrap().unwrap();
     let mut taken = loaded.value;
     // One service gets its response, the other one changes. The request that waited longest has been handled.
-    let first = taken.asked[0].ask;
-    taken.step(cx, Input::Settled { ask: first, result: Ok(Outcome::SetForwarding) });
-    taken.asked[0].is_unsettled = true;
+    let first = taken.pending_commands[0].request_id;
+    taken.step(cx, Input::Completed { request_id: first, result: Ok(Outcome::SetForwarding) });
+    taken.pending_commands[0].is_unresolved = true;
     taken.waiting.remove(0);
     older.commit(ID, loaded.version, Claims::default(), &taken).await.unwrap();
 

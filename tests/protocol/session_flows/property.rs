@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, LocalState, Outcome,
     PartyInSnapshot, Service,
@@ -13,7 +13,7 @@ use lyncpin_proto::machine::effect::Effect;
 use lyncpin_proto::machine::input::{FlowId, Input};
 use lyncpin_proto::machine::outbox::Lane;
 use lyncpin_proto::machine::rules::Rules;
-use lyncpin_proto::machine::session::{Context, OpenQuestions, Session, UNRECORDED_MAX};
+use lyncpin_proto::machine::session::{Context, OpenQueries, Session, UNRECORDED_MAX};
 use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
 use lyncpin_proto::machine::transaction::OpenRequest;
 use lyncpin_proto::sip::Message;
@@ -64,14 +64,14 @@ struct World {
     starts: u32,
     /// CSeq of our requests that no connection has accepted.
     undelivered: BTreeSet<u32>,
-    open: Vec<(ServiceId, Service)>,
+    open: Vec<(RequestId, Service)>,
     generation: u32,
     made: u32,
     /// INFOs by branch: time of the first copy, number of copies, number of responses.
     infos: BTreeMap<String, (Moment, u32, u32)>,
     /// INFOs that caused a change at the PBX.
     commands: BTreeSet<String>,
-    open_questions: OpenQuestions,
+    open_queries: OpenQueries,
     /// Calls that another device has answered, and their later ids. If they still ring here, the client may not see them.
     answered_elsewhere: BTreeSet<String>,
 }
@@ -111,7 +111,7 @@ impl World {
             made: 0,
             infos: BTreeMap::new(),
             commands: BTreeSet::new(),
-            open_questions: OpenQuestions::default(),
+            open_queries: OpenQueries::default(),
             answered_elsewhere: BTreeSet::new(),
         }
     }
@@ -228,7 +228,7 @@ impl World {
         if self.open.is_empty() {
             return;
         }
-        let (ask, service) = self.open.remove(usize::from(a) % self.open.len());
+        let (request_id, service) = self.open.remove(usize::from(a) % self.open.len());
         let result = match b % 16 {
             0 => Err(LinkFailed::TimedOut),
             1 => Err(LinkFailed::NotSent),
@@ -237,7 +237,7 @@ impl World {
             4 => Ok(Outcome::HoldCall),
             _ => Ok(self.outcome(&service, b, c)),
         };
-        self.step(Input::Settled { ask, result });
+        self.step(Input::Completed { request_id, result });
     }
 
     fn fresh(&mut self) -> ConnectionId {
@@ -365,8 +365,8 @@ impl World {
             0 => self.step(Input::LinkDown),
             1 => {
                 self.step(Input::LinkDown);
-                for (ask, _) in std::mem::take(&mut self.open) {
-                    self.step(Input::Settled { ask, result: Err(LinkFailed::Lost) });
+                for (request_id, _) in std::mem::take(&mut self.open) {
+                    self.step(Input::Completed { request_id, result: Err(LinkFailed::Lost) });
                 }
             }
             _ => {
@@ -401,7 +401,7 @@ impl World {
         let effects = self.session.resume(Context { rules: &self.rules, now: self.now });
         self.state = serde_json::to_string(&self.session).expect("JSON");
         self.check(effects, true, true, None);
-        for (flow, message) in self.open_questions.take() {
+        for (flow, message) in self.open_queries.take() {
             if let Some(seen) = self.infos.get_mut(&branch_of(&message)) {
                 seen.0 = self.now;
             }
@@ -439,7 +439,7 @@ impl World {
             _ => None,
         };
         let effects = self.session.step(Context { rules: &self.rules, now: self.now }, input);
-        self.open_questions.update(&self.session, request);
+        self.open_queries.update(&self.session, request);
         let is_series = was_series || !self.session.outbox.is_answering;
         let blocked = blocked.filter(|_| !is_series);
         let before = std::mem::replace(&mut self.state, serde_json::to_string(&self.session).expect("JSON"));
@@ -483,12 +483,12 @@ impl World {
                     }
                     self.last_sent = Some(message);
                 }
-                Effect::Invoke { ask, service, .. } => {
+                Effect::Invoke { request_id, service, .. } => {
                     if service.changes_world() {
-                        let asked = self.session.asked.iter().find(|asked| asked.ask == ask).expect("recorded first");
+                        let asked = self.session.pending_commands.iter().find(|asked| asked.request_id == request_id).expect("recorded first");
                         assert!(self.commands.insert(asked.open.vias[0].clone()), "asked twice: {service:?}");
                     }
-                    self.open.push((ask, service));
+                    self.open.push((request_id, service));
                 }
                 Effect::End(_) => self.is_over = true,
                 Effect::Note(_) | Effect::Recovered | Effect::HasCalls(_) | Effect::PhoneChanged { .. } => {}
@@ -508,7 +508,7 @@ impl World {
             assert!(*answers <= *times, "{branch}: {answers} answers to {times} requests");
             assert!(*answers >= 1 || !is_due, "{branch} unanswered");
         }
-        assert!(s.asked.len() <= OPEN_MAX && s.waiting.len() <= OPEN_MAX);
+        assert!(s.pending_commands.len() <= OPEN_MAX && s.waiting.len() <= OPEN_MAX);
         let is_empty = s.outbox.lane == Lane::Idle && s.outbox.waiting.is_empty() && s.outbox.returned.is_none();
         let is_empty = is_empty && s.outbox.returned_next.is_empty();
         if is_empty && !s.monitors.is_empty() {
@@ -530,7 +530,7 @@ impl World {
         self.open.clear();
         self.step(Input::LinkUp { features: None });
         for _ in 0..2_000 {
-            if let Some((ask, service)) = (!self.open.is_empty()).then(|| self.open.remove(0)) {
+            if let Some((request_id, service)) = (!self.open.is_empty()).then(|| self.open.remove(0)) {
                 let outcome = match &service {
                     Service::SnapshotDevice { .. } => snapshot(actual),
                     Service::SnapshotCall { call } => {
@@ -539,7 +539,7 @@ impl World {
                     }
                     service => self.outcome(service, 0, 0),
                 };
-                self.step(Input::Settled { ask, result: Ok(outcome) });
+                self.step(Input::Completed { request_id, result: Ok(outcome) });
             } else if matches!(self.session.outbox.lane, Lane::InFlight(_)) {
                 self.answer(200, 1);
             } else if matches!(self.session.outbox.lane, Lane::Idle) {
@@ -550,7 +550,7 @@ impl World {
         }
         self.step(Input::Missed);
         for _ in 0..2_000 {
-            if let Some((ask, service)) = (!self.open.is_empty()).then(|| self.open.remove(0)) {
+            if let Some((request_id, service)) = (!self.open.is_empty()).then(|| self.open.remove(0)) {
                 let outcome = match &service {
                     Service::SnapshotDevice { .. } => snapshot(actual),
                     Service::SnapshotCall { call } => {
@@ -558,10 +558,10 @@ impl World {
                     }
                     service => self.outcome(service, 0, 0),
                 };
-                self.step(Input::Settled { ask, result: Ok(outcome) });
+                self.step(Input::Completed { request_id, result: Ok(outcome) });
             } else if matches!(self.session.outbox.lane, Lane::InFlight(_)) {
                 self.answer(200, 1);
-            } else if !self.session.asked.is_empty() {
+            } else if !self.session.pending_commands.is_empty() {
                 // Calls that are missing in the snapshot may still be reported.
                 self.wait(1_000);
             }
@@ -585,7 +585,7 @@ impl World {
             .map(|(id, state)| ((*id).to_owned(), *state))
             .collect();
         assert_eq!(seen, wanted);
-        assert!(self.session.asked.is_empty() && self.session.waiting.is_empty(), "everything is answered");
+        assert!(self.session.pending_commands.is_empty() && self.session.waiting.is_empty(), "everything is answered");
     }
 }
 

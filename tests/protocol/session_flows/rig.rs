@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Features, LocalState, Outcome, PartyInSnapshot, Payload,
     decode, encode,
@@ -15,7 +15,7 @@ use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::effect::{Effect, Note};
 use lyncpin_proto::machine::input::{FlowId, Input, Retire};
 use lyncpin_proto::machine::rules::Rules;
-use lyncpin_proto::machine::session::{Batch, Context, OpenQuestions, Session};
+use lyncpin_proto::machine::session::{Batch, Context, OpenQueries, Session};
 use lyncpin_proto::machine::sign_in::{SignIn, sign_in};
 use lyncpin_proto::machine::transaction::OpenRequest;
 use lyncpin_proto::sip::{Message, StartLine};
@@ -86,7 +86,7 @@ pub struct Rig {
     session: Option<Session>,
     /// The session's stored record: all that remains after a restart.
     record: Vec<u8>,
-    open_questions: OpenQuestions,
+    open_queries: OpenQueries,
     cseq: u32,
     /// Headers of each client request, unless its line sets another value; `-` removes one.
     client: Vec<(String, String)>,
@@ -100,8 +100,8 @@ pub struct Rig {
     /// The message sent with each of our CSeq numbers. A number is never used for two different messages.
     sent: BTreeMap<u32, Bytes>,
     hop: String,
-    open: VecDeque<ServiceId>,
-    failed: Option<ServiceId>,
+    open: VecDeque<RequestId>,
+    failed: Option<RequestId>,
     generation: u32,
     /// The link is up, but the session has not been notified yet.
     is_link_ahead: bool,
@@ -117,7 +117,7 @@ impl Rig {
             now: Moment(1_000_000),
             session: None,
             record: Vec::new(),
-            open_questions: OpenQuestions::default(),
+            open_queries: OpenQueries::default(),
             cseq: 0,
             client: Vec::new(),
             show: ["Unsupported", "Min-SE", "Accept", "Accept-Encoding", "Retry-After", "Warning", "Session-Expires"]
@@ -186,8 +186,8 @@ impl Rig {
             "later" => self.open.rotate_left(1),
             "late" => match decode(expand(rest).as_bytes()).expect("the script's XML is good").payload {
                 Payload::Outcome(outcome) => {
-                    let ask = self.failed.expect("one failed before");
-                    self.step(Input::Settled { ask, result: Ok(outcome) });
+                    let request_id = self.failed.expect("one failed before");
+                    self.step(Input::Completed { request_id, result: Ok(outcome) });
                 }
                 other => panic!("not an outcome: {other:?}"),
             },
@@ -243,9 +243,9 @@ impl Rig {
             "wait" => self.wait(rest.parse().expect("milliseconds")),
             "resume" => self.resume(),
             "restart" => {
-                let questions = self.open_questions.take();
+                let queries = self.open_queries.take();
                 self.resume();
-                for (flow, message) in questions {
+                for (flow, message) in queries {
                     self.step(Input::Request { flow, message });
                 }
             }
@@ -436,14 +436,14 @@ impl Rig {
                 other => panic!("not an outcome: {other:?}"),
             },
         };
-        let ask = self.open.pop_front().expect("a service is open");
-        self.step(Input::Settled { ask, result: Ok(outcome) });
+        let request_id = self.open.pop_front().expect("a service is open");
+        self.step(Input::Completed { request_id, result: Ok(outcome) });
     }
 
     fn fails(&mut self, why: LinkFailed) {
-        let ask = self.open.pop_front().expect("a service is open");
-        self.failed = Some(ask);
-        self.step(Input::Settled { ask, result: Err(why) });
+        let request_id = self.open.pop_front().expect("a service is open");
+        self.failed = Some(request_id);
+        self.step(Input::Completed { request_id, result: Err(why) });
     }
 
     fn step(&mut self, input: Input) {
@@ -464,7 +464,7 @@ impl Rig {
         };
         let effects = session.step(Context { rules: &self.rules, now: self.now }, input);
         assert_eq!(session.check_invariants(&effects), Ok(()), "after\n{}", self.transcript);
-        self.open_questions.update(session, request);
+        self.open_queries.update(session, request);
         let record = serde_json::to_value(&*session).expect("a record is JSON");
         let again: Session = serde_json::from_value(record.clone()).expect("and reads back");
         assert_eq!(serde_json::to_value(&again).expect("JSON"), record);
@@ -508,7 +508,7 @@ impl Rig {
         let mut session: Session = serde_json::from_slice(&self.record).expect("and reads back");
         self.open.clear();
         self.batching = None;
-        self.open_questions = OpenQuestions::default();
+        self.open_queries = OpenQueries::default();
         session.begin_as_recorded();
         let effects = session.resume(Context { rules: &self.rules, now: self.now });
         assert_eq!(session.check_invariants(&effects), Ok(()), "after\n{}", self.transcript);
@@ -557,8 +557,8 @@ impl Rig {
                     self.last_sent = Some(message);
                     line
                 }
-                Effect::Invoke { ask, service, .. } => {
-                    self.open.push_back(ask);
+                Effect::Invoke { request_id, service, .. } => {
+                    self.open.push_back(request_id);
                     format!("pbx {}", compact(&encode(&Payload::Service(service), "")))
                 }
                 Effect::Recovered => continue,

@@ -32,7 +32,7 @@ fn a_bye_into_the_old_connection_is_noticed_soon() {
 
 #[test]
 fn the_checks_end_and_are_slower_on_a_full_node() {
-    let questions = |calls: usize, within_ms: u64| {
+    let queries = |calls: usize, within_ms: u64| {
         let mut rig = after(&ANSWERED);
         rig.peers.set_calls("pbx1", calls);
         run(&mut rig, "resume");
@@ -40,9 +40,9 @@ fn the_checks_end_and_are_slower_on_a_full_node() {
         assert_eq!(rig.phone("lync").live() + rig.phone("pbx1").live(), 2);
         rig.transcript.matches("< pbx1: UPDATE").count()
     };
-    assert_eq!(questions(1, 10_000), 6);
-    assert_eq!(questions(5_000, 60_000), 3);
-    assert_eq!(questions(1, 1_800_000), questions(1, 1_100_000));
+    assert_eq!(queries(1, 10_000), 6);
+    assert_eq!(queries(5_000, 60_000), 3);
+    assert_eq!(queries(1, 1_800_000), queries(1, 1_100_000));
 }
 
 /// A planned switchover: the peers work, and repeat their last response to a repeated INVITE (RFC 3261 §17.2.1).

@@ -11,7 +11,7 @@ use lyncpin_proto::csta::Service;
 use tokio::time::sleep;
 
 use crate::goals::place::PATIENCE;
-use crate::history::Asked;
+use crate::history::PbxRequest;
 
 /// Longer than the interval at which a standby looks for further phones.
 const QUIET: Duration = Duration::from_secs(4);
@@ -65,7 +65,7 @@ impl Requests {
             if let Occurrence::Service { peer, service, .. } = entry.kind
                 && !matches!(service, Service::RequestSystemStatus { .. })
             {
-                let phone = Asked::of(0, 0, &service, true).user;
+                let phone = PbxRequest::of(0, 0, &service, true).user;
                 self.served.push(Served { after_ms, peer, name: service.name(), phone });
             }
         }

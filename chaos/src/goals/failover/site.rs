@@ -207,7 +207,7 @@ impl Site {
             return self.control(Request::Ring { device, from: Some(OUTSIDE.to_owned()) }).await;
         };
         let exchange = exchange.clone();
-        tokio::task::spawn_blocking(move || exchange.ask(&format!("outside dial {device}"))).await??;
+        tokio::task::spawn_blocking(move || exchange.request(&format!("outside dial {device}"))).await??;
         Ok(())
     }
 

@@ -18,7 +18,7 @@ use openraft::raft::{
 };
 use openraft::type_config::alias::SnapshotOf;
 
-use super::{Answer, Net, NoAnswer, Question};
+use super::{Answer, Net, NoAnswer, PeerRequest};
 
 /// The time limit for an append, as in the product's links. openraft's own time limit for an append is one heartbeat.
 const APPEND_MS: u64 = 2_000;
@@ -36,7 +36,7 @@ impl Peers for Links {
         let Self { net, own } = self.clone();
         Box::pin(async move {
             let within = Duration::from_millis(PROPOSAL_MS);
-            match net.ask(own, leader, Question::Propose(command), within).await {
+            match net.request(own, leader, PeerRequest::Propose(command), within).await {
                 Ok(Answer::Propose(proposed)) => proposed,
                 Err(NoAnswer::TimedOut) => Proposed::Failed(CommitError::TimedOut),
                 _ => Proposed::Failed(CommitError::Lost),
@@ -47,7 +47,7 @@ impl Peers for Links {
     fn read_index(&self, leader: u64) -> BoxFuture<'static, Result<Option<u64>, CommitError>> {
         let Self { net, own } = self.clone();
         Box::pin(async move {
-            match net.ask(own, leader, Question::ReadIndex, Duration::from_millis(PROPOSAL_MS)).await {
+            match net.request(own, leader, PeerRequest::ReadIndex, Duration::from_millis(PROPOSAL_MS)).await {
                 Ok(Answer::ReadIndex(read)) => read,
                 _ => Err(CommitError::NoQuorum),
             }
@@ -57,7 +57,7 @@ impl Peers for Links {
     fn compare(&self, voter: u64, voter_state: VoterState) -> BoxFuture<'static, Option<VoterState>> {
         let Self { net, own } = self.clone();
         Box::pin(async move {
-            match net.ask(own, voter, Question::VoterState(voter_state), COMPARE_TIMEOUT).await {
+            match net.request(own, voter, PeerRequest::VoterState(voter_state), COMPARE_TIMEOUT).await {
                 Ok(Answer::VoterState(answer)) => Some(answer),
                 _ => None,
             }
@@ -66,7 +66,7 @@ impl Peers for Links {
 
     fn probe(&self, voter: u64, probe: Probe) -> BoxFuture<'static, bool> {
         let Self { net, own } = self.clone();
-        Box::pin(async move { net.ask(own, voter, Question::Probe(probe), PROBE_TIMEOUT).await.is_ok() })
+        Box::pin(async move { net.request(own, voter, PeerRequest::Probe(probe), PROBE_TIMEOUT).await.is_ok() })
     }
 }
 
@@ -74,11 +74,11 @@ impl RaftNetworkFactory<Types> for Links {
     type Network = Network;
 
     async fn new_client(&mut self, target: u64, _: &Voter) -> Network {
-        Network { links: self.clone(), target, asks: Question::Append }
+        Network { links: self.clone(), target, asks: PeerRequest::Append }
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, _: &Voter) -> Network {
-        Network { links: self.clone(), target, asks: Question::Heartbeat }
+        Network { links: self.clone(), target, asks: PeerRequest::Heartbeat }
     }
 }
 
@@ -86,12 +86,12 @@ pub struct Network {
     links: Links,
     target: u64,
     /// The kind of request that carries an append.
-    asks: fn(AppendEntriesRequest<Types>) -> Question,
+    asks: fn(AppendEntriesRequest<Types>) -> PeerRequest,
 }
 
 impl Network {
-    async fn ask(&self, question: Question, within: Duration) -> Result<Answer, NoAnswer> {
-        self.links.net.ask(self.links.own, self.target, question, within).await
+    async fn request(&self, request: PeerRequest, within: Duration) -> Result<Answer, NoAnswer> {
+        self.links.net.request(self.links.own, self.target, request, within).await
     }
 }
 
@@ -112,7 +112,7 @@ impl RaftNetworkV2<Types> for Network {
     ) -> Result<AppendResult<Types>, RPCError<Types>> {
         let within = option.hard_ttl().max(Duration::from_millis(APPEND_MS));
         let (previous, last) = (request.prev_log_id, request.last_log_id());
-        match self.ask((self.asks)(request), within).await {
+        match self.request((self.asks)(request), within).await {
             Ok(Answer::Append(answer)) => Ok(answer.into_result(previous, last)),
             Ok(_) => Err(failed(NoAnswer::Failed)),
             Err(error) => Err(failed(error)),
@@ -124,7 +124,7 @@ impl RaftNetworkV2<Types> for Network {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        match self.ask(Question::Vote(request), option.hard_ttl()).await {
+        match self.request(PeerRequest::Vote(request), option.hard_ttl()).await {
             Ok(Answer::Vote(answer)) => Ok(answer),
             Ok(_) => Err(failed(NoAnswer::Failed)),
             Err(error) => Err(failed(error)),
@@ -136,7 +136,7 @@ impl RaftNetworkV2<Types> for Network {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        match self.ask(Question::PreVote(request), option.hard_ttl()).await {
+        match self.request(PeerRequest::PreVote(request), option.hard_ttl()).await {
             Ok(Answer::Vote(answer)) => Ok(answer),
             Ok(_) => Err(failed(NoAnswer::Failed)),
             Err(error) => Err(failed(error)),
@@ -154,7 +154,7 @@ impl RaftNetworkV2<Types> for Network {
         let image = snapshot.snapshot.open().map_err(|error| StreamingError::Network(NetworkError::new(&error)))?;
         let snapshot =
             openraft::storage::Snapshot { meta: snapshot.meta, snapshot: SnapshotTransfer::SnapshotImage(image) };
-        let sending = self.ask(Question::Snapshot(vote, snapshot), Duration::from_millis(INSTALL_MS));
+        let sending = self.request(PeerRequest::Snapshot(vote, snapshot), Duration::from_millis(INSTALL_MS));
         tokio::select! {
             biased;
             sent = sending => match sent {
@@ -171,7 +171,7 @@ impl RaftNetworkV2<Types> for Network {
         request: TransferLeaderRequest<Types>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
-        match self.ask(Question::TransferLeader(request), option.hard_ttl()).await {
+        match self.request(PeerRequest::TransferLeader(request), option.hard_ttl()).await {
             Ok(Answer::TransferLeader(answer)) => Ok(answer),
             Ok(_) => Err(failed(NoAnswer::Failed)),
             Err(error) => Err(failed(error)),

@@ -36,7 +36,7 @@ const RESET_US: u64 = 500;
 
 /// A request of one node to another.
 #[derive(Clone)]
-pub enum Question {
+pub enum PeerRequest {
     Append(AppendEntriesRequest<Types>),
     /// An `Append` without entries. No other request waits for it.
     Heartbeat(AppendEntriesRequest<Types>),
@@ -52,7 +52,7 @@ pub enum Question {
     PeerMessage(Vec<u8>),
 }
 
-impl Question {
+impl PeerRequest {
     /// Commands and gateway messages use a stream, which neither loses nor duplicates them.
     /// Consensus must tolerate both.
     fn is_streamed(&self) -> bool {
@@ -114,14 +114,14 @@ pub enum NoAnswer {
 /// A request as it arrives.
 pub struct Arrived {
     pub from: u64,
-    pub question: Question,
+    pub request: PeerRequest,
     pub reply: Reply,
 }
 
 /// The task that waits for the response. It gets only the first one.
 type ReplySlot = Arc<Mutex<Option<oneshot::Sender<Result<Answer, NoAnswer>>>>>;
 
-fn settle(reply_slot: &ReplySlot, answer: Result<Answer, NoAnswer>) {
+fn complete(reply_slot: &ReplySlot, answer: Result<Answer, NoAnswer>) {
     if let Some(reply_slot) = reply_slot.lock().take() {
         // Err: the task no longer waits.
         let _ = reply_slot.send(answer);
@@ -140,7 +140,7 @@ pub struct Reply {
 impl Reply {
     pub(crate) fn send(self, answer: Answer) {
         let Self { net, from, to, is_sent_again, reply_slot } = self;
-        net.carry(machine_of(from), machine_of(to), 0, is_sent_again, move || settle(&reply_slot, Ok(answer)));
+        net.carry(machine_of(from), machine_of(to), 0, is_sent_again, move || complete(&reply_slot, Ok(answer)));
     }
 }
 
@@ -226,7 +226,7 @@ impl Net {
             state.asked.extract_if(.., |(_, to, _)| *to == machine).collect::<Vec<_>>()
         };
         for (from, _, reply_slot) in asked {
-            self.after(RESET_US, machine, from, Box::new(move || settle(&reply_slot, Err(NoAnswer::Gone))));
+            self.after(RESET_US, machine, from, Box::new(move || complete(&reply_slot, Err(NoAnswer::Gone))));
         }
     }
 
@@ -306,48 +306,48 @@ impl Net {
         });
     }
 
-    pub(crate) async fn ask(
+    pub(crate) async fn request(
         &self,
         from: u64,
         to: u64,
-        question: Question,
+        request: PeerRequest,
         within: Duration,
     ) -> Result<Answer, NoAnswer> {
         let (reply_slot, receiver) = oneshot::channel();
         let reply_slot = Arc::new(Mutex::new(Some(reply_slot)));
         let twice = random::happens(self.lock().conditions.twice_permille);
-        if twice && !question.is_streamed() {
-            self.put(from, to, question.clone(), reply_slot.clone());
+        if twice && !request.is_streamed() {
+            self.put(from, to, request.clone(), reply_slot.clone());
         }
-        if question.is_streamed() {
+        if request.is_streamed() {
             let mut state = self.lock();
             let waits = |reply_slot: &ReplySlot| reply_slot.lock().is_some();
             state.asked.retain(|(_, _, reply_slot)| waits(reply_slot));
             state.asked.push((machine_of(from), machine_of(to), reply_slot.clone()));
         }
         // A clone stays here: a lost packet must cause a time-out, not an immediate error.
-        self.put(from, to, question, reply_slot.clone());
+        self.put(from, to, request, reply_slot.clone());
         match timeout(within, receiver).await {
             Ok(answer) => answer.unwrap_or(Err(NoAnswer::Gone)),
             Err(_) => Err(NoAnswer::TimedOut),
         }
     }
 
-    fn put(&self, from: u64, to: u64, question: Question, reply_slot: ReplySlot) {
-        if question.is_large() && self.lock().narrow.contains(&(machine_of(from), machine_of(to))) {
+    fn put(&self, from: u64, to: u64, request: PeerRequest, reply_slot: ReplySlot) {
+        if request.is_large() && self.lock().narrow.contains(&(machine_of(from), machine_of(to))) {
             return;
         }
-        let (net, is_sent_again) = (self.clone(), question.is_sent_again());
-        let bytes = if self.lock().lines.is_empty() { 0 } else { question.bytes() };
+        let (net, is_sent_again) = (self.clone(), request.is_sent_again());
+        let bytes = if self.lock().lines.is_empty() { 0 } else { request.bytes() };
         self.carry(machine_of(from), machine_of(to), bytes, is_sent_again, move || {
             // A request to a replaced voter must not reach the voter in its place.
             let inbox =
                 net.lock().inboxes.get(&machine_of(to)).filter(|(id, _)| *id == to).map(|(_, inbox)| inbox.clone());
             let reply = Reply { net: net.clone(), from: to, to: from, is_sent_again, reply_slot: reply_slot.clone() };
-            let is_taken = inbox.is_some_and(|inbox| inbox.send(Arrived { from, question, reply }).is_ok());
+            let is_taken = inbox.is_some_and(|inbox| inbox.send(Arrived { from, request, reply }).is_ok());
             if !is_taken {
                 net.carry(machine_of(to), machine_of(from), 0, is_sent_again, move || {
-                    settle(&reply_slot, Err(NoAnswer::Gone))
+                    complete(&reply_slot, Err(NoAnswer::Gone))
                 });
             }
         });

@@ -271,7 +271,7 @@ impl Network {
     }
 
     /// The request is answered, even if its sender stops waiting.
-    async fn ask<T: Send + 'static, F>(&self, answer: impl FnOnce(Replica) -> F) -> Result<T, RPCError<Types>>
+    async fn request<T: Send + 'static, F>(&self, answer: impl FnOnce(Replica) -> F) -> Result<T, RPCError<Types>>
     where
         F: Future<Output = Option<T>> + Send + 'static,
     {
@@ -347,7 +347,7 @@ impl RaftNetworkV2<Types> for Network {
             return Err(RPCError::Unreachable(Unreachable::new(&io::Error::from(io::ErrorKind::TimedOut))));
         }
         let (previous, last) = (request.prev_log_id, request.last_log_id());
-        let answer = self.ask(|voter| async move { voter.answer_append(request).await.ok() }).await?;
+        let answer = self.request(|voter| async move { voter.answer_append(request).await.ok() }).await?;
         Ok(answer.into_result(previous, last))
     }
 
@@ -356,7 +356,7 @@ impl RaftNetworkV2<Types> for Network {
         request: VoteRequest<Types>,
         _: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.ask(|voter| async move { voter.answer_vote(request).await.ok() }).await
+        self.request(|voter| async move { voter.answer_vote(request).await.ok() }).await
     }
 
     async fn pre_vote(
@@ -364,7 +364,7 @@ impl RaftNetworkV2<Types> for Network {
         request: VoteRequest<Types>,
         _: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.ask(|voter| async move { voter.answer_pre_vote(request).await.ok() }).await
+        self.request(|voter| async move { voter.answer_pre_vote(request).await.ok() }).await
     }
 
     async fn transfer_leader(
@@ -372,7 +372,7 @@ impl RaftNetworkV2<Types> for Network {
         request: TransferLeaderRequest<Types>,
         _: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
-        self.ask(|voter| async move { voter.raft().handle_transfer_leader(request).await.ok() }).await
+        self.request(|voter| async move { voter.raft().handle_transfer_leader(request).await.ok() }).await
     }
 
     async fn full_snapshot(

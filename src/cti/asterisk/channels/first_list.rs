@@ -36,7 +36,7 @@ pub(super) struct FirstList {
     rows: Vec<ChannelId>,
 }
 
-/// The open questions about the listed channels.
+/// The open queries about the listed channels.
 #[derive(Debug, Default)]
 pub struct Listed {
     pub channels: Vec<ChannelId>,

@@ -12,7 +12,7 @@ use crate::asterisk::channel::Channel;
 use crate::asterisk::channels::Channels;
 use crate::asterisk::number::is_feature_code;
 use crate::asterisk::plan::logged_in_user;
-use crate::asterisk::watch::ask;
+use crate::asterisk::watch::query;
 
 /// Prefix of the ActionIDs that read a device's forwarding after its lamp has changed.
 pub const FORWARDING: &str = "forwarding";
@@ -33,7 +33,7 @@ pub struct Endpoint {
     pub is_unavailable: bool,
     /// The expected user is not logged in there, so its calls are not reported.
     pub is_lent: bool,
-    /// Asterisk was shutting down, and has answered no question about it.
+    /// Asterisk was shutting down, and has answered no query about it.
     pub is_unread: bool,
 }
 
@@ -57,7 +57,7 @@ impl Monitors {
             for (device, Monitor { endpoint, .. }) in self.of_user(extension) {
                 let [family, ..] = &endpoint.forwarding_families;
                 if !family.is_empty() {
-                    outputs.push(ask(read_database(family, extension), FORWARDING, device));
+                    outputs.push(query(read_database(family, extension), FORWARDING, device));
                 }
             }
         } else if let Some(device) = name.strip_prefix("PJSIP/")
@@ -102,7 +102,7 @@ impl Monitors {
     }
 
     /// This channel has ended. A feature code can change a forwarding without changing a lamp.
-    pub fn ask_for_targets(&self, channel: &Channel, outputs: &mut Vec<Output>) {
+    pub fn query_targets(&self, channel: &Channel, outputs: &mut Vec<Output>) {
         let (Some(device), Some(dialled)) = (channel.device(), &channel.dialled) else { return };
         if dialled.is_empty() || !is_feature_code(dialled) {
             return;
@@ -111,12 +111,12 @@ impl Monitors {
         let Some(extension) = &endpoint.extension else { return };
         for (forwarding_type, family) in FORWARDING_TYPES.iter().zip(&endpoint.forwarding_families) {
             if !family.is_empty() {
-                outputs.push(ask(read_database(family, extension), forwarding_type, device));
+                outputs.push(query(read_database(family, extension), forwarding_type, device));
             }
         }
     }
 
-    /// Reports an answer to [`Self::ask_for_targets`] if it differs from the known target.
+    /// Reports an answer to [`Self::query_targets`] if it differs from the known target.
     pub fn compare_target(&mut self, device: &str, forwarding_type: &str, to: &str, outputs: &mut Vec<Output>) {
         let Some(monitor) = self.all.get(device) else { return };
         if monitor.targets.get(forwarding_type).map_or("", String::as_str) != to {
@@ -137,9 +137,9 @@ impl Monitors {
     }
 
     /// No event reports a log-in at a phone. A user logs in with a call, so this is asked when one begins or ends.
-    pub fn ask_for_user(&self, device: &str) -> Option<Output> {
+    pub fn query_user(&self, device: &str) -> Option<Output> {
         self.all.get(device)?.endpoint.expected_user.as_ref()?;
-        Some(ask(logged_in_user(device), USER, device))
+        Some(query(logged_in_user(device), USER, device))
     }
 
     pub fn logged_in(&mut self, device: &str, user: &str, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {

@@ -37,7 +37,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a queue has called this channel directly, without a Local pair.
     pub(super) fn is_queue_member(&self, channel: &Channel) -> Planned<bool> {
-        Ok(self.ask([read_on(&channel.id, "CHANNEL(appname)")])? == ["AppQueue"])
+        Ok(self.query([read_on(&channel.id, "CHANNEL(appname)")])? == ["AppQueue"])
     }
 
     /// Only the host of a conference ends it for all. In every other call the phone could only leave.

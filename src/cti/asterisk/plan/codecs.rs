@@ -24,7 +24,7 @@ const TRANSLATORS: [(&str, &[&str]); 6] = [
 impl<'a> Planner<'a> {
     /// The codecs of a channel. Asterisk writes them as in `(ulaw|alaw)`.
     fn codecs(&self, channel: &Channel) -> Planned<Vec<&'a str>> {
-        let [formats] = self.ask([formats_of(channel)])?;
+        let [formats] = self.query([formats_of(channel)])?;
         Ok(formats.trim_matches(['(', ')']).split('|').collect())
     }
 
@@ -53,7 +53,7 @@ impl<'a> Planner<'a> {
 
     /// Whether two channels can talk in a bridge of their own.
     pub(super) fn can_connect(&self, one: &Channel, other: &Channel) -> Planned<bool> {
-        self.ask([formats_of(one), formats_of(other)])?;
+        self.query([formats_of(one), formats_of(other)])?;
         Ok(self.codecs(one)? == self.codecs(other)? || self.can_translate(&[one, other])?)
     }
 

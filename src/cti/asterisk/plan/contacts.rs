@@ -58,12 +58,12 @@ fn without_port(uri: &str) -> &str {
 impl<'a> Planner<'a> {
     fn contact_ids(&self, device: &str) -> Planned<Vec<&'a str>> {
         let list = |text: &'a str| text.split(',').map(str::trim).filter(|name| !name.is_empty());
-        let [aors] = self.ask([setting(device, "aors")])?;
+        let [aors] = self.query([setting(device, "aors")])?;
         let ids = self.request_all(list(aors).map(|aor| read(&format!("PJSIP_AOR({aor},contact)"))).collect())?;
         Ok(ids.into_iter().flat_map(list).take(CONTACTS_MAX).collect())
     }
 
-    /// The questions whose answers change if a phone of the device registers again, or responds to a qualify.
+    /// The queries whose answers change if a phone of the device registers again, or responds to a qualify.
     pub fn signs_of_life(&self, device: &str) -> Planned<Vec<Action>> {
         let of_contact = |id| ["expiration_time", "rtt"].map(|field| read(&format!("PJSIP_CONTACT({id},{field})")));
         Ok(self.contact_ids(device)?.into_iter().flat_map(of_contact).collect())
@@ -72,11 +72,11 @@ impl<'a> Planner<'a> {
     /// The reachable contacts, the preferred one first.
     pub fn contacts(&self, device: &str) -> Planned<Vec<Contact<'a>>> {
         let ids = self.contact_ids(device)?;
-        // The last two only tell contacts apart. Each question delays the answers that ringing calls wait for.
+        // The last two only tell contacts apart. Each query delays the answers that ringing calls wait for.
         let fields = ["uri", "user_agent", "status", "expiration_time", "via_addr"];
         let fields = if ids.len() > 1 { &fields[..] } else { &fields[..3] };
-        let questions = |id| fields.iter().map(move |field| read(&format!("PJSIP_CONTACT({id},{field})")));
-        let answers = self.request_all(ids.into_iter().flat_map(questions).collect())?;
+        let queries = |id| fields.iter().map(move |field| read(&format!("PJSIP_CONTACT({id},{field})")));
+        let answers = self.request_all(ids.into_iter().flat_map(queries).collect())?;
         let mut contacts = Vec::new();
         for answers in answers.chunks(fields.len()) {
             let [uri, user_agent, status, expires, via] =
@@ -99,7 +99,7 @@ impl<'a> Planner<'a> {
     /// The contact at the other end of a channel. `None`: the addresses do not show it.
     fn contact_of(&self, channel: &Channel) -> Planned<Option<Contact<'a>>> {
         let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
-        let [target, _] = self.ask([read_on(&channel.id, ADDRESS), setting(device, "aors")])?;
+        let [target, _] = self.query([read_on(&channel.id, ADDRESS), setting(device, "aors")])?;
         let contacts = self.contacts(device)?;
         let host = |uri: &'a str| address(uri).rsplit(['@']).next().unwrap_or_default();
         let only = |is_it: &dyn Fn(&Contact<'a>) -> bool| {
@@ -125,7 +125,7 @@ impl<'a> Planner<'a> {
             return self.contact_obeys("", "");
         }
         let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
-        let [events, user_agent] = self.ask([read_on(&channel.id, ALLOW_EVENTS), read_on(&channel.id, USER_AGENT)])?;
+        let [events, user_agent] = self.query([read_on(&channel.id, ALLOW_EVENTS), read_on(&channel.id, USER_AGENT)])?;
         if !events.is_empty() {
             return Ok(allows_talk(events));
         }
@@ -145,7 +145,7 @@ impl<'a> Planner<'a> {
         if let Some(obeys) = self.phones.learned(device, user_agent) {
             return Ok(obeys);
         }
-        let [stored] = self.ask([phones::read_stored(device, user_agent)])?;
+        let [stored] = self.query([phones::read_stored(device, user_agent)])?;
         Ok(phones::obeys(stored, user_agent))
     }
 

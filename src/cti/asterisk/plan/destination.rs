@@ -19,14 +19,14 @@ impl<'a> Planner<'a> {
         if !is_plain(device) {
             return Err(Failure::invalid_device_id().into());
         }
-        let [context] = self.ask([setting(device, "context")])?;
+        let [context] = self.query([setting(device, "context")])?;
         if context.is_empty() { Err(Failure::invalid_device_id().into()) } else { Ok(context) }
     }
 
     /// The context that the phone's own key would use for this call: the one in `variable`, if that is set.
     pub(super) fn context_of_call(&self, channel: &Channel, variable: &str) -> Planned<&'a str> {
         let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
-        let [context, _] = self.ask([read_on(&channel.id, variable), setting(device, "context")])?;
+        let [context, _] = self.query([read_on(&channel.id, variable), setting(device, "context")])?;
         if context.is_empty() || self.link.context_for_all().is_some() { self.context(device) } else { Ok(context) }
     }
 
@@ -51,21 +51,21 @@ impl<'a> Planner<'a> {
             return Ok(false);
         }
         let [of_phone, second_step] =
-            self.ask([setting(number, "context"), look_up_step(context, number, "2", "<>")])?;
+            self.query([setting(number, "context"), look_up_step(context, number, "2", "<>")])?;
         Ok(of_phone.is_empty() && (self.link.park_number.is_some() || second_step == NO_EXTENSION))
     }
 
     /// Whether the device's phone could dial this number.
     pub(super) fn may_dial(&self, device: &str, called: &str) -> Planned<bool> {
         let context = self.context(device)?;
-        let [configured_id] = self.ask([setting(device, "callerid")])?;
+        let [configured_id] = self.query([setting(device, "callerid")])?;
         self.exists_for(context, called, caller_id(configured_id).1.unwrap_or(device))
     }
 
     /// FreePBX's context for phones takes every number. Its context for transfers is the same without the catch-all.
     pub(super) fn may_forward_to(&self, device: &str, called: &str) -> Planned<bool> {
         if self.is_freepbx(device)? {
-            let [context] = self.ask([read("TRANSFER_CONTEXT")])?;
+            let [context] = self.query([read("TRANSFER_CONTEXT")])?;
             if !context.is_empty() && !self.exists_for(context, called, device)? {
                 return Ok(false);
             }
@@ -74,6 +74,6 @@ impl<'a> Planner<'a> {
     }
 
     fn exists_for(&self, context: &str, called: &str, calling: &str) -> Planned<bool> {
-        Ok(is_plain(called) && self.ask([look_up(context, called, &format!("<{calling}>"))])? != [NO_EXTENSION])
+        Ok(is_plain(called) && self.query([look_up(context, called, &format!("<{calling}>"))])? != [NO_EXTENSION])
     }
 }

@@ -55,7 +55,7 @@ impl Planner<'_> {
         correlator: Option<&str>,
         prompts: bool,
     ) -> Planned<(Vec<Step>, String)> {
-        let intent = correlator.and_then(text_of_hex).unwrap_or_else(|| format!("{}.{}", self.now.0, self.ticket.0));
+        let intent = correlator.and_then(text_of_hex).unwrap_or_else(|| format!("{}.{}", self.now.0, self.invoke_id.0));
         if let Some(made) = self.channels.of_device(device).find(|one| one.purpose() == Some(Purpose::Call(&intent))) {
             return Ok((Vec::new(), made.id.to_string()));
         }
@@ -65,7 +65,7 @@ impl Planner<'_> {
         }
         let context = self.context(device)?;
         let [configured_id, pickup_code, _] =
-            self.ask([setting(device, "callerid"), read("FEATURE(pickupexten)"), setting(device, "aors")])?;
+            self.query([setting(device, "callerid"), read("FEATURE(pickupexten)"), setting(device, "aors")])?;
         if self.is_lent(device)? {
             return Err(Refusal::lent_phone().into());
         }
@@ -154,14 +154,14 @@ impl Planner<'_> {
             return Ok(false);
         }
         // Asterisk appends the separator to each value that it finds, and removes only the last character.
-        if self.ask([read(&format!("AST_SORCERY(res_pjsip,endpoint,{device},set_var,concat,--)"))])? == ["-"] {
+        if self.query([read(&format!("AST_SORCERY(res_pjsip,endpoint,{device},set_var,concat,--)"))])? == ["-"] {
             return Ok(true);
         }
         if self.loaded(Module::Config).is_err() {
             return Ok(false);
         }
         let line = |index| read(&format!("AST_CONFIG(pjsip.conf,{device},set_var,{index})"));
-        let lines: [&str; VARIABLES_MAX + 1] = self.ask(std::array::from_fn(line))?;
+        let lines: [&str; VARIABLES_MAX + 1] = self.query(std::array::from_fn(line))?;
         // An endpoint from a database has no lines.
         let are_all = !lines[0].is_empty() && lines[VARIABLES_MAX].is_empty();
         Ok(are_all && lines.iter().all(|line| line.is_empty() || stand_in::gets_variable(line)))

@@ -118,7 +118,7 @@ impl Planner<'_> {
     }
 
     fn mailboxes(&self, device: &str) -> Planned<Vec<String>> {
-        let [device_mailboxes, aors] = self.ask(["mailboxes", "aors"].map(|name| setting(device, name)))?;
+        let [device_mailboxes, aors] = self.query(["mailboxes", "aors"].map(|name| setting(device, name)))?;
         let of_aor = |aor: &str| read(&format!("PJSIP_AOR({},mailboxes)", aor.trim()));
         let lists = if device_mailboxes.is_empty() {
             self.request_all(aors.split(',').map(of_aor).collect())?
@@ -149,7 +149,7 @@ impl Planner<'_> {
     fn lamps(&self, lamp: &str, device: &str, extension: &str, state: &str) -> Planned<Step> {
         let mut names = vec![format!("{lamp}{extension}")];
         if self.is_freepbx(device)? {
-            let [devices] = self.ask([read_database("AMPUSER", &format!("{extension}/device"))])?;
+            let [devices] = self.query([read_database("AMPUSER", &format!("{extension}/device"))])?;
             let devices = devices.split('&').filter(|other| is_plain(other) && *other != device);
             let own = (!self.is_lent(device)?).then_some(device);
             names.extend(devices.chain(own).map(|device| format!("DEV{lamp}{device}")));
@@ -180,7 +180,7 @@ impl Planner<'_> {
             if number == extension || number.is_empty() || family.is_empty() {
                 break;
             }
-            [number] = self.ask([read_database(family, number)])?;
+            [number] = self.query([read_database(family, number)])?;
         }
         Ok(number == extension)
     }
@@ -261,7 +261,7 @@ impl Planner<'_> {
 
     pub(super) fn do_not_disturb(&self, device: &str) -> Plan {
         let (family, extension) = (self.family_of_do_not_disturb(device)?, self.user(device)?);
-        let [value] = self.ask([read_database(&family, &extension)])?;
+        let [value] = self.query([read_database(&family, &extension)])?;
         let on = !matches!(value, "" | "0");
         Ok((Vec::new(), Finish::ForUser(extension, Outcome::GetDoNotDisturb { on })))
     }

@@ -49,7 +49,7 @@ impl Planner<'_> {
         if reach.has_room || !can_play || !self.can_mix(stand_in)? || stand_in.bridge.is_none() {
             return Ok(None);
         }
-        let classes = self.ask([read_on(&listener.id, "CHANNEL(musicclass)"), setting(device, "moh_suggest")])?;
+        let classes = self.query([read_on(&listener.id, "CHANNEL(musicclass)"), setting(device, "moh_suggest")])?;
         Ok(Some(classes.into_iter().find(|class| is_plain(class)).unwrap_or_default()))
     }
 
@@ -131,7 +131,7 @@ impl Planner<'_> {
         if self.channels.bridge_kind(channel) != Some(BridgeKind::Call) {
             return Err(Failure::request_incompatible_with_connection().into());
         }
-        if self.allowed(SideEffect::Transfer).is_err() && self.ask([read_on(&channel.id, RECORDING)])? != [""] {
+        if self.allowed(SideEffect::Transfer).is_err() && self.query([read_on(&channel.id, RECORDING)])? != [""] {
             return Err(Refusal::recording_would_end().into());
         }
         let presented = leg.call.parties.keys().next().cloned().map_or(DeviceRef::NotKnown, DeviceRef::Device);

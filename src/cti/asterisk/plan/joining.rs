@@ -89,7 +89,7 @@ impl<'a> Planner<'a> {
 
     /// Asterisk checks `allow_transfer` for a phone's REFER, but not for a manager's action.
     pub(super) fn allows_transfer(&self, device: &str) -> Planned<bool> {
-        Ok(self.ask([setting(device, "allow_transfer")])? != ["false"])
+        Ok(self.query([setting(device, "allow_transfer")])? != ["false"])
     }
 
     fn may_transfer(&self, device: &str) -> Planned<()> {
@@ -177,7 +177,7 @@ impl<'a> Planner<'a> {
         };
 
         let [application, group_channel] =
-            self.ask([read_on(&caller.id, "CHANNEL(appname)"), read_on(&caller.id, GROUP_CHANNEL)])?;
+            self.query([read_on(&caller.id, "CHANNEL(appname)"), read_on(&caller.id, GROUP_CHANNEL)])?;
         // A queue logs the caller as lost. In a ring group, the other phones only stop ringing.
         if application.eq_ignore_ascii_case("Queue") {
             self.allowed(SideEffect::Redirect)?;
@@ -219,7 +219,7 @@ impl<'a> Planner<'a> {
 
         // One of the phone's channels ends, and its recording with it.
         let [held_file, active_file] =
-            self.ask([first.stand_in, second.stand_in].map(|channel| read_on(&channel.id, RECORDING)))?;
+            self.query([first.stand_in, second.stand_in].map(|channel| read_on(&channel.id, RECORDING)))?;
         let (mut conference, mut stays, mut ends) = (active, &second, &first);
         let mut steps = Vec::new();
         if !held_file.is_empty() && active_file.is_empty() {
@@ -256,7 +256,7 @@ impl<'a> Planner<'a> {
             return Err(no_translator().into());
         }
         let device = host.device().ok_or_else(Failure::invalid_connection_id)?;
-        let [caller_id] = self.ask([setting(device, "callerid")])?;
+        let [caller_id] = self.query([setting(device, "callerid")])?;
         let id: ChannelId = join_id(&host.id, &added.id).into();
         let (writes, originate) = joining_pair(&id, &host.name, &added.name);
         Ok(vec![

@@ -1,7 +1,7 @@
 //! The actions that carry out a service, and the events that prove it.
 //!
 //! A plan is a pure function of the channels and of Asterisk's answers. If it needs an answer that it does not have,
-//! it stops with the question, and is made again when the answer has come. Nothing is remembered between services,
+//! it stops with the query, and is made again when the answer has come. Nothing is remembered between services,
 //! so a changed context or another phone counts at once.
 
 mod answering;
@@ -22,7 +22,7 @@ use std::collections::BTreeSet;
 use lyncpin_proto::config::{Cti, SideEffect};
 use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 
 pub use self::features::offered;
 pub use self::users::logged_in_user;
@@ -47,15 +47,15 @@ pub struct Planner<'a> {
     pub held: &'a [ConnectionId],
     /// The phone has refused a second call in this service.
     pub takes_one_call: bool,
-    pub ticket: Ticket,
+    pub invoke_id: InvokeId,
     pub now: Moment,
 }
 
 /// Why there is no plan.
 #[derive(Debug)]
 pub enum Stop {
-    /// Asterisk must answer these questions first.
-    Ask(Vec<Action>),
+    /// Asterisk must answer these queries first.
+    Query(Vec<Action>),
     /// A channel is in the middle of a step.
     Await(Goal),
     Refuse(Refusal),
@@ -133,15 +133,15 @@ impl<'a> Planner<'a> {
     }
 
     /// Asterisk's answers, which are asked for together.
-    fn request_all(&self, questions: Vec<Action>) -> Planned<Vec<&'a str>> {
-        let answers = questions.iter().map(|question| self.answers.get(question).map(String::as_str));
+    fn request_all(&self, queries: Vec<Action>) -> Planned<Vec<&'a str>> {
+        let answers = queries.iter().map(|query| self.answers.get(query).map(String::as_str));
         answers.collect::<Option<_>>().ok_or_else(|| {
-            Stop::Ask(questions.into_iter().filter(|question| !self.answers.contains_key(question)).collect())
+            Stop::Query(queries.into_iter().filter(|query| !self.answers.contains_key(query)).collect())
         })
     }
 
-    fn ask<const N: usize>(&self, questions: [Action; N]) -> Planned<[&'a str; N]> {
-        let answers = self.request_all(questions.into())?;
+    fn query<const N: usize>(&self, queries: [Action; N]) -> Planned<[&'a str; N]> {
+        let answers = self.request_all(queries.into())?;
         Ok(std::array::from_fn(|at| answers[at]))
     }
 
@@ -190,7 +190,7 @@ fn fallback(steps: Steps) -> Planned<Fallback> {
     }
 }
 
-/// The question for a setting of an endpoint. Unlike `PJSIPShowEndpoint`, its answer has no password.
+/// The query for a setting of an endpoint. Unlike `PJSIPShowEndpoint`, its answer has no password.
 pub fn setting(device: &str, name: &str) -> Action {
     read(&format!("PJSIP_ENDPOINT({device},{name})"))
 }

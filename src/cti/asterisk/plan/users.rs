@@ -8,7 +8,7 @@ use crate::asterisk::actions::{read, read_database};
 use crate::asterisk::block::Action;
 use crate::asterisk::number::{caller_id, is_extension};
 
-/// The question for the user who is logged in at a device of FreePBX. The answer is `none` after a log-out.
+/// The query for the user who is logged in at a device of FreePBX. The answer is `none` after a log-out.
 pub fn logged_in_user(device: &str) -> Action {
     read_database("DEVICE", &format!("{device}/user"))
 }
@@ -17,7 +17,7 @@ impl<'a> Planner<'a> {
     /// The user who is logged in at the device, and whether FreePBX has a user with the device's name.
     fn freepbx_entries(&self, device: &str) -> Planned<(&'a str, bool)> {
         let of_user = |key: &str| read_database("AMPUSER", &format!("{device}/{key}"));
-        let [user, devices, name] = self.ask([logged_in_user(device), of_user("device"), of_user("cidname")])?;
+        let [user, devices, name] = self.query([logged_in_user(device), of_user("device"), of_user("cidname")])?;
         Ok((user, !devices.is_empty() || !name.is_empty()))
     }
 
@@ -32,7 +32,7 @@ impl<'a> Planner<'a> {
 
     /// Whether FreePBX lets this phone only call for help. It bars other calls by the name of the channel.
     pub(super) fn is_for_emergencies(&self, device: &str) -> Planned<bool> {
-        Ok(self.ask([read_database("EDEVICE", &format!("{device}/user"))])? != [""])
+        Ok(self.query([read_database("EDEVICE", &format!("{device}/user"))])? != [""])
     }
 
     /// Whether the number is known as the extension of a phone, or of a user of FreePBX.
@@ -41,7 +41,7 @@ impl<'a> Planner<'a> {
             return Ok(false);
         }
         // For a name that is no endpoint, `PJSIP_ENDPOINT` would log a warning.
-        let [state] = self.ask([read(&format!("DEVICE_STATE(PJSIP/{number})"))])?;
+        let [state] = self.query([read(&format!("DEVICE_STATE(PJSIP/{number})"))])?;
         Ok(!matches!(state, "" | "INVALID") || self.freepbx_entries(number)?.1 || self.phones.has_number(number))
     }
 
@@ -62,7 +62,7 @@ impl<'a> Planner<'a> {
         if !self.is_freepbx(device)? {
             return Ok(None);
         }
-        let [default_user] = self.ask([read_database("DEVICE", &format!("{device}/default_user"))])?;
+        let [default_user] = self.query([read_database("DEVICE", &format!("{device}/default_user"))])?;
         if is_extension(default_user) {
             return Ok(Some(default_user.to_owned()));
         }
@@ -75,7 +75,7 @@ impl<'a> Planner<'a> {
         if !self.is_freepbx(device)? {
             return Ok(None);
         }
-        let [user, kind] = self.ask([logged_in_user(device), read_database("DEVICE", &format!("{device}/type"))])?;
+        let [user, kind] = self.query([logged_in_user(device), read_database("DEVICE", &format!("{device}/type"))])?;
         if kind == "fixed" {
             Ok(None)
         } else if user.is_empty() {
@@ -88,7 +88,7 @@ impl<'a> Planner<'a> {
     /// Whether the phone's owner has logged out there, or another user has logged in.
     pub fn is_lent(&self, device: &str) -> Planned<bool> {
         let Some(owner) = self.owner(device)? else { return Ok(false) };
-        let [user] = self.ask([logged_in_user(device)])?;
+        let [user] = self.query([logged_in_user(device)])?;
         Ok(!user.is_empty() && user != owner)
     }
 
@@ -104,12 +104,12 @@ impl<'a> Planner<'a> {
     /// the extension, but also the number of the switchboard.
     fn present_extension(&self, device: &str) -> Planned<Option<String>> {
         if self.is_freepbx(device)? {
-            let [user] = self.ask([logged_in_user(device)])?;
+            let [user] = self.query([logged_in_user(device)])?;
             if !user.is_empty() {
                 return Ok(is_extension(user).then(|| user.to_owned()));
             }
         }
-        let [configured_id] = self.ask([setting(device, "callerid")])?;
+        let [configured_id] = self.query([setting(device, "callerid")])?;
         let presented = caller_id(configured_id).1.filter(|number| is_extension(number));
         let presented = presented.filter(|number| !is_extension(device) || device.ends_with(number));
         Ok(presented.or(Some(device).filter(|device| is_extension(device))).map(str::to_owned))

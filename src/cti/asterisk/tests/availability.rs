@@ -29,8 +29,8 @@ fn faults(site: &mut Site) -> Option<Vec<&'static str>> {
 #[test]
 fn a_server_that_stops_keeps_a_phone_until_its_call_ends() {
     let mut site = Site::new(NOW);
-    site.ask(1, &monitor("5101"));
-    site.ask(2, &monitor("5103"));
+    site.request(1, &monitor("5101"));
+    site.request(2, &monitor("5103"));
     site.receive(&event("Newchannel", "5101", "4", ""));
     assert_eq!(service_changes(&site.receive(REFUSED_PING)), [("2", false)]);
     assert_eq!(faults(&mut site), Some(vec!["server_stops"]));
@@ -44,7 +44,7 @@ fn a_server_that_stops_keeps_a_phone_until_its_call_ends() {
 #[test]
 fn a_monitor_that_begins_during_a_stop_is_granted_and_ends_if_the_stop_is_aborted() {
     let mut site = Site::new(NOW);
-    site.driver.send(Ticket(1), &monitor("5101"), NOW).unwrap();
+    site.driver.send(InvokeId(1), &monitor("5101"), NOW).unwrap();
     let outputs = site.receive(&REFUSED_PING.replace("ping", "1.1"));
     assert_eq!(outputs[0], answer(1, Outcome::MonitorStart { xref: "1".into(), existing_calls: None }));
     assert_eq!(service_changes(&outputs), [("1", false)]);
@@ -60,7 +60,7 @@ fn only_an_unavailable_phone_at_a_server_that_has_just_started_is_checked() {
         let mut site = Site::new(NOW);
         site.receive(&format!("Event: FullyBooted\nUptime: {uptime_s}\n\n"));
         site.set("DEVICE_STATE(PJSIP/5101)", state);
-        site.ask(1, &monitor("5101"));
+        site.request(1, &monitor("5101"));
         assert_eq!(site.take_commands().contains(&"PJSIPQualify".to_owned()), is_checked, "{uptime_s} s, {state}");
     }
 }
@@ -73,9 +73,9 @@ fn unacknowledged_call(responders: &str) -> Site {
     site.set("PJSIP_AOR(5101,contact)", "c1");
     site.set(EXPIRY, "100");
     site.set("HANGUPCAUSE_KEYS()", responders);
-    site.ask(1, &monitor("5101"));
+    site.request(1, &monitor("5101"));
     let (calling, called, correlator) = ("5101".into(), "5102".into(), Some("61".into()));
-    site.ask(2, &Service::MakeCall { calling, called, auto_originate: None, correlator });
+    site.request(2, &Service::MakeCall { calling, called, auto_originate: None, correlator });
     site.take_commands();
     site.receive(&format!("Event: Newchannel\n{PROMPT}\n"));
     assert_eq!(site.wait_until(NOW.after_ms(2_000)), []);

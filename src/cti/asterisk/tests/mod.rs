@@ -114,7 +114,7 @@ fn an_asterisk_without_fully_booted_is_used_after_a_warning() {
     let mut driver = driver();
     driver.send_own(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
-    driver.send_own(LinkRequest::AskStatus, NOW).unwrap();
+    driver.send_own(LinkRequest::QueryStatus, NOW).unwrap();
     assert_eq!(receive(&mut driver, "Response: Success\nActionID: ping\nPing: Pong\n\n"), []);
     let outputs = driver.tick(driver.deadline().unwrap()).unwrap();
     let [Output::Advise(advice), Output::Write(_)] = &outputs[..] else { panic!("{outputs:?}") };
@@ -153,8 +153,8 @@ fn monitor(device: &str) -> Service {
     Service::MonitorStart { object: MonitorObject::Device(device.into()), line: None }
 }
 
-fn answer(ticket: u64, outcome: Outcome) -> Output {
-    Output::Received(Received::Answer { ticket: Ticket(ticket), outcome })
+fn answer(invoke_id: u64, outcome: Outcome) -> Output {
+    Output::Received(Received::Answer { invoke_id: InvokeId(invoke_id), outcome })
 }
 
 /// An event of a call from 5101 to 5102.
@@ -193,7 +193,7 @@ fn a_name_that_could_change_a_function_or_an_action_is_no_device() {
     for name in ["5101\r\n\r\nAction: Command", "5101,password", "5101)", ""] {
         let mut site = Site::new(NOW);
         site.actions.clear();
-        assert_eq!(site.ask(1, &monitor(name)), [answer(1, Outcome::Failed(Failure::invalid_device_id()))]);
+        assert_eq!(site.request(1, &monitor(name)), [answer(1, Outcome::Failed(Failure::invalid_device_id()))]);
         assert_eq!(site.actions, []);
     }
 }
@@ -201,7 +201,7 @@ fn a_name_that_could_change_a_function_or_an_action_is_no_device() {
 #[test]
 fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
     let mut site = answered_call();
-    site.ask(1, &Service::SingleStepTransferCall { active: ConnectionId::new("5101.1", "5101"), to: "5103".into() });
+    site.request(1, &Service::SingleStepTransferCall { active: ConnectionId::new("5101.1", "5101"), to: "5103".into() });
     enter_bridge(&mut site, "5102");
     assert_eq!(site.take_commands(), [""; 0]);
     enter_bridge(&mut site, "5101");
@@ -212,7 +212,7 @@ fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
 fn a_hold_whose_channel_does_not_begin_leaves_the_phone_unmuted() {
     let mut site = answered_call();
     ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));
-    site.ask(1, &Service::HoldCall { call: ConnectionId::new("5101.1", "5101") });
+    site.request(1, &Service::HoldCall { call: ConnectionId::new("5101.1", "5101") });
     assert!(site.take_commands().ends_with(&["MuteAudio".to_owned(), "Originate".to_owned()]));
     let outputs = site.wait_until(NOW.after_ms(4_000));
     assert_eq!(outputs.last(), Some(&answer(1, Outcome::Failed(Failure::device_out_of_service()))));
@@ -222,7 +222,7 @@ fn a_hold_whose_channel_does_not_begin_leaves_the_phone_unmuted() {
 #[test]
 fn only_the_node_that_serves_a_phone_unmutes_it_after_a_hold() {
     let mut site = answered_call();
-    site.ask(1, &monitor("5101"));
+    site.request(1, &monitor("5101"));
     let id = super::originated::hold_id("5101.1");
     let hold = format!("Channel: Local/hold@lyncpin-00000001;1\nChannelState: 0\nUniqueid: {id}\nLinkedid: {id}\n");
     for is_standby in [true, false] {
@@ -235,7 +235,7 @@ fn only_the_node_that_serves_a_phone_unmutes_it_after_a_hold() {
 #[test]
 fn other_channel_drivers_and_voicemail_contexts_do_not_count_for_a_phone() {
     let mut site = Site::new(NOW);
-    site.ask(1, &monitor("5101"));
+    site.request(1, &monitor("5101"));
     let others = "Event: DeviceStateChange\nDevice: SIP/5101\nState: UNAVAILABLE\n\n\
                   Event: MessageWaiting\nMailbox: 5101@other\nNew: 1\n\n\
                   Event: Newchannel\nChannel: DAHDI/5101-1\nChannelState: 4\nExten: 5102\nUniqueid: 7\n\n";
@@ -245,7 +245,7 @@ fn other_channel_drivers_and_voicemail_contexts_do_not_count_for_a_phone() {
     assert_eq!(site.receive(state_changes).len(), 2);
 }
 
-/// Answers the questions of the survey until it ends. `caller_ids`: of the phones in the list.
+/// Answers the queries of the survey until it ends. `caller_ids`: of the phones in the list.
 fn survey(driver: &mut AsteriskDriver, caller_ids: &[(&str, &str)], mut now: Moment) -> Vec<Output> {
     let mut outputs = driver.received(b"Event: Reload\r\n\r\n", now).unwrap();
     for _ in 0..20 {
@@ -353,13 +353,13 @@ fn a_survey_that_is_refused_or_not_answered_ends() {
     let mut driver = driver();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     receive(&mut driver, "Response: Success\nActionID: listed\nPing: Pong\n\n");
-    let ask =
+    let request =
         |driver: &mut AsteriskDriver, now: Moment| written(&driver.received(b"Event: Reload\r\n\r\n", now).unwrap());
-    assert_eq!(ask(&mut driver, NOW), "");
-    assert!(ask(&mut driver, NOW.after_ms(10_000)).contains("PJSIPShowEndpoints"));
+    assert_eq!(request(&mut driver, NOW), "");
+    assert!(request(&mut driver, NOW.after_ms(10_000)).contains("PJSIPShowEndpoints"));
     assert_eq!(driver.tick(driver.deadline().unwrap()).unwrap(), []);
     assert_eq!(driver.deadline(), None);
-    assert!(ask(&mut driver, NOW.after_ms(4_000_000)).contains("PJSIPShowEndpoints"));
+    assert!(request(&mut driver, NOW.after_ms(4_000_000)).contains("PJSIPShowEndpoints"));
     let outputs = receive(&mut driver, "Response: Error\nActionID: survey\nMessage: No endpoints found\n\n");
     assert_eq!((outputs, driver.deadline()), (vec![Output::Phones { phones: vec![], is_all: true }], None));
 }
@@ -367,38 +367,38 @@ fn a_survey_that_is_refused_or_not_answered_ends() {
 #[test]
 fn a_phone_that_registers_while_its_monitor_begins_is_in_service() {
     let mut site = Site::new(NOW);
-    let mut questions = site.driver.send(Ticket(1), &monitor("5101"), NOW).unwrap();
-    let actions = BlockReader::default().received([BANNER, &written(&questions)].concat().as_bytes()).unwrap();
+    let mut queries = site.driver.send(InvokeId(1), &monitor("5101"), NOW).unwrap();
+    let actions = BlockReader::default().received([BANNER, &written(&queries)].concat().as_bytes()).unwrap();
     let state = actions.iter().find(|action| action.get("Variable").starts_with("DEVICE_STATE")).unwrap();
     let unavailable = format!("Response: Success\nActionID: {}\nValue: UNAVAILABLE\n\n", state.get("ActionID"));
-    questions.extend(site.receive(&unavailable));
-    questions.extend(site.receive("Event: DeviceStateChange\nDevice: PJSIP/5101\nState: NOT_INUSE\n\n"));
+    queries.extend(site.receive(&unavailable));
+    queries.extend(site.receive("Event: DeviceStateChange\nDevice: PJSIP/5101\nState: NOT_INUSE\n\n"));
     let started = Outcome::MonitorStart { xref: "1".into(), existing_calls: None };
-    assert_eq!(site.respond(questions), [answer(1, started)]);
+    assert_eq!(site.respond(queries), [answer(1, started)]);
 }
 
 #[test]
 fn after_a_time_out_a_snapshot_waits_for_an_answer_of_asterisk() {
     let mut site = Site::new(NOW);
     let snapshot = Service::SnapshotDevice { device: "5101".into() };
-    let no_calls = |ticket| answer(ticket, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None });
-    site.driver.abandon(Ticket(1), NOW);
-    let ping = site.driver.send(Ticket(2), &snapshot, NOW).unwrap();
+    let no_calls = |invoke_id| answer(invoke_id, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None });
+    site.driver.abandon(InvokeId(1), NOW);
+    let ping = site.driver.send(InvokeId(2), &snapshot, NOW).unwrap();
     assert!(matches!(ping[..], [Output::Write(_)]), "{ping:?}");
     assert_eq!(site.respond(ping), [no_calls(2)]);
-    assert_eq!(site.driver.send(Ticket(3), &snapshot, NOW).unwrap(), [no_calls(3)]);
+    assert_eq!(site.driver.send(InvokeId(3), &snapshot, NOW).unwrap(), [no_calls(3)]);
 }
 
 #[test]
 fn each_monitor_of_a_phone_stops_by_itself() {
     let mut site = Site::new(NOW);
-    for (ticket, xref) in [(1, "1"), (2, "2")] {
+    for (invoke_id, xref) in [(1, "1"), (2, "2")] {
         let started = Outcome::MonitorStart { xref: xref.into(), existing_calls: None };
-        assert_eq!(site.ask(ticket, &monitor("5101")), [answer(ticket, started)]);
+        assert_eq!(site.request(invoke_id, &monitor("5101")), [answer(invoke_id, started)]);
     }
     let stop = Service::MonitorStop { xref: "1".into() };
-    assert_eq!(site.ask(3, &stop), [answer(3, Outcome::MonitorStop)]);
-    assert_eq!(site.ask(4, &stop), [answer(4, Outcome::Failed(Failure::invalid_monitor_cross_ref_id()))]);
+    assert_eq!(site.request(3, &stop), [answer(3, Outcome::MonitorStop)]);
+    assert_eq!(site.request(4, &stop), [answer(4, Outcome::Failed(Failure::invalid_monitor_cross_ref_id()))]);
     let outputs = site.receive("Event: DeviceStateChange\nDevice: Custom:DND5101\nState: BUSY\n\n");
     let body = EventBody::DoNotDisturb { device: DeviceRef::device("5101"), on: true };
     assert_eq!(outputs, [Output::Received(Received::Event(Event { xref: "2".into(), body }))]);

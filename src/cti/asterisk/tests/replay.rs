@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! <<< 276      events from Asterisk, 276 ms after the beginning (lines end with CR LF on the wire)
-//! ask 4 …      a monitor or a snapshot, with its ticket
+//! ask 4 …      a monitor or a snapshot, with its invoke id
 //! told …       an answer or an event, as its session got it
 //! again 208    a new connection
 //! ```
@@ -22,7 +22,7 @@ const BEGAN: Moment = Moment(1_700_000_000_000);
 fn describe(output: &Output) -> String {
     let mut text = match output {
         Output::Received(Received::Event(event)) => format!("told [{}] {:?}", event.xref, event.body),
-        Output::Received(Received::Answer { ticket, outcome }) => format!("told #{} {outcome:?}", ticket.0),
+        Output::Received(Received::Answer { invoke_id, outcome }) => format!("told #{} {outcome:?}", invoke_id.0),
         other => format!("told {other:?}"),
     };
     for (long, short) in [
@@ -63,8 +63,8 @@ fn replayed(recorded: &str) -> String {
                 site.receive(&events)
             }
             "ask" => {
-                let (ticket, service) = rest.split_once(' ').unwrap();
-                site.ask(ticket.parse().unwrap(), &serde_json::from_str(service).unwrap())
+                let (invoke_id, service) = rest.split_once(' ').unwrap();
+                site.request(invoke_id.parse().unwrap(), &serde_json::from_str(service).unwrap())
             }
             "again" => site.log_in(),
             _ => Vec::new(),

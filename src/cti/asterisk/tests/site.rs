@@ -1,4 +1,4 @@
-//! Answers the driver's questions as an Asterisk with simple settings does. Tests supply the events.
+//! Answers the driver's queries as an Asterisk with simple settings does. Tests supply the events.
 
 use std::collections::BTreeMap;
 
@@ -38,8 +38,8 @@ impl Site {
         outputs
     }
 
-    pub fn ask(&mut self, ticket: u64, service: &Service) -> Vec<Output> {
-        let outputs = self.driver.send(Ticket(ticket), service, self.now).unwrap();
+    pub fn request(&mut self, invoke_id: u64, service: &Service) -> Vec<Output> {
+        let outputs = self.driver.send(InvokeId(invoke_id), service, self.now).unwrap();
         self.respond(outputs)
     }
 
@@ -60,7 +60,7 @@ impl Site {
         all
     }
 
-    /// The names of the actions since the last call, without questions.
+    /// The names of the actions since the last call, without queries.
     pub fn take_commands(&mut self) -> Vec<String> {
         let commands = self.actions.drain(..).filter(|action| !action.get("Channel").starts_with("Surrogate/"));
         let names = commands.map(|action| action.get("Action").to_owned());

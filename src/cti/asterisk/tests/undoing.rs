@@ -19,7 +19,7 @@ fn connected_call() -> Site {
 #[test]
 fn the_users_channel_ends_only_when_the_caller_is_parked() {
     let mut site = connected_call();
-    site.ask(1, &Service::SingleStepTransferCall { active: call(), to: "70".into() });
+    site.request(1, &Service::SingleStepTransferCall { active: call(), to: "70".into() });
     site.receive(&event("BridgeLeave", "5102", "6", "BridgeUniqueid: b1\n"));
     assert_eq!(site.take_commands(), ["BlindTransfer"]);
     site.receive(&event("BridgeEnter", "5102", "6", "BridgeUniqueid: lot\nBridgeTechnology: holding_bridge\n"));
@@ -30,10 +30,10 @@ fn the_users_channel_ends_only_when_the_caller_is_parked() {
 fn a_consultation_that_times_out_resumes_the_caller() {
     let mut site = connected_call();
     site.set("PJSIP_HEADER(read,Allow-Events)", "talk, hold");
-    site.ask(1, &Service::ConsultationCall { existing: call(), consulted: "5103".into(), correlator: None });
+    site.request(1, &Service::ConsultationCall { existing: call(), consulted: "5103".into(), correlator: None });
     site.receive(&event("Hold", "5101", "6", ""));
     site.take_commands();
-    site.driver.abandon(Ticket(1), NOW);
+    site.driver.abandon(InvokeId(1), NOW);
     site.wait_until(NOW.after_ms(1));
     assert_eq!(site.actions.last().map(|notify| notify.get("Variable")), Some("Event=talk"));
     assert_eq!(site.receive(&event("Unhold", "5101", "6", "")), []);
@@ -43,7 +43,7 @@ fn a_consultation_that_times_out_resumes_the_caller() {
 /// Asterisk reports the failure of a consultation's call before any event of its channel. Returns that channel's id.
 fn fail_consultation_early(site: &mut Site) -> String {
     site.set("PJSIP_HEADER(read,Allow-Events)", "talk, hold");
-    site.ask(1, &Service::ConsultationCall { existing: call(), consulted: "5103".into(), correlator: None });
+    site.request(1, &Service::ConsultationCall { existing: call(), consulted: "5103".into(), correlator: None });
     site.receive(&event("Hold", "5101", "6", ""));
     let originate = site.actions.last().unwrap();
     let [action, id] = ["ActionID", "ChannelId"].map(|field| originate.get(field).to_owned());
@@ -60,7 +60,7 @@ fn a_consultation_continues_if_its_failure_overtakes_the_events_of_a_busy_phone(
     let id = fail_consultation_early(&mut site);
     let channel = format!("Channel: PJSIP/5101-2\nChannelState: 0\nUniqueid: {id}\nLinkedid: {id}\n");
     site.receive(&format!("Event: Newchannel\n{channel}\nEvent: Hangup\n{channel}Cause: 17\n\n"));
-    let job = &site.driver.jobs[&Ticket(1)];
+    let job = &site.driver.jobs[&InvokeId(1)];
     assert_eq!((&job.failure, job.busy_after.is_some()), (&None, true));
 }
 

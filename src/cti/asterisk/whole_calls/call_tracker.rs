@@ -45,7 +45,7 @@ pub(super) struct CallTracker {
     pub links: Vec<Arc<str>>,
     pub due: Option<Moment>,
     /// Asterisk has been asked for the call's group, and has not answered yet.
-    pub is_asked: bool,
+    pub is_queried: bool,
     /// The extension of the dial plan at which it has last begun to dial. Empty: that is no number, as in a subroutine.
     pub extension: String,
     /// The group is a queue.
@@ -58,11 +58,11 @@ pub(super) struct CallTracker {
     pub has_passed_group: bool,
     /// The queue whose list has shown the caller since the last answer.
     pub listed_in: String,
-    /// Asterisk has answered a question for the call's group while the call lasted.
+    /// Asterisk has answered a query for the call's group while the call lasted.
     pub is_group_read: bool,
     /// Several phones or lines were called at the same time.
     has_called_together: bool,
-    /// That question was about the caller, and no person has answered since.
+    /// That query was about the caller, and no person has answered since.
     pub is_waiting: bool,
     /// See [`WholeCall::sent_to`], which is only reported with the end.
     pub sent_to: String,
@@ -111,7 +111,7 @@ struct OpenPart {
     failure: Option<CallFailure>,
 }
 
-/// A device's leg with its channel. `None`: Asterisk is in the middle of a step, or a question is open.
+/// A device's leg with its channel. `None`: Asterisk is in the middle of a step, or a query is open.
 type Legs<'a> = BTreeMap<&'a str, (&'a Channel, Option<Leg>)>;
 
 impl OpenPart {
@@ -178,7 +178,7 @@ impl CallTracker {
             channels: BTreeSet::new(),
             links: Vec::new(),
             due: None,
-            is_asked: false,
+            is_queried: false,
             extension: String::new(),
             has_queue: false,
             queue_step: String::new(),
@@ -314,7 +314,7 @@ impl CallTracker {
         }
     }
 
-    /// Notes the ringing at once, because the part begins only after Asterisk has answered the questions about it.
+    /// Notes the ringing at once, because the part begins only after Asterisk has answered the queries about it.
     pub fn note_ringing(&mut self, channel: &Channel, channels: &Channels) {
         self.call.has_called_line |= channel.is_called_line();
         let is_new = channel.stage == Stage::Ringing && !self.call.devices.contains(device_of(channel));
@@ -431,7 +431,7 @@ impl CallTracker {
         has_several && (self.has_called_together || !self.is_group_read)
     }
 
-    /// Names the queue or ring group that the caller has left before a question could find it.
+    /// Names the queue or ring group that the caller has left before a query could find it.
     fn name_passed_group(&mut self) {
         if !self.listed_in.is_empty() && !(self.has_queue && self.is_waiting) {
             self.set_queue(&self.listed_in.clone());
@@ -598,7 +598,7 @@ impl CallTracker {
         if is_outgoing && leg.was_answered && self.call.answer.is_none() && channels.reach(channel).has_room {
             self.call.answer = Some(Answer { at: now, by: String::new() });
         }
-        if !self.has_group() && !self.is_asked && self.ringing_phones() > 1 {
+        if !self.has_group() && !self.is_queried && self.ringing_phones() > 1 {
             self.call.group = self.number_of_group(channel, channels);
         }
     }

@@ -101,9 +101,9 @@ impl WholeCalls {
         self.desk.note_missing(link);
         self.desk.queues.clear();
         self.desk.open = link.queues.len();
-        let question =
+        let query =
             |queue: &String| Output::Write(Action::new("QueueStatus").with("Queue", queue).written(FRONT_DESK));
-        outputs.extend(link.queues.iter().map(question));
+        outputs.extend(link.queues.iter().map(query));
         self.show_front_desk(channels);
     }
 
@@ -156,7 +156,7 @@ impl WholeCalls {
         }
     }
 
-    /// A caller whom the page lists gets the queue's call-back, even if no question has found that queue yet.
+    /// A caller whom the page lists gets the queue's call-back, even if no query has found that queue yet.
     fn note_queue(&mut self, row: &Block, channels: &Channels) {
         // The agent's answer can overtake the row.
         if let Some(channel) = channels.get(row.get("Uniqueid")).filter(|channel| channel.bridge.is_none())

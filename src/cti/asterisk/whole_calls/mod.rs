@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! events ─▶ channels ─▶ members: the phones and lines of each call ─▶ tracker: its parts and its result ─▶ news
-//!                          └─▶ questions: is the phone lent, is the number withheld, where is the caller?
+//!                          └─▶ queries: is the phone lent, is the number withheld, where is the caller?
 //! ```
 //!
 //! A channel begins in the call that its `Linkedid` names. Two calls become one when their channels are connected, as
@@ -100,7 +100,7 @@ impl WholeCalls {
             && let Some(tracker) = self.trackers.get_mut(&member.call)
         {
             tracker.hung_up(channel, &member, *cause, now);
-            outputs.extend(questions::ask_about_ended(channel, &member, tracker, now));
+            outputs.extend(questions::query_about_ended(channel, &member, tracker, now));
             self.check_at(&member.call, now.after_ms(COLLECT_MS));
         }
         for channel in change.channels.iter().filter_map(|id| channels.get(id)) {
@@ -163,7 +163,7 @@ impl WholeCalls {
             "Newstate" | "Hangup" => {
                 let tracker = self.tracker_of_caller(block.get("Uniqueid"))?;
                 questions::read_traces(tracker, block);
-                return questions::ask_for_place(tracker, channels);
+                return questions::query_place(tracker, channels);
             }
             "DialBegin" => {
                 let tracker = self.tracker_of_caller(block.get("Uniqueid"))?;
@@ -220,7 +220,7 @@ impl WholeCalls {
             tracker.links.push(channel.linked.clone());
         }
 
-        let (lending, presentation) = questions::ask_about(channel, now, outputs);
+        let (lending, presentation) = questions::query_about(channel, now, outputs);
         self.members.insert(
             channel.id.clone(),
             Member { call, since: now, lending, presentation, is_fetching: None, has_fetched, is_hanging_up: false },

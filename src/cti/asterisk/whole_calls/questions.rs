@@ -15,7 +15,7 @@ use crate::asterisk::channels::Channels;
 use crate::asterisk::job::Answers;
 use crate::asterisk::number::number;
 use crate::asterisk::plan::{Planner, Stop, logged_in_user, setting};
-use crate::asterisk::watch::ask;
+use crate::asterisk::watch::query;
 
 /// Prefixes of ActionIDs. The id of the channel follows.
 const LENT: &str = "lent";
@@ -39,36 +39,36 @@ pub(super) const SEARCH_EVERY_MS: u64 = 500;
 /// In FreePBX's device-and-user mode, another person may be logged in at a user's phone.
 #[derive(Debug)]
 pub(super) enum Lending {
-    Asked { open: VecDeque<Action>, answers: Answers },
+    Queried { open: VecDeque<Action>, answers: Answers },
     Own,
     Lent,
 }
 
 impl Lending {
     pub fn is_open(&self) -> bool {
-        matches!(self, Self::Asked { .. })
+        matches!(self, Self::Queried { .. })
     }
 }
 
-/// The questions about a new channel.
-pub(super) fn ask_about(channel: &Channel, now: Moment, outputs: &mut Vec<Output>) -> (Lending, Presentation) {
+/// The queries about a new channel.
+pub(super) fn query_about(channel: &Channel, now: Moment, outputs: &mut Vec<Output>) -> (Lending, Presentation) {
     let mut lending = Lending::Own;
     if let Some(device) = channel.device() {
-        outputs.push(ask(logged_in_user(device), LENT, &channel.id));
-        lending = Lending::Asked { open: [logged_in_user(device)].into(), answers: Answers::new() };
+        outputs.push(query(logged_in_user(device), LENT, &channel.id));
+        lending = Lending::Queried { open: [logged_in_user(device)].into(), answers: Answers::new() };
     }
 
     // A phone is shown with its line.
     if channel.dialled.is_none() || channel.purpose().is_some() || channel.device() == Some(&channel.number) {
         return (lending, Presentation::Unknown);
     }
-    outputs.push(ask(read_on(&channel.id, "CALLERID(num-pres)"), CALLER, &channel.id));
+    outputs.push(query(read_on(&channel.id, "CALLERID(num-pres)"), CALLER, &channel.id));
     (lending, Presentation::Requested(now))
 }
 
 /// A channel that has ended can no longer show whether its number is withheld. But only a line that is trusted with
 /// `P-Asserted-Identity` passes on a withheld number.
-pub(super) fn ask_about_ended(
+pub(super) fn query_about_ended(
     channel: &Channel,
     member: &Member,
     tracker: &mut CallTracker,
@@ -80,7 +80,7 @@ pub(super) fn ask_about_ended(
     if !is_open || !tracker.await_caller(channel, now) {
         return None;
     }
-    Some(ask(setting(line, "trust_id_inbound"), TRUST, &member.call))
+    Some(query(setting(line, "trust_id_inbound"), TRUST, &member.call))
 }
 
 /// The ring group of FreePBX in which a channel dials, from its `Status`. Follow Me sets the first two variables, too.
@@ -106,12 +106,12 @@ pub(super) fn step(block: &Block) -> String {
     ["Context", "Exten", "Priority"].map(|key| block.get(key)).join(",")
 }
 
-pub(super) fn ask_for_place(tracker: &CallTracker, channels: &Channels) -> Option<Output> {
+pub(super) fn query_place(tracker: &CallTracker, channels: &Channels) -> Option<Output> {
     let (caller, end) = tracker.unattended_caller(channels)?;
-    Some(ask(Action::new("Status").with("Channel", &end.name).with("Variables", VARIABLES), PLACE, &caller.id))
+    Some(query(Action::new("Status").with("Channel", &end.name).with("Variables", VARIABLES), PLACE, &caller.id))
 }
 
-/// Reads the answer to [`ask_for_place`].
+/// Reads the answer to [`query_place`].
 fn read_place(tracker: &mut CallTracker, status: &Block, channels: &Channels, now: Moment) {
     read_traces(tracker, status);
     if let Some(group) = ring_group(status) {
@@ -140,20 +140,20 @@ impl WholeCalls {
     pub(super) fn search_callers(&mut self, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         if self.search_at.take_if(|at| *at <= now).is_some() && !self.trackers.is_empty() {
             self.search_at = Some(now.after_ms(SEARCH_EVERY_MS));
-            outputs.extend(self.trackers.values().filter_map(|tracker| ask_for_place(tracker, channels)));
+            outputs.extend(self.trackers.values().filter_map(|tracker| query_place(tracker, channels)));
         }
     }
 
     /// A channel dials, or plays music. Only its application shows whether a queue does that.
-    pub fn ask_for_queue(&mut self, channel: &Channel) -> Option<Output> {
+    pub fn query_queue(&mut self, channel: &Channel) -> Option<Output> {
         let tracker = self.trackers.get_mut(&self.members.get(&channel.id)?.call)?;
-        if tracker.has_queue || tracker.is_asked || channel.bridge.is_some() {
+        if tracker.has_queue || tracker.is_queried || channel.bridge.is_some() {
             return None;
         }
-        tracker.is_asked = true;
+        tracker.is_queried = true;
         tracker.is_waiting = tracker.is_caller(&channel.id);
         let status = Action::new("Status").with("Channel", &channel.id).with("Variables", VARIABLES);
-        Some(ask(status, QUEUE, &channel.id))
+        Some(query(status, QUEUE, &channel.id))
     }
 
     /// Handles an answer about the channel `id`. `site`: a planner without answers.
@@ -179,7 +179,7 @@ impl WholeCalls {
             }
             (QUEUE, _) => {
                 let Some(tracker) = self.trackers.get_mut(&member.call) else { return outputs };
-                tracker.is_asked = false;
+                tracker.is_queried = false;
                 tracker.is_group_read |= block.get("Response") != "Error";
                 tracker.set_called_extension(block.variable(CALLED_EXTENSION));
                 if block.get("Application").eq_ignore_ascii_case("Queue") {
@@ -190,19 +190,19 @@ impl WholeCalls {
                 }
                 number(block.get("Exten")).unwrap_or_default().clone_into(&mut tracker.extension);
             }
-            (LENT, Lending::Asked { open, answers }) => {
-                if let Some(question) = open.pop_front() {
-                    answers.insert(question, value.to_owned());
+            (LENT, Lending::Queried { open, answers }) => {
+                if let Some(next_query) = open.pop_front() {
+                    answers.insert(next_query, value.to_owned());
                 }
                 let device = channel.device().map_or("", |device| device);
                 // One answer is enough for nearly every phone.
                 let is_own = answers.len() == 1 && (value.is_empty() || value == device);
                 let is_lent = if is_own { Ok(false) } else { Planner { answers, ..site }.is_lent(device) };
                 match is_lent {
-                    Err(Stop::Ask(_)) if !open.is_empty() => {}
-                    Err(Stop::Ask(questions)) => {
-                        outputs.extend(questions.iter().map(|question| ask(question.clone(), LENT, id)));
-                        *open = questions.into();
+                    Err(Stop::Query(_)) if !open.is_empty() => {}
+                    Err(Stop::Query(queries)) => {
+                        outputs.extend(queries.iter().map(|next_query| query(next_query.clone(), LENT, id)));
+                        *open = queries.into();
                     }
                     Ok(true) => member.lending = Lending::Lent,
                     _ => member.lending = Lending::Own,
@@ -215,7 +215,7 @@ impl WholeCalls {
         outputs
     }
 
-    pub fn is_question(kind: &str) -> bool {
+    pub fn is_query(kind: &str) -> bool {
         [LENT, CALLER, QUEUE, PLACE, TRUST].contains(&kind)
     }
 }

@@ -75,7 +75,7 @@ fn logged_in(session_id: &str) -> DmccDriver {
 
 fn named(driver: &mut DmccDriver, device: &str, opaque: &str) {
     let make_call = Service::GetForwarding { device: device.into() };
-    let (invoke, _) = one(&driver.send(Ticket(999), &make_call, NOW).unwrap());
+    let (invoke, _) = one(&driver.send(InvokeId(999), &make_call, NOW).unwrap());
     let answer = format!("<GetThirdPartyDeviceIdResponse><device>{opaque}</device></GetThirdPartyDeviceIdResponse>");
     let (invoke, _) = written(&reply(driver, invoke, &answer)).remove(0);
     reply(driver, invoke, "<GetForwardingResponse><forwardingList/></GetForwardingResponse>");
@@ -91,7 +91,7 @@ fn each_login_names_user_and_password_and_begins_a_new_session_without_device_id
     assert!(login.contains(">0</avaya:sessionCleanupDelay><avaya:sessionID/>"), "{login}");
     assert_eq!(reply(&mut driver, invoke, &started("S2")), [granted()]);
     let snapshot = Service::SnapshotDevice { device: "5101".into() };
-    assert!(one(&driver.send(Ticket(1), &snapshot, NOW).unwrap()).1.contains("<GetThirdPartyDeviceId "));
+    assert!(one(&driver.send(InvokeId(1), &snapshot, NOW).unwrap()).1.contains("<GetThirdPartyDeviceId "));
 }
 
 #[test]
@@ -106,15 +106,15 @@ fn a_refused_login_is_not_repeated() {
 fn a_device_is_asked_for_once_and_the_services_wait() {
     let mut driver = logged_in("S1");
     let monitor = Service::MonitorStart { object: MonitorObject::Device("5101".into()), line: Some("tel:5101".into()) };
-    let (invoke, question) = one(&driver.send(Ticket(1), &monitor, NOW).unwrap());
+    let (invoke, query) = one(&driver.send(InvokeId(1), &monitor, NOW).unwrap());
     assert_eq!(
-        question,
+        query,
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?><GetThirdPartyDeviceId xmlns=\"http://www.avaya.com/csta\">\
          <switchName>CM1</switchName><extension>5101</extension><deviceInstance>0</deviceInstance>\
          </GetThirdPartyDeviceId>"
     );
     let snapshot = Service::SnapshotDevice { device: "5101".into() };
-    assert_eq!(written(&driver.send(Ticket(2), &snapshot, NOW).unwrap()), []);
+    assert_eq!(written(&driver.send(InvokeId(2), &snapshot, NOW).unwrap()), []);
     let answer = "<GetThirdPartyDeviceIdResponse><device typeOfNumber=\"other\" mediaClass=\"notKnown\">\
         5101:CM1:0.0.0.0:0</device></GetThirdPartyDeviceIdResponse>";
     let outputs = written(&reply(&mut driver, invoke, answer));
@@ -126,7 +126,7 @@ fn a_device_is_asked_for_once_and_the_services_wait() {
     let outcome = Outcome::MonitorStart { xref: "3".into(), existing_calls: None };
     assert_eq!(
         reply(&mut driver, outputs[0].0, xref),
-        [Output::Received(Received::Answer { ticket: Ticket(1), outcome })]
+        [Output::Received(Received::Answer { invoke_id: InvokeId(1), outcome })]
     );
 }
 
@@ -134,23 +134,23 @@ fn a_device_is_asked_for_once_and_the_services_wait() {
 fn a_device_the_aes_refuses_fails_its_services_and_may_be_asked_again() {
     let mut driver = logged_in("S1");
     let snapshot = Service::SnapshotDevice { device: "77".into() };
-    let (invoke, _) = one(&driver.send(Ticket(1), &snapshot, NOW).unwrap());
+    let (invoke, _) = one(&driver.send(InvokeId(1), &snapshot, NOW).unwrap());
     let failed = "<CSTAErrorCode><operation>invalidDeviceID</operation></CSTAErrorCode>";
     let outputs = reply(&mut driver, invoke, failed);
     assert!(matches!(
         &outputs[0],
-        Output::Received(Received::Answer { ticket: Ticket(1), outcome: Outcome::Failed(_) })
+        Output::Received(Received::Answer { invoke_id: InvokeId(1), outcome: Outcome::Failed(_) })
     ));
-    assert_eq!(written(&driver.send(Ticket(2), &snapshot, NOW).unwrap()).len(), 1);
+    assert_eq!(written(&driver.send(InvokeId(2), &snapshot, NOW).unwrap()).len(), 1);
 }
 
 #[test]
 fn a_device_that_is_never_answered_does_not_block_the_next_question() {
     let mut driver = logged_in("S1");
     let snapshot = Service::SnapshotDevice { device: "77".into() };
-    let (invoke, _) = one(&driver.send(Ticket(1), &snapshot, NOW).unwrap());
-    driver.abandon(Ticket(1), NOW);
-    let again = one(&driver.send(Ticket(2), &snapshot, NOW).unwrap());
+    let (invoke, _) = one(&driver.send(InvokeId(1), &snapshot, NOW).unwrap());
+    driver.abandon(InvokeId(1), NOW);
+    let again = one(&driver.send(InvokeId(2), &snapshot, NOW).unwrap());
     assert_ne!(again.0, invoke);
     let late = "<GetThirdPartyDeviceIdResponse><device>77:CM1</device></GetThirdPartyDeviceIdResponse>";
     assert_eq!(reply(&mut driver, invoke, late), [Output::Received(Received::Noise)]);
@@ -175,7 +175,7 @@ fn events_name_extensions_and_services_name_ids() {
     assert_eq!((answering.as_device(), calling.as_device()), (Some("5101"), Some("5102")));
     assert_eq!(*local, Some(LocalState::Connected));
     let clear = Service::ClearConnection { connection: connection.clone(), reason: None };
-    let (_, clear) = one(&driver.send(Ticket(4), &clear, NOW).unwrap());
+    let (_, clear) = one(&driver.send(InvokeId(4), &clear, NOW).unwrap());
     let device = "<deviceID typeOfNumber=\"other\" mediaClass=\"notKnown\">5101:CM1:0.0.0.0:0</deviceID>";
     assert!(clear.contains(device), "{clear}");
 }
@@ -183,19 +183,19 @@ fn events_name_extensions_and_services_name_ids() {
 #[test]
 fn an_aes_is_asked_for_the_state_of_its_switch() {
     let mut driver = logged_in("S1");
-    let (invoke, register) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
+    let (invoke, register) = one(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap());
     assert!(register.contains("<SystemRegister ") && register.contains("<avaya:switchName>CM1</avaya:switchName>"));
     let granted = "<SystemRegisterResponse><sysStatRegisterID>50001</sysStatRegisterID></SystemRegisterResponse>";
     let outputs = reply(&mut driver, invoke, granted);
     assert_eq!(outputs.last(), Some(&Output::Received(Received::Noise)), "a heartbeat, and not yet a status");
-    let (invoke, question) = written(&outputs).remove(0);
+    let (invoke, query) = written(&outputs).remove(0);
     let expected = concat!(
         "<sysStatRegisterID>50001</sysStatRegisterID><extensions><privateData><private>",
         r#"<avaya:RequestSystemStatusPrivateData xmlns:avaya="http://www.avaya.com/csta"><avaya:getTlinkStatus>"#,
         "<avaya:switchName>CM1</avaya:switchName></avaya:getTlinkStatus></avaya:RequestSystemStatusPrivateData>",
         "</private></privateData></extensions></RequestSystemStatus>",
     );
-    assert!(question.ends_with(expected), "{question}");
+    assert!(query.ends_with(expected), "{query}");
     let status = |word: &str| {
         format!("<RequestSystemStatusResponse><systemStatus>{word}</systemStatus></RequestSystemStatusResponse>")
     };
@@ -203,8 +203,8 @@ fn an_aes_is_asked_for_the_state_of_its_switch() {
         reply(&mut driver, invoke, &status("normal")),
         [Output::Received(Received::Status(SystemStatus::Usable))]
     );
-    let (invoke, again) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
-    assert_eq!(again, question, "it registers once");
+    let (invoke, again) = one(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap());
+    assert_eq!(again, query, "it registers once");
     assert_eq!(
         reply(&mut driver, invoke, &status("disabled")),
         [Output::Received(Received::Status(SystemStatus::SwitchLost))]
@@ -217,14 +217,14 @@ fn an_aes_is_asked_for_the_state_of_its_switch() {
 #[test]
 fn an_aes_without_system_register_is_asked_all_the_same() {
     let mut driver = logged_in("S1");
-    let (invoke, _) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
+    let (invoke, _) = one(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap());
     let failed = "<CSTAErrorCode><operation>serviceNotSupported</operation></CSTAErrorCode>";
-    let (_, question) = written(&reply(&mut driver, invoke, failed)).remove(0);
-    assert!(question.contains("<RequestSystemStatus ") && !question.contains("sysStatRegisterID"), "{question}");
+    let (_, query) = written(&reply(&mut driver, invoke, failed)).remove(0);
+    assert!(query.contains("<RequestSystemStatus ") && !query.contains("sysStatRegisterID"), "{query}");
     driver.connected();
     driver.send_own(LinkRequest::Login, NOW).unwrap();
     assert!(
-        one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap()).1.contains("<SystemRegister "),
+        one(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap()).1.contains("<SystemRegister "),
         "a new connection registers"
     );
 }
@@ -236,10 +236,10 @@ fn a_parameter_the_aes_refuses_is_left_out_of_the_second_request() {
     named(&mut driver, "5102", "5102:CM1:0.0.0.0:0");
     let correlator = Some("3336".into());
     let call = Service::MakeCall { calling: "5101".into(), called: "5102".into(), auto_originate: None, correlator };
-    let (invoke, first) = one(&driver.send(Ticket(5), &call, NOW).unwrap());
+    let (invoke, first) = one(&driver.send(InvokeId(5), &call, NOW).unwrap());
     let failed = "<CSTAErrorCode><operation>invalidParameterValue</operation></CSTAErrorCode>";
     let outputs = reply(&mut driver, invoke, failed);
-    assert!(matches!(outputs[0], Output::WriteFor { ticket: Ticket(5), .. }), "{outputs:?}");
+    assert!(matches!(outputs[0], Output::WriteFor { invoke_id: InvokeId(5), .. }), "{outputs:?}");
     let without = first.replace("<correlatorData><string>3336</string></correlatorData>", "");
     assert_eq!(written(&outputs).remove(0).1, without);
 }

@@ -26,7 +26,7 @@ fn status(root: &str, word: &str, links: &[(&str, &str)]) -> String {
 
 fn registered() -> DmccDriver {
     let mut driver = logged_in("S1");
-    let (invoke, _) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
+    let (invoke, _) = one(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap());
     reply(
         &mut driver,
         invoke,
@@ -55,8 +55,8 @@ fn an_exception_refuses_its_service_and_is_logged() {
         // Without a code, it must not be sent again without its correlator.
         let (calling, correlator) = ("5101".to_owned(), Some("3336".into()));
         let call = Service::MakeCall { called: calling.clone(), calling, auto_originate: None, correlator };
-        let (invoke, _) = one(&driver.send(Ticket(5), &call, NOW).unwrap());
-        let refused = Received::Answer { ticket: Ticket(5), outcome: Outcome::Failed(failure) };
+        let (invoke, _) = one(&driver.send(InvokeId(5), &call, NOW).unwrap());
+        let refused = Received::Answer { invoke_id: InvokeId(5), outcome: Outcome::Failed(failure) };
         assert_eq!(reply(&mut driver, invoke, &exception("Oops", "off hook", code)), [Output::Received(refused)]);
         assert_eq!(driver.take_warnings(), ["the AES reports Oops: off hook"]);
     }
@@ -66,8 +66,8 @@ fn an_exception_refuses_its_service_and_is_logged() {
 fn an_exception_also_refuses_the_links_own_requests() {
     let mut driver = logged_in("S1");
     assert_eq!(reply(&mut driver, 9999, &exception("Oops", "", "")), [NOISE]);
-    let (invoke, _) = one(&driver.send(Ticket(1), &Service::SnapshotDevice { device: "77".into() }, NOW).unwrap());
-    let refused = Received::Answer { ticket: Ticket(1), outcome: Outcome::Failed(Failure::resource_generic()) };
+    let (invoke, _) = one(&driver.send(InvokeId(1), &Service::SnapshotDevice { device: "77".into() }, NOW).unwrap());
+    let refused = Received::Answer { invoke_id: InvokeId(1), outcome: Outcome::Failed(Failure::resource_generic()) };
     assert_eq!(reply(&mut driver, invoke, &exception("Oops", "", "")), [Output::Received(refused), NOISE]);
     let (invoke, _) = one(&driver.send_own(LinkRequest::ResetTimer, NOW).unwrap());
     assert_eq!(reply(&mut driver, invoke, &exception("Oops", "", "")), [Output::Received(Received::TimerRefused)]);
@@ -96,7 +96,7 @@ fn the_status_is_that_of_the_link_to_our_switch() {
         ("normal", &[("CM1", "tlinkUp")], Usable),
     ] {
         let mut driver = registered();
-        let (invoke, _) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
+        let (invoke, _) = one(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap());
         let answer = reply(&mut driver, invoke, &status("RequestSystemStatusResponse", word, links));
         assert_eq!(answer, [Output::Received(Received::Status(expected))], "{links:?}");
         let report = reply(&mut driver, 3, &status("SystemStatus", word, links));
@@ -115,7 +115,7 @@ fn a_report_about_another_switch_is_only_answered() {
 fn an_aborted_registration_is_made_again() {
     let mut driver = registered();
     reply(&mut driver, 9999, "<SystemRegisterAbort><sysStatRegisterID>5</sysStatRegisterID></SystemRegisterAbort>");
-    assert!(one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap()).1.contains("<SystemRegister "));
+    assert!(one(&driver.send_own(LinkRequest::QueryStatus, NOW).unwrap()).1.contains("<SystemRegister "));
 }
 
 #[test]
@@ -125,16 +125,16 @@ fn an_id_is_released_when_no_monitor_and_no_service_needs_it() {
         named(&mut driver, device, &format!("{device}:CM1::0"));
     }
     let monitor = Service::MonitorStart { object: MonitorObject::Device("5101".into()), line: None };
-    let (invoke, _) = one(&driver.send(Ticket(1), &monitor, NOW).unwrap());
+    let (invoke, _) = one(&driver.send(InvokeId(1), &monitor, NOW).unwrap());
     reply(&mut driver, invoke, "<MonitorStartResponse><monitorCrossRefID>3</monitorCrossRefID></MonitorStartResponse>");
-    driver.send(Ticket(2), &Service::SnapshotDevice { device: "5102".into() }, NOW).unwrap();
+    driver.send(InvokeId(2), &Service::SnapshotDevice { device: "5102".into() }, NOW).unwrap();
     assert_eq!(released(&mut driver), ["5103:CM1::0"]);
 
-    driver.abandon(Ticket(2), NOW);
+    driver.abandon(InvokeId(2), NOW);
     assert_eq!(released(&mut driver), ["5102:CM1::0"]);
     reply(&mut driver, 9999, "<MonitorStop><monitorCrossRefID>3</monitorCrossRefID></MonitorStop>");
     assert_eq!(released(&mut driver), ["5101:CM1::0"]);
-    assert!(one(&driver.send(Ticket(3), &monitor, NOW).unwrap()).1.contains("<GetThirdPartyDeviceId "));
+    assert!(one(&driver.send(InvokeId(3), &monitor, NOW).unwrap()).1.contains("<GetThirdPartyDeviceId "));
 }
 
 #[test]

@@ -76,7 +76,7 @@ fn a_password_that_expires_soon_is_logged() {
 /// The primary has left a heartbeat unanswered, so the backup is being asked.
 fn with_silent_primary() -> Talk {
     let (mut talk, _) = Talk::up();
-    let outputs = talk.driver.send_own(LinkRequest::AskStatus, talk.now).unwrap();
+    let outputs = talk.driver.send_own(LinkRequest::QueryStatus, talk.now).unwrap();
     talk.kept(outputs);
     assert_eq!(talk.tick(), []);
     talk

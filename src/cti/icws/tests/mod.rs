@@ -94,8 +94,8 @@ impl Talk {
         self.kept(outputs)
     }
 
-    fn send(&mut self, ticket: u64, service: &Service) -> Vec<Output> {
-        let outputs = self.driver.send(Ticket(ticket), service, self.now).unwrap();
+    fn send(&mut self, invoke_id: u64, service: &Service) -> Vec<Output> {
+        let outputs = self.driver.send(InvokeId(invoke_id), service, self.now).unwrap();
         self.kept(outputs)
     }
 
@@ -166,8 +166,8 @@ fn monitor() -> Service {
     Service::MonitorStart { object: MonitorObject::Device("5101".into()), line: None }
 }
 
-fn answer(ticket: u64, outcome: Outcome) -> Output {
-    Output::Received(Received::Answer { ticket: Ticket(ticket), outcome })
+fn answer(invoke_id: u64, outcome: Outcome) -> Output {
+    Output::Received(Received::Answer { invoke_id: InvokeId(invoke_id), outcome })
 }
 
 fn call(id: &str, state: &str) -> Value {
@@ -182,16 +182,16 @@ fn at(call: &str) -> ConnectionId {
 #[test]
 fn the_page_of_a_proxy_is_no_heartbeat() {
     let (mut talk, _) = Talk::up();
-    let mut ask = |status, body| {
-        let outputs = talk.driver.send_own(LinkRequest::AskStatus, talk.now).unwrap();
+    let mut request = |status, body| {
+        let outputs = talk.driver.send_own(LinkRequest::QueryStatus, talk.now).unwrap();
         assert_eq!(talk.kept(outputs), []);
         talk.answer("", "GET /connection", status, body)
     };
-    assert_eq!(ask(200, json!({"connectionState": 1})), [Output::Received(Received::Status(SystemStatus::Usable))]);
-    assert_eq!(ask(200, json!({"connectionState": 2})), [Output::Received(Received::Terminated)]);
+    assert_eq!(request(200, json!({"connectionState": 1})), [Output::Received(Received::Status(SystemStatus::Usable))]);
+    assert_eq!(request(200, json!({"connectionState": 2})), [Output::Received(Received::Terminated)]);
     for status in [200, 502, 504] {
-        let outputs = ask(status, Value::Null);
-        let [Output::Received(Received::Unreadable { ticket: None, error })] = &outputs[..] else {
+        let outputs = request(status, Value::Null);
+        let [Output::Received(Received::Unreadable { invoke_id: None, error })] = &outputs[..] else {
             panic!("{status}: {outputs:?}")
         };
         assert!(!error.is_well_formed && error.why.contains(&status.to_string()), "{}", error.why);
@@ -394,13 +394,13 @@ fn a_phone_without_a_monitor_is_logged_out_after_a_while() {
 #[test]
 fn all_accounts_are_followed_and_their_status_can_be_set() {
     let (mut talk, stream) = Talk::up();
-    let ask = |talk: &mut Talk, ask: CentreAsk| {
-        let outputs = talk.driver.ask_centre(ask, talk.now);
+    let request = |talk: &mut Talk, request: CentreRequest| {
+        let outputs = talk.driver.send_to_centre(request, talk.now);
         talk.kept(outputs)
     };
     let account = CentreAccount { user: "Ann".into(), kind: Default::default() };
     let accounts = || Arrival::Accounts { accounts: [("5101".into(), account.clone())].into() };
-    assert_eq!(ask(&mut talk, CentreAsk::Follow), []);
+    assert_eq!(request(&mut talk, CentreRequest::Follow), []);
     let (id, _) = talk.next("", "Accounts");
     assert_eq!(talk.reply(id, accounts()), []);
     let (_, users) = talk.next("", "Put /messaging/subscriptions/status/user-statuses");
@@ -422,10 +422,10 @@ fn all_accounts_are_followed_and_their_status_can_be_set() {
     assert_eq!(shows(&mut talk, json!({"userId": "ann", "onPhone": true})), status_report(in_call.clone()));
     assert_eq!(shows(&mut talk, json!({"userId": "bob", "statusId": "Available"})), []);
 
-    let set = || CentreAsk::SetStatus { device: "5101".into(), status: "At Lunch".into() };
-    assert_eq!(ask(&mut talk, set()), []);
+    let set = || CentreRequest::SetStatus { device: "5101".into(), status: "At Lunch".into() };
+    assert_eq!(request(&mut talk, set()), []);
     assert_eq!(talk.answer("", "Put /status/user-statuses/Ann", 202, Value::Null), []);
-    assert_eq!(ask(&mut talk, set()), []);
+    assert_eq!(request(&mut talk, set()), []);
     assert_eq!(talk.answer("", "GET /status/user-statuses/Ann", 200, json!({"statusId": "Available"})), []);
     let outputs = talk.answer("", "Put /status/user-statuses/Ann", 403, json!({"message": "no right"}));
     let refused = CentreReport::NotSet { device: "5101".into(), status: "At Lunch".into(), why: "no right".into() };
@@ -447,5 +447,5 @@ fn all_accounts_are_followed_and_their_status_can_be_set() {
     let (id, _) = talk.next("", "Accounts");
     assert_eq!(talk.reply(id, accounts()), []);
     talk.next("", "Put /messaging/subscriptions/status/user-statuses");
-    assert_eq!(ask(&mut talk, CentreAsk::Follow), [], "no status is known yet");
+    assert_eq!(request(&mut talk, CentreRequest::Follow), [], "no status is known yet");
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::Talk;
-use crate::centre::{CentreAccount, CentreAsk, CentreReport};
+use crate::centre::{CentreAccount, CentreRequest, CentreReport};
 use crate::icws::wire::Arrival;
 use crate::{Driver, Output};
 
@@ -19,7 +19,7 @@ fn accepted() -> Arrival {
 /// All people are followed, and Ann has an account.
 fn following() -> Talk {
     let (mut talk, _) = Talk::up();
-    let outputs = talk.driver.ask_centre(CentreAsk::Follow, talk.now);
+    let outputs = talk.driver.send_to_centre(CentreRequest::Follow, talk.now);
     assert_eq!(talk.kept(outputs), []);
     let (id, _) = talk.next("", "Accounts");
     let account = CentreAccount { user: "Ann".into(), kind: Default::default() };
@@ -45,8 +45,8 @@ fn reports(talk: &mut Talk, status: &str, time: &str) -> Vec<String> {
 }
 
 fn set(talk: &mut Talk, status: &str) {
-    let ask = CentreAsk::SetStatus { device: "5101".into(), status: status.to_owned() };
-    let outputs = talk.driver.ask_centre(ask, talk.now);
+    let request = CentreRequest::SetStatus { device: "5101".into(), status: status.to_owned() };
+    let outputs = talk.driver.send_to_centre(request, talk.now);
     assert_eq!(talk.kept(outputs), []);
 }
 

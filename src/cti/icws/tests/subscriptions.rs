@@ -8,7 +8,7 @@ const LIST: &str = "GET /status/status-messages";
 /// Follows the users `u0`, `u1` and so on. The subscription is requested.
 fn following(count: usize) -> (Talk, u64) {
     let (mut talk, stream) = Talk::up();
-    let outputs = talk.driver.ask_centre(CentreAsk::Follow, talk.now);
+    let outputs = talk.driver.send_to_centre(CentreRequest::Follow, talk.now);
     talk.kept(outputs);
     let (id, _) = talk.next("", "Accounts");
     let account = |n| (format!("{n}").into(), CentreAccount { user: format!("u{n}").into(), kind: Default::default() });
@@ -82,8 +82,8 @@ fn a_snapshot_of_a_long_call_requests_the_calls_again_and_so_ends_a_ghost() {
     let (mut talk, stream) = Talk::monitored(json!([call("7", "C")]));
     talk.requests.clear();
     talk.now = talk.now.after_ms(55_000);
-    for ticket in [2, 3] {
-        talk.send(ticket, &Service::SnapshotDevice { device: "5101".into() });
+    for invoke_id in [2, 3] {
+        talk.send(invoke_id, &Service::SnapshotDevice { device: "5101".into() });
     }
     talk.answer("", "Put /messaging/subscriptions/queues/5101", 200, Value::Null);
     assert!(talk.requests.is_empty(), "two sessions cause one request");
@@ -94,10 +94,10 @@ fn a_snapshot_of_a_long_call_requests_the_calls_again_and_so_ends_a_ghost() {
 fn after_an_unanswered_command_a_snapshot_waits_for_an_answer_of_the_server() {
     let (mut talk, _) = Talk::monitored(json!([]));
     let snapshot = Service::SnapshotDevice { device: "5101".into() };
-    let no_calls = |ticket| answer(ticket, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None });
+    let no_calls = |invoke_id| answer(invoke_id, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None });
     talk.requests.clear();
     talk.send(2, &Service::SetDoNotDisturb { device: "5101".into(), on: true });
-    talk.driver.abandon(Ticket(2), talk.now);
+    talk.driver.abandon(InvokeId(2), talk.now);
     talk.requests.clear();
 
     assert_eq!(talk.send(3, &snapshot), []);

@@ -74,7 +74,7 @@ pub(crate) struct Queue {
     probe: Option<(u32, Moment)>,
     /// A failed retry pauses the others. Otherwise a receiver that refuses everything would be flooded.
     retries_from: Moment,
-    settled: Vec<Arc<str>>,
+    completed: Vec<Arc<str>>,
     report: Report,
 }
 
@@ -106,7 +106,7 @@ impl Queue {
         }
     }
 
-    /// The next event to send. The caller passes it to [`Self::finish`] or [`Self::settle`].
+    /// The next event to send. The caller passes it to [`Self::finish`] or [`Self::complete`].
     pub fn poll(&mut self, now: Moment) -> Option<Arc<Event>> {
         self.expire(now);
         self.end_back_offs(now);
@@ -128,7 +128,7 @@ impl Queue {
             Attempt::Accepted => {
                 self.report.delivered += 1;
                 self.report.failures_in_a_row = 0;
-                return self.settle(event);
+                return self.complete(event);
             }
             Attempt::Busy { retry_after_ms, .. } => {
                 let until = now.after_ms(retry_after_ms.unwrap_or(PROBE.first_ms).min(RETRY_AFTER_MAX_MS));
@@ -142,11 +142,11 @@ impl Queue {
     }
 
     /// Removes an event, wherever it is. The next one of its call becomes ready.
-    pub fn settle(&mut self, event: &Arc<Event>) {
+    pub fn complete(&mut self, event: &Arc<Event>) {
         if !(self.live.remove(event) || self.ends.remove(event)) {
             return;
         }
-        self.settled.push(event.key.clone());
+        self.completed.push(event.key.clone());
         let Some(call) = self.calls.get_mut(&event.call) else { return };
         let was_first = call.events.first() == Some(event);
         call.events.retain(|other| other != event);
@@ -173,8 +173,8 @@ impl Queue {
     }
 
     /// The keys of the events that this receiver no longer needs, in the order in which they were settled.
-    pub fn take_settled(&mut self) -> Vec<Arc<str>> {
-        std::mem::take(&mut self.settled)
+    pub fn take_completed(&mut self) -> Vec<Arc<str>> {
+        std::mem::take(&mut self.completed)
     }
 
     pub fn report(&self, now: Moment) -> Report {
@@ -210,12 +210,12 @@ impl Queue {
     fn expire(&mut self, now: Moment) {
         while let Some(event) = self.expired(&self.live, LIVE_MS, now) {
             self.report.late += 1;
-            self.settle(&event);
+            self.complete(&event);
         }
         while let Some(event) = self.expired(&self.ends, self.keep_ms, now) {
             self.report.dropped += 1;
             self.report.dropped_at = Some(now);
-            self.settle(&event);
+            self.complete(&event);
         }
     }
 

@@ -101,7 +101,7 @@ fn the_oldest_ends_are_dropped_by_count_and_by_age() {
     rig.queue = Queue::new(&Webhooks { events_max: 2, keep_hours: 1, ..Webhooks::default() }, Report::default());
     (1..=3).for_each(|call| rig.push(call, &[Ended]));
     rig.run(3_600_000, status(500));
-    assert_eq!(rig.queue.take_settled(), [Arc::from("1 Ended")]);
+    assert_eq!(rig.queue.take_completed(), [Arc::from("1 Ended")]);
     assert_eq!(rig.counts(), (ReceiverState::Failing, [2, 0, 0, 1]));
     rig.run(1_000, status(500));
     assert_eq!(rig.counts(), (ReceiverState::Failing, [0, 0, 0, 3]));

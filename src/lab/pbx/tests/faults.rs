@@ -76,7 +76,7 @@ async fn a_refusing_link_does_not_listen_and_listens_again_at_the_same_address()
     pbx.control(Request::Refuse { link: link.clone(), on: true }).await;
     let refused = TcpStream::connect(pbx.addresses()[0]).await.map(|_| ()).map_err(|fault| fault.kind());
     assert_eq!(refused, Err(std::io::ErrorKind::ConnectionRefused));
-    assert!(matches!(client.ask(status()).await, Outcome::RequestSystemStatus { .. }), "old connections go on");
+    assert!(matches!(client.request(status()).await, Outcome::RequestSystemStatus { .. }), "old connections go on");
     pbx.control(Request::Heal { link: None }).await;
     Client::logged_in(pbx.addresses()[0], "again").await;
 }
@@ -137,16 +137,16 @@ async fn a_restart_loses_sessions_and_monitors_and_calls_only_on_request() {
     assert_eq!(pbx.control(both).await, Reply::Error { error: RequestError::CallsAreShared });
     pbx.control(Request::Restart { link: None, forget_calls: true }).await;
     let mut client = Client::logged_in(pbx.addresses()[0], "app").await;
-    let snapshot = client.ask(Service::SnapshotDevice { device: "5102".into() }).await;
+    let snapshot = client.request(Service::SnapshotDevice { device: "5102".into() }).await;
     assert_eq!(snapshot, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None });
     let call = ConnectionId::new("1001", "5102");
-    assert!(matches!(client.ask(Service::AnswerCall { call }).await, Outcome::Failed(_)));
+    assert!(matches!(client.request(Service::AnswerCall { call }).await, Outcome::Failed(_)));
 }
 
 #[tokio::test]
 async fn a_status_that_is_not_normal_is_answered_and_reported_to_those_who_registered() {
     let (pbx, mut client, link) = lab().await;
-    client.ask(Service::SystemRegister).await;
+    client.request(Service::SystemRegister).await;
     pbx.control(Request::Status { link: link.clone(), status: "disabled".into() }).await;
     let report = client.must().await;
     let disabled = || "disabled".to_owned();
@@ -154,7 +154,7 @@ async fn a_status_that_is_not_normal_is_answered_and_reported_to_those_who_regis
         decode(&report.body).unwrap().payload,
         Payload::Service(Service::SystemStatus { system_status: disabled() })
     );
-    assert_eq!(client.ask(status()).await, Outcome::RequestSystemStatus { system_status: disabled() });
+    assert_eq!(client.request(status()).await, Outcome::RequestSystemStatus { system_status: disabled() });
     let nonsense = pbx.control(Request::Status { link, status: "fine".into() }).await;
     assert_eq!(nonsense, Reply::Error { error: RequestError::NoSuchStatus });
 }
@@ -175,7 +175,7 @@ async fn all_links_share_the_limit_of_requests_in_order_of_arrival() {
     let mut second = Client::logged_in(pbx.addresses()[1], "second").await;
     let control = crate::pbx_control::PbxControl::at(pbx.control_address().unwrap());
     let limit = serde_json::json!({ "op": "limit", "requests_per_s": 100 });
-    let reply: Reply = crate::lines::ControlClient::at(control.address()).ask(&limit).await.unwrap();
+    let reply: Reply = crate::lines::ControlClient::at(control.address()).request(&limit).await.unwrap();
     assert_eq!(reply, Reply::Done);
     let after = control.history_end().await.unwrap();
 
@@ -183,7 +183,7 @@ async fn all_links_share_the_limit_of_requests_in_order_of_arrival() {
     let request = frame::encode(7, &encode(&Payload::Service(status()), ED3)).unwrap();
     first.stream.write_all(&request.repeat(10)).await.unwrap();
     first.must().await;
-    second.ask(status()).await;
+    second.request(status()).await;
 
     let mut senders = Vec::new();
     for entry in control.history(after).await.unwrap() {

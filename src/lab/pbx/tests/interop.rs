@@ -3,7 +3,7 @@
 use lyncpin_cti::{Driver, Output};
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, InvokeId};
 
 use super::*;
 
@@ -37,8 +37,8 @@ impl Line {
         self.execute(outputs).await;
     }
 
-    async fn send(&mut self, ticket: u64, service: Service) {
-        let outputs = self.driver.send(Ticket(ticket), &service, NOW).unwrap();
+    async fn send(&mut self, invoke_id: u64, service: Service) {
+        let outputs = self.driver.send(InvokeId(invoke_id), &service, NOW).unwrap();
         self.execute(outputs).await;
     }
 
@@ -103,7 +103,7 @@ impl Line {
 async fn talk(line: &mut Line) {
     line.send_own(LinkRequest::Login).await;
     assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: false });
-    line.send_own(LinkRequest::AskStatus).await;
+    line.send_own(LinkRequest::QueryStatus).await;
     assert_eq!(line.next().await, Received::Status(SystemStatus::Usable));
     line.send_own(LinkRequest::ResetTimer).await;
     assert_eq!(line.next().await, Received::TimerReset { duration_ms: 180_000 });

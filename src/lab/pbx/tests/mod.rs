@@ -37,7 +37,7 @@ impl Client {
     /// Connected and logged in as `application`.
     pub async fn logged_in(address: SocketAddr, application: &str) -> Self {
         let mut client = Self::connect(address).await;
-        let answer = client.ask_text(&start(application, 600)).await;
+        let answer = client.request_text(&start(application, 600)).await;
         assert!(answer.contains("<StartApplicationSessionPosResponse"), "{answer}");
         client
     }
@@ -80,7 +80,7 @@ impl Client {
     }
 
     /// The next frame has to be the answer.
-    pub async fn ask_text(&mut self, body: &str) -> String {
+    pub async fn request_text(&mut self, body: &str) -> String {
         let invoke = self.send(body.as_bytes()).await;
         let frame = self.must().await;
         assert_eq!(frame.invoke, invoke);
@@ -88,7 +88,7 @@ impl Client {
     }
 
     /// The next frame has to be the answer.
-    pub async fn ask(&mut self, service: Service) -> Outcome {
+    pub async fn request(&mut self, service: Service) -> Outcome {
         let invoke = self.send_service(service).await;
         let frame = self.must().await;
         assert_eq!(frame.invoke, invoke, "answers come before events");
@@ -97,14 +97,14 @@ impl Client {
 
     pub async fn monitor(&mut self, device: &str) -> String {
         let object = MonitorObject::Device(device.to_owned());
-        match self.ask(Service::MonitorStart { object, line: None }).await {
+        match self.request(Service::MonitorStart { object, line: None }).await {
             Outcome::MonitorStart { xref, .. } => xref,
             other => panic!("{other:?}"),
         }
     }
 
     pub async fn make_call(&mut self, calling: &str, called: &str) -> Outcome {
-        self.ask(make_call(calling, called)).await
+        self.request(make_call(calling, called)).await
     }
 
     /// The next frame has to be an event.

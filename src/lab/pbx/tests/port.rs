@@ -8,7 +8,7 @@ async fn port(pbx: &PbxLab) -> BufReader<TcpStream> {
     BufReader::new(TcpStream::connect(pbx.control_address().unwrap()).await.unwrap())
 }
 
-async fn ask(port: &mut BufReader<TcpStream>, line: &str) -> Value {
+async fn send_request(port: &mut BufReader<TcpStream>, line: &str) -> Value {
     port.write_all(format!("{line}\n").as_bytes()).await.unwrap();
     let mut reply = String::new();
     tokio::time::timeout(PATIENCE, port.read_line(&mut reply)).await.unwrap().unwrap();
@@ -19,7 +19,7 @@ async fn ask(port: &mut BufReader<TcpStream>, line: &str) -> Value {
 async fn phones_are_worked_by_lines_of_json() {
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();
     let mut port = port(&pbx).await;
-    let rung = ask(&mut port, r#"{"op":"ring","device":"5101","from":"+14255550202"}"#).await;
+    let rung = send_request(&mut port, r#"{"op":"ring","device":"5101","from":"+14255550202"}"#).await;
     assert_eq!(rung, serde_json::json!({"ok": true, "reply": "call", "call": "1001"}));
     for line in [
         r#"{"op":"answer","device":"5101"}"#,
@@ -35,17 +35,17 @@ async fn phones_are_worked_by_lines_of_json() {
         r#"{"op":"freeze","link":"pbx1","on":true}"#,
         r#"{"op":"heal"}"#,
     ] {
-        let reply = ask(&mut port, line).await;
+        let reply = send_request(&mut port, line).await;
         assert_eq!(reply["ok"], true, "{line} {reply}");
     }
-    let calls = ask(&mut port, r#"{"op":"calls"}"#).await;
+    let calls = send_request(&mut port, r#"{"op":"calls"}"#).await;
     assert_eq!(calls["calls"][0]["parties"][1]["state"], "connected");
-    let stats = ask(&mut port, r#"{"op":"stats"}"#).await;
+    let stats = send_request(&mut port, r#"{"op":"stats"}"#).await;
     assert_eq!((&stats["calls"], &stats["devices"]), (&1.into(), &101.into()));
-    let history = ask(&mut port, r#"{"op":"history","after":2,"max":1}"#).await;
+    let history = send_request(&mut port, r#"{"op":"history","after":2,"max":1}"#).await;
     assert_eq!(history["entries"][0]["request"]["op"], "hold");
     assert_eq!(history["dropped"], 0);
-    let links = ask(&mut port, r#"{"op":"links"}"#).await;
+    let links = send_request(&mut port, r#"{"op":"links"}"#).await;
     assert_eq!(links["links"][0]["faults"]["system_status"], "normal");
 }
 
@@ -66,12 +66,12 @@ async fn nonsense_is_answered_and_changes_nothing() {
         (r#"{"op":"add_devices","first":"a","count":1}"#, "cannot_add_devices"),
         (r#"{"op":"add_devices","first":"1","count":99999999999}"#, "cannot_add_devices"),
     ] {
-        let reply = ask(&mut port, line).await;
+        let reply = send_request(&mut port, line).await;
         assert_eq!((&reply["ok"], &reply["error"]["what"]), (&false.into(), &description.into()), "{line}");
     }
-    let refused = ask(&mut port, r#"{"op":"dial","device":"5101","to":"5101"}"#).await;
+    let refused = send_request(&mut port, r#"{"op":"dial","device":"5101","to":"5101"}"#).await;
     assert_eq!(refused["reply"], "refused");
-    assert_eq!(ask(&mut port, r#"{"op":"stats"}"#).await["calls"], 0);
+    assert_eq!(send_request(&mut port, r#"{"op":"stats"}"#).await["calls"], 0);
 }
 
 #[tokio::test]
@@ -84,5 +84,5 @@ async fn a_huge_line_is_answered_once_and_skipped() {
     tokio::time::timeout(PATIENCE, port.read_line(&mut reply)).await.expect("answered before its end").unwrap();
     assert!(reply.contains("too_long"), "{reply}");
     port.write_all(format!("{huge}{huge}\n").as_bytes()).await.unwrap();
-    assert_eq!(ask(&mut port, r#"{"op":"stats"}"#).await["ok"], true, "the next line is read as ever");
+    assert_eq!(send_request(&mut port, r#"{"op":"stats"}"#).await["ok"], true, "the next line is read as ever");
 }

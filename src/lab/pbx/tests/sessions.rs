@@ -20,12 +20,12 @@ async fn both_monitors_receive_a_call_between_their_devices_in_order() {
         ]
     );
     let call = ConnectionId::new("1001", "5102");
-    assert_eq!(client.ask(Service::AnswerCall { call: call.clone() }).await, Outcome::AnswerCall);
+    assert_eq!(client.request(Service::AnswerCall { call: call.clone() }).await, Outcome::AnswerCall);
     assert_eq!(
         client.events(2).await,
         ["0 Established 1001/5102 Connected newCall", "1 Established 1001/5102 Connected newCall"]
     );
-    let cleared = client.ask(Service::ClearConnection { connection: call, reason: None }).await;
+    let cleared = client.request(Service::ClearConnection { connection: call, reason: None }).await;
     assert_eq!(cleared, Outcome::ClearConnection);
     assert_eq!(
         client.events(3).await,
@@ -47,7 +47,7 @@ async fn two_links_show_the_same_calls_and_each_session_counts_its_own_cross_ref
     assert_eq!(second.monitor("5102").await, "0");
     first.make_call("5101", "5102").await;
     assert_eq!(second.events(1).await, ["0 Delivered 1001/5102 Alerting newCall"]);
-    let snapshot = second.ask(Service::SnapshotDevice { device: "5102".into() }).await;
+    let snapshot = second.request(Service::SnapshotDevice { device: "5102".into() }).await;
     let Outcome::SnapshotDevice { calls, .. } = snapshot else { panic!() };
     assert_eq!(calls.len(), 1);
 }
@@ -56,23 +56,23 @@ async fn two_links_show_the_same_calls_and_each_session_counts_its_own_cross_ref
 async fn a_session_whose_timer_runs_out_loses_its_connection_and_one_that_is_reset_does_not() {
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();
     let mut kept = Client::connect(pbx.addresses()[0]).await;
-    let answer = kept.ask_text(&start("kept", 2)).await;
+    let answer = kept.request_text(&start("kept", 2)).await;
     let session = text_of(&answer, "sessionID").to_owned();
     assert_eq!(text_of(&answer, "actualSessionDuration"), "2");
     let reset = format!(
         "<ResetApplicationSessionTimer><sessionID>{session}</sessionID>\
          <requestedSessionDuration>600</requestedSessionDuration></ResetApplicationSessionTimer>"
     );
-    let answer = kept.ask_text(&reset).await;
+    let answer = kept.request_text(&reset).await;
     assert!(answer.contains("<ResetApplicationSessionTimerPosResponse"), "{answer}");
     // Starts later than `kept`, with the same duration. So when it ends, `kept` would have ended, too.
     let mut short = Client::connect(pbx.addresses()[0]).await;
-    short.ask_text(&start("short", 2)).await;
+    short.request_text(&start("short", 2)).await;
     assert!(short.is_closed().await);
     assert_eq!(kept.monitor("5101").await, "0");
     let stop = format!("<StopApplicationSession><sessionID>{session}</sessionID></StopApplicationSession>");
-    assert!(kept.ask_text(&stop).await.contains("<StopApplicationSessionPosResponse"));
-    assert!(kept.ask_text(&stop).await.contains("invalidSessionID"));
+    assert!(kept.request_text(&stop).await.contains("<StopApplicationSessionPosResponse"));
+    assert!(kept.request_text(&stop).await.contains("invalidSessionID"));
     let Reply::Stats(stats) = pbx.control(Request::Stats).await else { panic!() };
     assert_eq!((stats.sessions, stats.monitors), (0, 0));
 }
@@ -90,9 +90,9 @@ fn login(session: &str) -> String {
 async fn a_dmcc_session_is_resumed_with_its_monitors_and_has_lost_what_happened_meanwhile() {
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();
     let mut client = Client::connect(pbx.addresses()[0]).await;
-    let session = text_of(&client.ask_text(&login("")).await, "sessionID").to_owned();
+    let session = text_of(&client.request_text(&login("")).await, "sessionID").to_owned();
     let device = client
-        .ask_text(
+        .request_text(
             "<GetThirdPartyDeviceId><switchName>CM</switchName><extension>5101</extension></GetThirdPartyDeviceId>",
         )
         .await;
@@ -105,7 +105,7 @@ async fn a_dmcc_session_is_resumed_with_its_monitors_and_has_lost_what_happened_
     }
     pbx.control(Request::Ring { device: "5101".into(), from: Some("+14255550202".into()) }).await;
     let mut client = Client::connect(pbx.addresses()[0]).await;
-    assert_eq!(text_of(&client.ask_text(&login(&session)).await, "sessionID"), session);
+    assert_eq!(text_of(&client.request_text(&login(&session)).await, "sessionID"), session);
     assert!(client.is_quiet().await, "the Delivered event is lost");
     pbx.control(Request::Answer { device: Some("5101".into()), call: None }).await;
     let event = client.event().await;
@@ -113,17 +113,17 @@ async fn a_dmcc_session_is_resumed_with_its_monitors_and_has_lost_what_happened_
     assert_eq!(short(&event.body), "Established 1001/5101:CM::0 Connected newCall");
 
     let mut other = Client::connect(pbx.addresses()[0]).await;
-    let fresh = text_of(&other.ask_text(&login("")).await, "sessionID").to_owned();
+    let fresh = text_of(&other.request_text(&login("")).await, "sessionID").to_owned();
     let transfer = format!(
         "<TransferMonitorObjects><fromSessionID>{session}</fromSessionID><toSessionID>{fresh}</toSessionID>\
          </TransferMonitorObjects>"
     );
-    assert!(other.ask_text(&transfer).await.contains("<TransferMonitorObjectsResponse"));
+    assert!(other.request_text(&transfer).await.contains("<TransferMonitorObjectsResponse"));
     pbx.control(Request::Hangup { device: "5101".into(), call: None }).await;
     let event = other.event().await;
     assert_eq!((event.xref, short(&event.body).contains("ConnectionCleared")), (xref, true));
     assert!(client.is_closed().await);
-    let refused = Client::connect(pbx.addresses()[0]).await.ask_text(&login("unknown")).await;
+    let refused = Client::connect(pbx.addresses()[0]).await.request_text(&login("unknown")).await;
     assert!(refused.contains("<StartApplicationSessionNegResponse"), "{refused}");
 }
 
@@ -133,8 +133,8 @@ async fn unknown_services_are_refused_or_ignored() {
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();
     let mut client = Client::logged_in(pbx.addresses()[0], "app").await;
     assert_eq!(client.make_call("5999", "5102").await, refused("invalidCallingDeviceID"));
-    assert!(client.ask_text("<ParkCall/>").await.contains("serviceNotSupported"));
-    assert!(client.ask_text("<HoldCall/>").await.contains("CSTAErrorCode"));
+    assert!(client.request_text("<ParkCall/>").await.contains("serviceNotSupported"));
+    assert!(client.request_text("<HoldCall/>").await.contains("CSTAErrorCode"));
 
     let pbx = PbxLab::start(PbxOptions { unknown: Unknown::Silent, ..PbxOptions::default() }).await.unwrap();
     let mut client = Client::connect(pbx.addresses()[0]).await;
@@ -183,7 +183,7 @@ async fn the_history_has_the_sender_service_and_result() {
         auto_originate: Some("doNotPrompt".into()),
         correlator: Some("a1b2".into()),
     };
-    client.ask(service.clone()).await;
+    client.request(service.clone()).await;
     client.make_call("5101", "5102").await;
     pbx.control(Request::Hangup { device: "5101".into(), call: None }).await;
     let Reply::History(page) = pbx.control(Request::History { after: 0, max: 10 }).await else { panic!() };

@@ -26,7 +26,7 @@ pub struct Check {
 
 impl Check {
     pub(super) fn run(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> io::Result<ExitCode> {
-        let health = match Call::new(node).and_then(|call| self.ask_in_time(call)) {
+        let health = match Call::new(node).and_then(|call| self.request_in_time(call)) {
             Ok(health) => health,
             Err(Failed::Reason(reason)) if !as_json => {
                 writeln!(out, "LYNCPIN UNKNOWN - {}", plugin_text(&reason))?;
@@ -49,15 +49,15 @@ impl Check {
     }
 
     /// One time-out for all requests. After it, the thread ends with the process.
-    fn ask_in_time(&self, call: Call) -> Result<HealthStatus, Failed> {
+    fn request_in_time(&self, call: Call) -> Result<HealthStatus, Failed> {
         let (reply, answer) = mpsc::sync_channel(1);
-        std::thread::spawn(move || drop(reply.send(ask(call))));
+        std::thread::spawn(move || drop(reply.send(send_request(call))));
         let late = |_| Failed::Reason(format!("the node has not answered within {} s", self.timeout.as_secs()));
         answer.recv_timeout(self.timeout).map_err(late)?
     }
 }
 
-fn ask(call: Call) -> Result<HealthStatus, Failed> {
+fn send_request(call: Call) -> Result<HealthStatus, Failed> {
     let node = read(call.get("/api/v1/node")?)?;
     let cluster = call.get_if_any("/api/v1/cluster")?.map(read::<ClusterView>).transpose()?;
     Ok(HealthStatus::new(&node, cluster.as_ref()))

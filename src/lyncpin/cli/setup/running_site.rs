@@ -55,12 +55,12 @@ fn accepts(node: &str, own: IpAddr) -> bool {
 }
 
 fn is_of_another_pair(page: &str, own_cluster: Option<&str>) -> bool {
-    let Ok(answer) = ask(page) else { return false };
+    let Ok(answer) = send_request(page) else { return false };
     answer.starts_with(pair_answer("").trim_end()) && own_cluster.is_none_or(|own| answer != pair_answer(own))
 }
 
 /// The server is not verified, because a backup has no authority. The request contains nothing secret.
-fn ask(page: &str) -> Result<String, ureq::Error> {
+fn send_request(page: &str) -> Result<String, ureq::Error> {
     let tls = tls_config().disable_verification(true).build();
     let config = Agent::config_builder().tls_config(tls).timeout_global(Some(TIMEOUT));
     let agent: Agent = config.max_redirects(0).proxy(None).build().into();

@@ -112,7 +112,7 @@ impl Crm {
     /// Returns the result as a sentence.
     async fn press(&self, button: &Button) -> String {
         for request in &button.requests {
-            match self.pbx.ask(request).await {
+            match self.pbx.request(request).await {
                 Ok(reply) if reply.is_ok() => {}
                 Ok(_) => return "The phone system has refused it. Is the phone busy?".to_owned(),
                 Err(_) => return "The phone system is down. Try again.".to_owned(),

@@ -216,8 +216,8 @@ On the admin page, add or import contacts for everybody under Phone book.
         let alice = self.lync_users.end;
         let dave = self.lync_users.end + PEOPLE.len() - 1;
         spawn_task(first_calls::make(alice.to_string(), self.pbx.clone(), self.receiver.clone()));
-        self.pbx.ask(&Request::OpenFrontDesk).await?;
-        self.pbx.ask(&Request::Dnd { device: dave.to_string(), on: true }).await.map(drop)
+        self.pbx.request(&Request::OpenFrontDesk).await?;
+        self.pbx.request(&Request::Dnd { device: dave.to_string(), on: true }).await.map(drop)
     }
 
     /// Answers each call from a phone page to a simulated colleague.
@@ -228,7 +228,7 @@ On the admin page, add or import contacts for everybody under Phone book.
             let has_page = call.parties.iter().any(|party| page_phones.contains(&party.party));
             if has_page && call.parties.iter().any(|party| is_ringing_colleague(party, &page_phones)) {
                 // Err: the phone system restarts, and its calls are gone.
-                let _ = self.pbx.ask(&Request::Answer { device: None, call: Some(call.call.clone()) }).await;
+                let _ = self.pbx.request(&Request::Answer { device: None, call: Some(call.call.clone()) }).await;
             }
         }
     }

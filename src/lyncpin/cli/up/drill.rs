@@ -64,7 +64,7 @@ pub(super) async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> 
         // It stays down, so every check below needs the other server.
         Fault::StopServer => {
             for request in stop_server(site.servers[0]) {
-                if !site.pbx_control.ask(&request).await?.is_ok() {
+                if !site.pbx_control.request(&request).await?.is_ok() {
                     return Err(io::Error::other("the phone system does not stop its server"));
                 }
             }

@@ -23,11 +23,11 @@ pub async fn make(phone: String, pbx: PbxControl, receiver: Arc<Receiver>) -> io
             true => Request::Dial { device: phone.clone(), to: number.into() },
             false => Request::Ring { device: phone.clone(), from: Some(number.into()) },
         };
-        let Reply::Call { call } = pbx.ask(&request).await? else { continue };
+        let Reply::Call { call } = pbx.request(&request).await? else { continue };
         if number == missed {
             until_webhook(&receiver, "call.ringing", number).await;
         } else {
-            pbx.ask(&Request::Answer { device: None, call: Some(call.clone()) }).await?;
+            pbx.request(&Request::Answer { device: None, call: Some(call.clone()) }).await?;
             until_webhook(&receiver, "call.answered", number).await;
             sleep(TALK).await;
         }

@@ -50,6 +50,6 @@ impl Users {
     }
 
     async fn request<T: DeserializeOwned>(&self, request: Request) -> io::Result<T> {
-        self.0.ask::<Answer<T>>(&request).await?.map_err(io::Error::other)
+        self.0.request::<Answer<T>>(&request).await?.map_err(io::Error::other)
     }
 }

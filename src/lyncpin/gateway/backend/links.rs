@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use lyncpin_admin::LinkView;
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::node::link_status::{AskStatus, LinkCheck, LinkStatus};
+use lyncpin_node::actor::node::link_status::{QueryStatus, LinkCheck, LinkStatus};
 use lyncpin_node::actor::node::links::LinkEntry;
 use lyncpin_proto::alert::{Alert, AlertKind};
 use lyncpin_proto::machine::directory::Directory;
@@ -90,7 +90,7 @@ impl NodeBackend {
 
 async fn status_of(link: &LinkEntry) -> Option<LinkStatus> {
     let link_handle = link.mail()?;
-    timeout(LINK_STATUS_TIMEOUT, link_handle.status.send(AskStatus)).await.ok()?.ok()
+    timeout(LINK_STATUS_TIMEOUT, link_handle.status.send(QueryStatus)).await.ok()?.ok()
 }
 
 /// Faults that the contact centre reports over the CTI links.

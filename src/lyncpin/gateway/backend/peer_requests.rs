@@ -73,7 +73,7 @@ pub(super) async fn execute_at(
     }
     let done: Result<Result<Done, ApiError>, _> =
         request_one(pair, node, &AdminRequest::Execute { command, author }).await;
-    done.unwrap_or_else(|error| Err(Failure::Unsettled(error.into()).into()))
+    done.unwrap_or_else(|error| Err(Failure::Unresolved(error.into()).into()))
 }
 
 impl NodeBackend {

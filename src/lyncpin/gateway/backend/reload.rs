@@ -23,7 +23,7 @@ impl NodeBackend {
         let certificates = self.reload_certificates().await;
         let users = &self.features.users;
         let files = users.reload().await?;
-        self.features.people.settle().await;
+        self.features.people.wait_for_registry().await;
         certificates?;
         // A file that hangs has only given its last content.
         require_answers().map_err(ApiError::failed)?;

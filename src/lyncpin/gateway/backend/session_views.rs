@@ -10,7 +10,7 @@ use lyncpin_proto::machine::call::Call;
 use lyncpin_proto::machine::device::is_address;
 use lyncpin_proto::machine::phone_book::{PhoneBook, sort_key};
 use lyncpin_proto::machine::session::Session;
-use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::sort_order::SortOrder;
 use lyncpin_users::files::is_generated;
 
 use super::NodeBackend;
@@ -43,7 +43,7 @@ impl NodeBackend {
     pub(super) fn listed_sessions(
         &self,
         like: &str,
-        order: Option<Order<SessionColumn>>,
+        order: Option<SortOrder<SessionColumn>>,
         max: usize,
     ) -> (Vec<SessionView>, usize) {
         let like = like.to_ascii_lowercase();

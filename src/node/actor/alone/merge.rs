@@ -62,7 +62,7 @@ impl Merge {
         });
         info!(sessions = sessions.len(), records = local.len(), "replicating what this node has served alone");
         let merge = Self { sessions, former: former.iter().filter_map(|stored| record::id_of(&stored.key)).collect() };
-        merge.settle(records, local).await;
+        merge.converge(records, local).await;
         merge
     }
 
@@ -81,12 +81,12 @@ impl Merge {
         };
         // Err: the log has the reason why a session does not start.
         let _ = tokio::time::timeout(START_TIMEOUT, running).await;
-        self.settle(&node.records, Vec::new()).await;
+        self.converge(&node.records, Vec::new()).await;
     }
 
     /// Each round reads the store and changes what differs, so an uncertain outcome needs no further care. The last
     /// round changes nothing. Of two nodes that rejoin together, at least one finds the other's sessions in it.
-    async fn settle(&self, records: &Records, mut local: Vec<LocalRecord>) {
+    async fn converge(&self, records: &Records, mut local: Vec<LocalRecord>) {
         let mut refused_rounds = 0;
         while refused_rounds < REFUSED_ROUNDS_MAX {
             match self.round(records, &mut local).await {

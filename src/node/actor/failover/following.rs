@@ -1,6 +1,6 @@
 //! Whether a node follows the phones of some sessions, so that it could show their calls at once.
 //!
-//! A [`switchover`](super::switchover) asks its successor. No state outlasts a question, so each can be repeated.
+//! A [`switchover`](super::switchover) asks its successor. No state outlasts a request, so each can be repeated.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,9 +24,9 @@ use crate::store::part_of;
 /// An answer waits this long for the phone system.
 const ANSWER_DELAY_MAX: Duration = Duration::from_millis(500);
 
-/// A question to the successor.
+/// A request to the successor.
 #[derive(Clone, Serialize, Deserialize)]
-pub struct Question {
+pub struct FollowRequest {
     pub follow: Vec<SessionId>,
     /// The successor must start no monitor, for example because the sessions have moved and do that themselves.
     #[serde(rename = "have_moved")]
@@ -36,7 +36,7 @@ pub struct Question {
     pub at_limit: Vec<String>,
 }
 
-impl Question {
+impl FollowRequest {
     pub fn new(follow: Vec<SessionId>, only_reports: bool) -> Self {
         Self { follow, only_reports, at_limit: Vec::new() }
     }
@@ -45,7 +45,7 @@ impl Question {
 /// The successor's answer.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Answer {
-    /// In the order of the question. `None`: the node is draining or full.
+    /// In the order of the request. `None`: the node is draining or full.
     pub phones: Option<Vec<Following>>,
     /// The phones of its own users that it must follow first.
     pub unmonitored: usize,
@@ -119,12 +119,12 @@ impl<'a> SessionPhone<'a> {
     }
 }
 
-pub(super) async fn ask(node: &Arc<Node>, successor: &str, question: &Question) -> Result<Answer, RequestError> {
-    node.call_with_lease(successor, &PeerRequest::Follow(question.clone()), &[]).await
+pub(super) async fn send_request(node: &Arc<Node>, successor: &str, request: &FollowRequest) -> Result<Answer, RequestError> {
+    node.call_with_lease(successor, &PeerRequest::Follow(request.clone()), &[]).await
 }
 
-pub(crate) async fn answer(node: &Node, question: Question) -> Answer {
-    let Question { follow, only_reports, at_limit } = question;
+pub(crate) async fn answer(node: &Node, request: FollowRequest) -> Answer {
+    let FollowRequest { follow, only_reports, at_limit } = request;
     for link in at_limit.iter().filter_map(|name| node.links.by_name(name)) {
         super::standby::end(node, link);
     }

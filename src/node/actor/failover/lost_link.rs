@@ -16,12 +16,12 @@ use lyncpin_proto::id::SessionId;
 use tokio::time::{sleep, timeout};
 use tracing::warn;
 
-use super::following::{self, Following, Question};
+use super::following::{self, Following, FollowRequest};
 use super::handover::{CHECK_INTERVAL, RETRY_DELAY, record_later};
 use super::reports::{self, RESPONSE_TIMEOUT};
 use super::separate_server;
-use super::switchover::{ASKED_MAX, Switchover};
-use crate::actor::messages::{AskSessions, SessionNotice};
+use super::switchover::{PHONES_PER_REQUEST_MAX, Switchover};
+use crate::actor::messages::{QuerySessions, SessionNotice};
 use crate::actor::node::Node;
 use crate::actor::node::link_status::LinkCheck;
 use crate::actor::node::links::LinkEntry;
@@ -96,7 +96,7 @@ async fn leave(node: &Arc<Node>, link: &LinkEntry) {
 /// Those with calls come first.
 async fn sessions_of(node: &Node, link: &LinkEntry) -> Vec<SessionId> {
     let Some(table) = link.table() else { return Vec::new() };
-    let mut sessions = table.sessions.send(AskSessions).await.unwrap_or_default();
+    let mut sessions = table.sessions.send(QuerySessions).await.unwrap_or_default();
     // The link's probes bind as sessions do.
     sessions.retain(|id| node.routes.session(id).is_some());
     sessions
@@ -116,10 +116,10 @@ pub(super) async fn standby_node(node: &Node) -> Option<String> {
 pub(super) async fn move_followed(node: &Arc<Node>, successor: &str, sessions: &[SessionId]) -> Switchover {
     let mut followed = Vec::new();
     let mut with_calls = BTreeSet::new();
-    for group in sessions.chunks(ASKED_MAX) {
-        let question = Question::new(group.to_vec(), true);
-        let Ok(Ok(answer)) = timeout(RESPONSE_TIMEOUT, following::ask(node, successor, &question)).await else { break };
-        for (session, state) in question.follow.into_iter().zip(answer.phones.unwrap_or_default()) {
+    for group in sessions.chunks(PHONES_PER_REQUEST_MAX) {
+        let request = FollowRequest::new(group.to_vec(), true);
+        let Ok(Ok(answer)) = timeout(RESPONSE_TIMEOUT, following::send_request(node, successor, &request)).await else { break };
+        for (session, state) in request.follow.into_iter().zip(answer.phones.unwrap_or_default()) {
             if state == Following::Followed {
                 followed.push(session);
             }

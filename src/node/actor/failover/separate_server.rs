@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use lyncpin_proto::machine::handover::Reach;
 
-use super::following::{Answer, Question};
+use super::following::{Answer, FollowRequest};
 use super::handover::record_later;
 use super::lost_link::{move_followed, standby_node};
 use super::reports::RESPONSE_TIMEOUT;
@@ -44,7 +44,7 @@ pub(super) async fn missed_by(node: &Node, other: &str) -> Option<String> {
     let separate =
         || node.links.iter().filter(|link| link.is_separate_server() && node.links.system_of(link).has_choice());
     separate().next()?;
-    let Answer { steady_links, lost_links, .. } = ask_for_links(node, other).await?;
+    let Answer { steady_links, lost_links, .. } = request_links(node, other).await?;
     let missed = separate().find(|link| link.is_steady() && lost_links.contains(&link.name))?;
     let is_complete = node.links.siblings(missed).all(|link| link.is_up() || !steady_links.contains(&link.name));
     is_complete.then(|| missed.name.clone())
@@ -53,11 +53,11 @@ pub(super) async fn missed_by(node: &Node, other: &str) -> Option<String> {
 /// The name of the node that can take sessions now, and of its steady links.
 async fn standby_with_links(node: &Node) -> Option<(String, Vec<String>)> {
     let other = standby_node(node).await?;
-    let answer = ask_for_links(node, &other).await?;
+    let answer = request_links(node, &other).await?;
     Some((other, answer.steady_links))
 }
 
-async fn ask_for_links(node: &Node, other: &str) -> Option<Answer> {
-    let request = PeerRequest::Follow(Question::new(Vec::new(), true));
+async fn request_links(node: &Node, other: &str) -> Option<Answer> {
+    let request = PeerRequest::Follow(FollowRequest::new(Vec::new(), true));
     call(node.peers.as_deref()?, other, &request, &[], RESPONSE_TIMEOUT).await.ok()
 }

@@ -18,10 +18,10 @@ use lyncpin_proto::machine::server_choice::{Presence, Seeker, Topology};
 use tokio::sync::mpsc;
 use tracing::warn;
 
-use super::following::{self, Question};
+use super::following::{self, FollowRequest};
 use super::lost_link;
 use super::summaries::SharedSummaries;
-use super::switchover::ASKED_MAX;
+use super::switchover::PHONES_PER_REQUEST_MAX;
 use crate::actor::messages::{Follow, Phone, PhoneState, Purpose};
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkEntry;
@@ -86,10 +86,10 @@ async fn report_limits(node: &Arc<Node>) -> ! {
         node.links.limit_reached.notified().await;
         let ended = node.links.iter().filter(|link| link.has_standby_ended());
         let at_limit = ended.map(|link| link.name.clone()).collect();
-        let question = Question { follow: Vec::new(), only_reports: true, at_limit };
+        let request = FollowRequest { follow: Vec::new(), only_reports: true, at_limit };
         for other in node.peers.as_ref().map(|peers| peers.other_data_nodes()).unwrap_or_default() {
             // Err: the next refusal repeats the report.
-            let _ = tokio::time::timeout(RENEWAL, following::ask(node, &other, &question)).await;
+            let _ = tokio::time::timeout(RENEWAL, following::send_request(node, &other, &request)).await;
         }
         tokio::time::sleep(LIMIT_REPORT_GAP).await;
     }
@@ -127,7 +127,7 @@ async fn renew(node: &Arc<Node>, summaries: &SharedSummaries) -> Option<usize> {
 /// Moves some of these sessions to the other node. Both nodes find the same phones, so only the second by name does it.
 async fn gather(node: &Arc<Node>, sessions: &[SessionId]) {
     // A longer move would delay the next renewal.
-    let Some(group) = sessions.chunks(ASKED_MAX).next() else { return };
+    let Some(group) = sessions.chunks(PHONES_PER_REQUEST_MAX).next() else { return };
     if let Some(peers) = &node.peers
         && let Some(other) = lost_link::standby_node(node).await
         && other < peers.own_name()

@@ -30,7 +30,8 @@ pub(super) struct Outline {
     monitors: Vec<IgnoredAny>,
     calls: Calls,
     natives: BTreeMap<String, String>,
-    asked: Vec<IgnoredAny>,
+    #[serde(rename = "asked")]
+    pending_commands: Vec<IgnoredAny>,
     waiting: Vec<IgnoredAny>,
     outbox: Outbox,
 }
@@ -43,7 +44,7 @@ impl Outline {
     /// Whether the session has nothing to do until its phone or its user acts.
     fn can_wait(&self) -> bool {
         let sends_event = matches!(self.outbox.lane, Lane::InFlight(InFlight { outgoing: Outgoing::Event { .. }, .. }));
-        let has_open_work = sends_event || !self.asked.is_empty() || !self.waiting.is_empty();
+        let has_open_work = sends_event || !self.pending_commands.is_empty() || !self.waiting.is_empty();
         !has_open_work && (self.calls.is_empty() || self.plain_call().is_some())
     }
 
@@ -145,10 +146,10 @@ pub(super) mod tests {
     }
 
     impl PartialRecord {
-        pub fn new(calls: Value, asked: Value, waiting: Value) -> Self {
+        pub fn new(calls: Value, pending_commands: Value, waiting: Value) -> Self {
             let appearance = json!({ "sip": "", "line": "", "device": "5101", "partition": null, "licensed": true });
             Self(json!({
-                "link": "cm1", "appearance": appearance, "monitors": [], "calls": calls, "asked": asked, "waiting": waiting,
+                "link": "cm1", "appearance": appearance, "monitors": [], "calls": calls, "asked": pending_commands, "waiting": waiting,
                 "natives": { "c1": "77" }, "outbox": Outbox::default(),
             }))
         }

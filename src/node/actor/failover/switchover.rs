@@ -25,7 +25,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-use super::following::{self, Answer, Following, Question, SessionPhone};
+use super::following::{self, Answer, Following, FollowRequest, SessionPhone};
 use super::handover;
 use super::offers::{Offers, Paused};
 use crate::actor::node::Node;
@@ -38,14 +38,14 @@ pub(super) const STALLED_AFTER: Duration = Duration::from_secs(15);
 const PREPARING_MAX: usize = 64;
 /// After this time, a phone no longer holds the next ones back. Some phone systems never answer for an unknown phone.
 const OVERDUE_AFTER: Duration = Duration::from_secs(2);
-/// The most phones in one question, including the overdue ones.
-pub(super) const ASKED_MAX: usize = 1_024;
+/// The most phones in one request, including the overdue ones.
+pub(super) const PHONES_PER_REQUEST_MAX: usize = 1_024;
 /// Phones that are without a monitor at a time, if only one node can have it.
 const UNMONITORED_MAX: usize = 16;
 /// If the PBX refuses the successor this many working phones and grants none, its CTI account lacks the rights.
 const REFUSED_MAX: usize = 16;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// The pause after a question that has let no session move.
+/// The pause after a request that has let no session move.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The result for all sessions.
@@ -120,21 +120,21 @@ pub struct Switchover {
 
 /// The sessions of a round that have not been passed on. In order, so that the simulator can repeat a run.
 struct Remaining {
-    unasked: BTreeSet<SessionId>,
-    /// With the time of the first question.
-    asked: BTreeMap<SessionId, Instant>,
+    unrequested: BTreeSet<SessionId>,
+    /// With the time of the first request.
+    requested: BTreeMap<SessionId, Instant>,
 }
 
 impl Remaining {
-    /// Fills the window, and returns the sessions of the next question.
-    fn next_question(&mut self) -> Vec<SessionId> {
-        let awaited = self.asked.values().filter(|asked_at| asked_at.elapsed() < OVERDUE_AFTER).count();
-        let room = (PREPARING_MAX - awaited).min(ASKED_MAX - self.asked.len());
+    /// Fills the window, and returns the sessions of the next request.
+    fn next_request(&mut self) -> Vec<SessionId> {
+        let awaited = self.requested.values().filter(|requested_at| requested_at.elapsed() < OVERDUE_AFTER).count();
+        let room = (PREPARING_MAX - awaited).min(PHONES_PER_REQUEST_MAX - self.requested.len());
         for _ in 0..room {
-            let Some(session) = self.unasked.pop_first() else { break };
-            self.asked.insert(session, Instant::now());
+            let Some(session) = self.unrequested.pop_first() else { break };
+            self.requested.insert(session, Instant::now());
         }
-        self.asked.keys().cloned().collect()
+        self.requested.keys().cloned().collect()
     }
 
     /// Queues a session for its offer to the successor.
@@ -146,11 +146,11 @@ impl Remaining {
 
     /// False: the session was passed on before.
     fn remove(&mut self, session: &SessionId) -> bool {
-        self.asked.remove(session).is_some() || self.unasked.remove(session)
+        self.requested.remove(session).is_some() || self.unrequested.remove(session)
     }
 
     fn count(&self) -> usize {
-        self.asked.len() + self.unasked.len()
+        self.requested.len() + self.unrequested.len()
     }
 }
 
@@ -182,7 +182,7 @@ impl Switchover {
         let offers = self.offers.clone();
         let _only_one = node.routes.switchover.lock().await;
         self.note_progress();
-        let mut remaining = Remaining { unasked: node.routes.ids().into_iter().collect(), asked: BTreeMap::new() };
+        let mut remaining = Remaining { unrequested: node.routes.ids().into_iter().collect(), requested: BTreeMap::new() };
 
         // Both run side by side, so the successor prepares the next phones while the ready sessions move.
         let (ready, mut to_offer) = mpsc::channel(PREPARING_MAX);
@@ -246,8 +246,8 @@ impl Switchover {
     ) -> Result<(), Obstacle> {
         while remaining.count() > 0 && is_wanted() {
             let count_before = remaining.count();
-            let question = Question::new(remaining.next_question(), false);
-            let states = match following::ask(&self.node, &self.successor, &question).await {
+            let request = FollowRequest::new(remaining.next_request(), false);
+            let states = match following::send_request(&self.node, &self.successor, &request).await {
                 // A fenced node may still answer, but its records are outdated.
                 _ if !self.node.is_member(&self.successor) => return Err(Obstacle::NoAnswer),
                 Ok(Answer { phones, unmonitored, .. }) => {
@@ -255,11 +255,11 @@ impl Switchover {
                     phones.ok_or(Obstacle::NoRoom)?
                 }
                 Err(_) if self.is_stalled() => return Err(Obstacle::NoAnswer),
-                // The question is repeated after a pause.
+                // The request is repeated after a pause.
                 Err(_) => Vec::new(),
             };
 
-            let refused = self.pass_on_ready(question.follow, states, remaining, &ready).await;
+            let refused = self.pass_on_ready(request.follow, states, remaining, &ready).await;
             for group in refused.chunks(UNMONITORED_MAX) {
                 self.break_before_make(group, remaining, is_wanted).await?;
             }
@@ -335,8 +335,8 @@ impl Switchover {
         let started_at = Instant::now();
         while !moved.is_empty() && started_at.elapsed() < time_max && self.node.is_member(&self.successor) {
             let follow = moved.iter().take(PREPARING_MAX).map(|paused| paused.session.clone()).collect();
-            let question = Question::new(follow, true);
-            let states = match following::ask(&self.node, &self.successor, &question).await {
+            let request = FollowRequest::new(follow, true);
+            let states = match following::send_request(&self.node, &self.successor, &request).await {
                 Ok(Answer { phones, unmonitored, .. }) => {
                     self.note_backlog(unmonitored);
                     phones.unwrap_or_default()
@@ -345,7 +345,7 @@ impl Switchover {
             };
 
             let count_before = moved.len();
-            self.remove_settled(moved, states);
+            self.remove_decided(moved, states);
             if moved.len() < count_before {
                 self.note_progress();
             } else if self.is_stalled() {
@@ -357,8 +357,8 @@ impl Switchover {
     }
 
     /// Applies the successor's `states` to the first sessions of `moved`. A pending session goes to the end of the
-    /// list, so that the next question covers the others.
-    fn remove_settled(&mut self, moved: &mut Vec<Paused>, states: Vec<Following>) {
+    /// list, so that the next request covers the others.
+    fn remove_decided(&mut self, moved: &mut Vec<Paused>, states: Vec<Following>) {
         let answered_count = states.len().min(moved.len());
         let answered: Vec<Paused> = moved.drain(..answered_count).collect();
         for (paused, state) in answered.into_iter().zip(states) {
@@ -410,15 +410,15 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn phones_that_are_never_answered_hold_the_others_back_only_until_they_are_overdue() {
-        let unasked = (0..2 * ASKED_MAX).map(|n| SessionId::new(format!("{n:05}"))).collect();
-        let mut remaining = Remaining { unasked, asked: BTreeMap::new() };
-        let first = remaining.next_question();
-        assert_eq!((first.len(), &remaining.next_question()), (PREPARING_MAX, &first));
+        let unrequested = (0..2 * PHONES_PER_REQUEST_MAX).map(|n| SessionId::new(format!("{n:05}"))).collect();
+        let mut remaining = Remaining { unrequested, requested: BTreeMap::new() };
+        let first = remaining.next_request();
+        assert_eq!((first.len(), &remaining.next_request()), (PREPARING_MAX, &first));
         assert!(remaining.remove(&first[0]) && !remaining.remove(&first[0]));
-        assert_eq!(remaining.next_question().len(), PREPARING_MAX);
+        assert_eq!(remaining.next_request().len(), PREPARING_MAX);
         for round in 2..20 {
             tokio::time::advance(OVERDUE_AFTER).await;
-            assert_eq!(remaining.next_question().len(), ASKED_MAX.min(round * PREPARING_MAX));
+            assert_eq!(remaining.next_request().len(), PHONES_PER_REQUEST_MAX.min(round * PREPARING_MAX));
         }
     }
 }

@@ -467,7 +467,7 @@ mod tests {
     async fn sessions_with_open_work_are_taken_over_first_and_then_those_with_a_call() {
         let [ringing, talking] = [LocalState::Alerting, LocalState::Connected].map(Call::new);
         let records = Records::join(Arc::new(MemoryStore::new()), "a").await.unwrap();
-        for (id, calls, asked, waiting) in [
+        for (id, calls, pending_commands, waiting) in [
             ("1", json!({}), json!([]), json!([])),
             ("2", json!({ "c1": ringing }), json!([]), json!([])),
             ("3", json!({ "c1": talking }), json!([]), json!([])),
@@ -476,7 +476,7 @@ mod tests {
             ("6", json!({ "c1": talking, "c2": talking }), json!([]), json!([])),
             ("served", json!({ "c2": ringing }), json!([]), json!([])),
         ] {
-            let body = PartialRecord::new(calls, asked, waiting);
+            let body = PartialRecord::new(calls, pending_commands, waiting);
             records.commit(&record::key(&SessionId::new(id)), 0, Claims::default(), &body).await.unwrap();
         }
         let is_served = |id: &SessionId| id.as_str() == "served";

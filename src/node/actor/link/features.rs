@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use actix::{Actor, AsyncContext, Context, Handler};
-use lyncpin_cti::ServiceId;
+use lyncpin_cti::RequestId;
 use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::SessionId;
 
@@ -52,16 +52,16 @@ impl Handler<FromLink> for FeatureProbe {
         match message {
             FromLink::Up { .. } => {
                 let service = Service::GetCstaFeatures { line: None };
-                let ask = Invoke { session: self.id(), ask: ServiceId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };
+                let invoke = Invoke { session: self.id(), request_id: RequestId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };
                 // If the link's mailbox is full, the request is repeated when the link comes up again.
-                let _ = self.link_handle.invoke.try_send(ask);
+                let _ = self.link_handle.invoke.try_send(invoke);
                 let _ = self.link_handle.recovered.try_send(Recovered { session: self.id() });
             }
-            FromLink::Settled { result: Ok(Outcome::GetCstaFeatures { features }), .. } => {
+            FromLink::Completed { result: Ok(Outcome::GetCstaFeatures { features }), .. } => {
                 self.entry.set_features(Some(Arc::new(features)));
             }
             // Refused or unanswered: the former features, or the standard set, stay in use.
-            FromLink::Settled { .. } | FromLink::Down | FromLink::Event(_) | FromLink::Missed => {}
+            FromLink::Completed { .. } | FromLink::Down | FromLink::Event(_) | FromLink::Missed => {}
         }
     }
 }

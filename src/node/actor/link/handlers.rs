@@ -3,23 +3,23 @@
 use std::time::Duration;
 
 use actix::prelude::*;
-use lyncpin_cti::centre::CentreAsk;
-use lyncpin_cti::{LinkFailed, Output, ServiceId};
+use lyncpin_cti::centre::CentreRequest;
+use lyncpin_cti::{LinkFailed, Output, RequestId};
 use lyncpin_proto::alert::AlertKind;
 use lyncpin_proto::csta::{Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::link::{DownReason, Input, LinkState, Ticket};
+use lyncpin_proto::machine::link::{DownReason, Input, LinkState, InvokeId};
 
 use super::LinkActor;
 use super::connection::{Arrived, Ended, Opened};
 use super::phones::Occasion;
 use crate::actor::messages::{
-    Announce, AskCentre, AskPhones, AskSessions, Bind, EndStandby, Follow, FromLink, HasCalls, Hurry, Invoke, Lease,
+    Announce, ToCentre, QueryPhones, QuerySessions, Bind, EndStandby, Follow, FromLink, HasCalls, Hurry, Invoke, Lease,
     PHONE_TEST, Phone, Prepare, Purpose, Recovered, Release, Synchronise, Unbind,
 };
-use crate::actor::node::link_status::{AskStatus, DrainLink, LinkStatus, StartLink};
+use crate::actor::node::link_status::{QueryStatus, DrainLink, LinkStatus, StartLink};
 use crate::actor::node::links::LinkMail;
-use crate::supervision::child::Order;
+use crate::supervision::child::SupervisorCommand;
 
 /// A reachable PBX answers within this time. The other node does not take over earlier.
 const LAST_ANSWERS_MS: u64 = 25;
@@ -47,7 +47,7 @@ impl LinkActor {
     fn subscribe(
         &mut self,
         session: &SessionId,
-        ask: ServiceId,
+        request_id: RequestId,
         object: &MonitorObject,
         occasion: Occasion,
         known_calls: &[String],
@@ -59,10 +59,10 @@ impl LinkActor {
                 let has_calls = self.sessions.of_mut(session).is_some_and(|bound| bound.has_calls);
                 self.sessions.remove_unsubscribed(session);
                 self.phones.replay_calls(session, device, known_calls);
-                return self.phones.subscribe(session, ask, device, occasion, has_calls, self.clock.now());
+                return self.phones.subscribe(session, request_id, device, occasion, has_calls, self.clock.now());
             }
         };
-        self.deliver(session, FromLink::Settled { ask, result });
+        self.deliver(session, FromLink::Completed { request_id, result });
     }
 }
 
@@ -103,9 +103,9 @@ impl Handler<Unbind> for LinkActor {
 
     fn handle(&mut self, Unbind { session }: Unbind, ctx: &mut Self::Context) {
         // The session's requests stay open, but their results are no longer delivered.
-        for pending in self.asks.values_mut() {
+        for pending in self.pending.values_mut() {
             if pending.session.as_ref() == Some(&session) {
-                pending.ask = None;
+                pending.request_id = None;
             }
         }
         self.stuck.remove(&session);
@@ -160,7 +160,7 @@ impl Handler<Invoke> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, invoke: Invoke, ctx: &mut Self::Context) {
-        let Invoke { session, ask, service, deadline_ms } = invoke;
+        let Invoke { session, request_id, service, deadline_ms } = invoke;
         if !self.sessions.is_bound(&session) {
             return tracing::debug!(link = %self.config.name, %session, "service of an unbound session dropped");
         }
@@ -168,18 +168,18 @@ impl Handler<Invoke> for LinkActor {
         match service {
             Service::MonitorStart { object, .. } => {
                 let occasion = if session.as_str() == PHONE_TEST { Occasion::Test } else { Occasion::SignIn };
-                self.subscribe(&session, ask, &object, occasion, &[]);
+                self.subscribe(&session, request_id, &object, occasion, &[]);
             }
             Service::MonitorStop { xref } => {
                 self.phones.unsubscribe(&session, &xref, now);
-                self.deliver(&session, FromLink::Settled { ask, result: Ok(Outcome::MonitorStop) });
+                self.deliver(&session, FromLink::Completed { request_id, result: Ok(Outcome::MonitorStop) });
             }
             service => {
                 // A missing monitor goes first, so that it reports what the service does.
                 self.phones.hurry(&session, now);
                 self.send_queued(ctx);
-                let request = self.phones.pass(session, ask, service, now);
-                self.ask(request, None, deadline_ms, ctx);
+                let request = self.phones.pass(session, request_id, service, now);
+                self.send_request(request, None, deadline_ms, ctx);
             }
         }
         self.after_step(ctx);
@@ -192,28 +192,28 @@ impl Handler<Synchronise> for LinkActor {
     fn handle(&mut self, request: Synchronise, ctx: &mut Self::Context) {
         if let Service::MonitorStart { object, .. } = &request.service {
             let occasion = if request.is_sign_in { Occasion::SignIn } else { Occasion::Recovery };
-            self.subscribe(&request.session, request.ask, object, occasion, &request.known_calls);
+            self.subscribe(&request.session, request.request_id, object, occasion, &request.known_calls);
         } else if self.is_up_for(&request.session) {
-            self.phones.ask(request);
+            self.phones.query(request);
         } else {
-            self.deliver(&request.session, FromLink::Settled { ask: request.ask, result: Err(LinkFailed::NotSent) });
+            self.deliver(&request.session, FromLink::Completed { request_id: request.request_id, result: Err(LinkFailed::NotSent) });
         }
         self.after_step(ctx);
     }
 }
 
-impl Handler<AskPhones> for LinkActor {
-    type Result = MessageResult<AskPhones>;
+impl Handler<QueryPhones> for LinkActor {
+    type Result = MessageResult<QueryPhones>;
 
-    fn handle(&mut self, AskPhones(devices): AskPhones, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, QueryPhones(devices): QueryPhones, _: &mut Self::Context) -> Self::Result {
         MessageResult(devices.iter().map(|device| self.phones.state(device)).collect())
     }
 }
 
-impl Handler<AskSessions> for LinkActor {
-    type Result = MessageResult<AskSessions>;
+impl Handler<QuerySessions> for LinkActor {
+    type Result = MessageResult<QuerySessions>;
 
-    fn handle(&mut self, _: AskSessions, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, _: QuerySessions, _: &mut Self::Context) -> Self::Result {
         MessageResult(self.sessions.in_order(|_, _| true))
     }
 }
@@ -296,11 +296,11 @@ impl LinkActor {
     /// kernel discards its unsent bytes.
     fn on_lease_lost(&self, ctx: &mut Context<Self>) {
         let generation = self.machine.generation();
-        let mut open: Vec<Ticket> = Vec::new();
-        for (ticket, pending) in &self.asks {
+        let mut open: Vec<InvokeId> = Vec::new();
+        for (invoke_id, pending) in &self.pending {
             // A standby's requests are harmless, and it is about to need its monitors.
             if pending.session.is_some() {
-                open.push(*ticket);
+                open.push(*invoke_id);
             }
         }
 
@@ -308,7 +308,7 @@ impl LinkActor {
             if (link.may_act)() {
                 return;
             }
-            if open.iter().any(|ticket| link.asks.contains_key(ticket)) {
+            if open.iter().any(|invoke_id| link.pending.contains_key(invoke_id)) {
                 link.step(Input::Closed { generation, reason: DownReason::CutOff }, ctx);
             }
             link.queued.set(false);
@@ -316,15 +316,15 @@ impl LinkActor {
     }
 }
 
-impl Handler<AskCentre> for LinkActor {
+impl Handler<ToCentre> for LinkActor {
     type Result = ();
 
-    fn handle(&mut self, AskCentre(ask): AskCentre, ctx: &mut Self::Context) {
-        if matches!(ask, CentreAsk::SetStatus { .. }) && !self.may_command() {
+    fn handle(&mut self, ToCentre(request): ToCentre, ctx: &mut Self::Context) {
+        if matches!(request, CentreRequest::SetStatus { .. }) && !self.may_command() {
             // Another node may already look after this person.
             return;
         }
-        let mut outputs = self.driver.ask_centre(ask, self.clock.now());
+        let mut outputs = self.driver.send_to_centre(request, self.clock.now());
         if !self.can_write() {
             outputs.retain(|output| matches!(output, Output::Centre(_)));
         }
@@ -333,10 +333,10 @@ impl Handler<AskCentre> for LinkActor {
     }
 }
 
-impl Handler<AskStatus> for LinkActor {
+impl Handler<QueryStatus> for LinkActor {
     type Result = LinkStatus;
 
-    fn handle(&mut self, _: AskStatus, _: &mut Self::Context) -> LinkStatus {
+    fn handle(&mut self, _: QueryStatus, _: &mut Self::Context) -> LinkStatus {
         let now = self.clock.now();
         LinkStatus {
             name: self.config.name.clone(),
@@ -401,13 +401,13 @@ impl Handler<Ended> for LinkActor {
     }
 }
 
-impl Handler<Order> for LinkActor {
+impl Handler<SupervisorCommand> for LinkActor {
     type Result = ();
 
-    fn handle(&mut self, order: Order, ctx: &mut Self::Context) {
-        match order {
-            Order::Stop => ctx.stop(),
-            Order::Probe(_) => {}
+    fn handle(&mut self, command: SupervisorCommand, ctx: &mut Self::Context) {
+        match command {
+            SupervisorCommand::Stop => ctx.stop(),
+            SupervisorCommand::Probe(_) => {}
         }
     }
 }

@@ -95,7 +95,7 @@ impl Inbox {
     }
 
     fn keep_if_owed(&mut self, message: FromLink) {
-        if matches!(message, FromLink::Settled { .. }) {
+        if matches!(message, FromLink::Completed { .. }) {
             self.keep(message);
         }
     }
@@ -115,7 +115,7 @@ impl Inbox {
                 self.missed = false;
                 self.forget(|message| matches!(message, FromLink::Up { .. }));
             }
-            FromLink::Settled { .. } => {}
+            FromLink::Completed { .. } => {}
         }
         self.backlog.get_or_insert_default().messages.push_back(message);
     }

@@ -7,7 +7,7 @@ use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Event, Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 use lyncpin_proto::machine::monitored_call::{LegReport, Observer, PhoneTracker};
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::session::Session;
@@ -55,7 +55,7 @@ pub(super) struct Legs {
     serial: u64,
     trackers: BTreeMap<Arc<str>, PhoneTracker>,
     /// The phone of each request that a tracker waits for.
-    requests: BTreeMap<Ticket, Arc<str>>,
+    requests: BTreeMap<InvokeId, Arc<str>>,
     sweep_at: Moment,
 }
 
@@ -80,7 +80,7 @@ impl Legs {
         self.report(&device, phones, now);
     }
 
-    pub fn asked(&mut self, ticket: Ticket, service: &Service, session: Option<&SessionId>, phones: &Phones) {
+    pub fn sent(&mut self, invoke_id: InvokeId, service: &Service, session: Option<&SessionId>, phones: &Phones) {
         let device = match (service, session) {
             (Service::SnapshotDevice { device }, _) => Some(Arc::<str>::from(device.as_str())),
             (_, Some(session)) if PhoneTracker::reads(service) => phones.devices_of(session).pop(),
@@ -89,16 +89,16 @@ impl Legs {
         if let Some(device) = device
             && phones.monitored_since(&device).is_some()
         {
-            self.trackers.entry(device.clone()).or_insert_with(|| PhoneTracker::new(&device)).asked(ticket, service);
-            self.requests.insert(ticket, device);
+            self.trackers.entry(device.clone()).or_insert_with(|| PhoneTracker::new(&device)).sent(invoke_id, service);
+            self.requests.insert(invoke_id, device);
         }
     }
 
     /// `outcome`: `None` if there is no answer.
-    pub fn answered(&mut self, ticket: Ticket, outcome: Option<&Outcome>, phones: &Phones, now: Moment) {
-        let Some(device) = self.requests.remove(&ticket) else { return };
+    pub fn answered(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, phones: &Phones, now: Moment) {
+        let Some(device) = self.requests.remove(&invoke_id) else { return };
         let Some(tracker) = self.trackers.get_mut(&device) else { return };
-        tracker.answered(ticket, outcome, self.node.rules.load().numbers(&self.link.name), now);
+        tracker.answered(invoke_id, outcome, self.node.rules.load().numbers(&self.link.name), now);
         self.report(&device, phones, now);
     }
 

@@ -46,7 +46,7 @@ use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::Event;
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::dial_plan::Origin;
-use lyncpin_proto::machine::link::{DownReason, Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket};
+use lyncpin_proto::machine::link::{DownReason, Effect, Input, Link, LinkRequest, LinkState, LinkTiming, InvokeId};
 use lyncpin_proto::machine::party::Party;
 use tokio::sync::watch;
 
@@ -92,12 +92,12 @@ pub struct LinkActor {
     unmonitored_phones: Arc<AtomicUsize>,
     long_calls: LongCalls,
     /// The requests that have no result yet.
-    asks: BTreeMap<Ticket, Pending>,
+    pending: BTreeMap<InvokeId, Pending>,
     /// Those of them that copy a setting from another server.
-    copies: BTreeMap<Ticket, OpenCopy>,
-    last_request_id: u64,
+    copies: BTreeMap<InvokeId, OpenCopy>,
+    last_invoke_id: u64,
     /// MonitorStarts that have timed out, oldest first. The phone system may still grant them.
-    late_monitors: VecDeque<Ticket>,
+    late_monitors: VecDeque<InvokeId>,
     /// The sessions whose mailboxes were full. Their messages are tried again after [`FLUSH_MS`].
     stuck: BTreeSet<SessionId>,
     flush_armed: bool,
@@ -158,9 +158,9 @@ impl LinkActor {
             connection: None,
             sessions: Sessions::default(),
             long_calls: LongCalls::default(),
-            asks: BTreeMap::new(),
+            pending: BTreeMap::new(),
             copies: BTreeMap::new(),
-            last_request_id: 0,
+            last_invoke_id: 0,
             late_monitors: VecDeque::new(),
             stuck: BTreeSet::new(),
             flush_armed: false,
@@ -255,8 +255,8 @@ impl LinkActor {
                 }
                 return self.send_own(request, now);
             }
-            Effect::Send { ticket } => return self.send(ticket, now),
-            Effect::Settle { ticket, result } => self.settle(ticket, result, now),
+            Effect::Send { invoke_id } => return self.send(invoke_id, now),
+            Effect::Complete { invoke_id, result } => self.complete(invoke_id, result, now),
             Effect::Report(event) => self.report(event, now),
             Effect::Up { generation, resumed } => self.come_up(generation, resumed),
             Effect::EventsLost => {
@@ -334,8 +334,8 @@ impl LinkActor {
         // The machine of a crashed server closes the connection at once, however long the link has been idle.
         let has_closed = matches!(failure, DownReason::ClosedByPbx | DownReason::Broken(ErrorKind::ConnectionReset));
         (self.on_loss)(if has_closed { now } else { self.received_at });
-        for ticket in std::mem::take(&mut self.late_monitors) {
-            self.driver.abandon(ticket, now);
+        for invoke_id in std::mem::take(&mut self.late_monitors) {
+            self.driver.abandon(invoke_id, now);
         }
         self.phones.interrupt(now);
         self.execute_notices();
@@ -371,10 +371,10 @@ impl Actor for LinkActor {
     /// Settles all pending services, so that no session waits for an answer.
     fn stopped(&mut self, _: &mut Self::Context) {
         self.connection = None;
-        for (_, pending) in std::mem::take(&mut self.asks) {
-            if let (Some(session), Some(ask)) = (pending.session, pending.ask) {
+        for (_, pending) in std::mem::take(&mut self.pending) {
+            if let (Some(session), Some(request_id)) = (pending.session, pending.request_id) {
                 let result = Err(if pending.service.is_some() { LinkFailed::NotSent } else { LinkFailed::Lost });
-                self.deliver(&session, FromLink::Settled { ask, result });
+                self.deliver(&session, FromLink::Completed { request_id, result });
             }
         }
         self.go_down(&DownReason::Drained);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use actix::prelude::*;
 use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{LinkBroken, Output};
-use lyncpin_proto::machine::link::{DownReason, Input, Received, Ticket};
+use lyncpin_proto::machine::link::{DownReason, Input, Received, InvokeId};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use lyncpin_proto::machine::whole_call::CallNews;
 
@@ -76,19 +76,19 @@ impl LinkActor {
         match output {
             Output::Received(received) => {
                 match &received {
-                    Received::Unreadable { error, ticket } => {
+                    Received::Unreadable { error, invoke_id } => {
                         self.not_understood(&error.why);
-                        if ticket.is_none() {
+                        if invoke_id.is_none() {
                             self.phones.miss_message();
                         }
                     }
-                    Received::Answer { ticket, outcome } => self.stop_if_late(*ticket, outcome),
+                    Received::Answer { invoke_id, outcome } => self.stop_if_late(*invoke_id, outcome),
                     _ => {}
                 }
                 return Some(Input::Received { generation, received });
             }
             // Without the lease, a command is dropped.
-            Output::WriteFor { ticket, .. } if !self.may_serve(ticket) => {}
+            Output::WriteFor { invoke_id, .. } if !self.may_serve(invoke_id) => {}
             Output::WriteToAct(_) if !self.may_command() => {}
             Output::Write(bytes) | Output::WriteFor { bytes, .. } | Output::WriteToAct(bytes) => {
                 let is_written = self.write(bytes);
@@ -108,7 +108,7 @@ impl LinkActor {
                     Some(xref) => self.phones.miss_event(&xref),
                     None => self.phones.miss_message(),
                 }
-                return Some(Input::Received { generation, received: Received::Unreadable { ticket: None, error } });
+                return Some(Input::Received { generation, received: Received::Unreadable { invoke_id: None, error } });
             }
         }
         None
@@ -116,8 +116,8 @@ impl LinkActor {
 
     /// Services of sessions are sent to the phone system only while this node may act. The link's own services
     /// are always sent.
-    pub(super) fn may_serve(&self, ticket: Ticket) -> bool {
-        let is_of_session = self.asks.get(&ticket).is_some_and(|ask| ask.session.is_some());
+    pub(super) fn may_serve(&self, invoke_id: InvokeId) -> bool {
+        let is_of_session = self.pending.get(&invoke_id).is_some_and(|pending| pending.session.is_some());
         !is_of_session || self.may_command()
     }
 

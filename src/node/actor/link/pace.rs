@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::link::InvokeId;
 
 use super::phones::Priority;
 
@@ -51,10 +51,10 @@ pub struct Pace {
     is_limited: bool,
 }
 
-/// An open request, for [`Pace::settled`].
+/// An open request, for [`Pace::completed`].
 #[derive(Clone, Copy, Debug)]
 pub struct Sent {
-    ticket: Ticket,
+    invoke_id: InvokeId,
     priority: Priority,
     service: &'static str,
     at: Moment,
@@ -66,7 +66,7 @@ struct Window {
     tuning: &'static Tuning,
     size: u64,
     /// With the time at which each is overdue.
-    open: BTreeMap<Ticket, Moment>,
+    open: BTreeMap<InvokeId, Moment>,
     used_at: Moment,
     /// No request is overdue before this time, because the phone system is still answering them in order.
     in_order_until: Moment,
@@ -81,7 +81,7 @@ struct Window {
 /// The requests that were sent since the window's size was last decided.
 #[derive(Debug, Default)]
 struct Round {
-    first: Option<Ticket>,
+    first: Option<InvokeId>,
     answers: u64,
     was_full: bool,
     /// The least time in the queue, in the round's second half. Single slow answers do not show a queue.
@@ -129,7 +129,7 @@ impl Pace {
         if must_yield && now < pause_ends { Some(pause_ends) } else { None }
     }
 
-    pub fn sent(&mut self, ticket: Ticket, priority: Priority, service: &'static str, now: Moment) -> Sent {
+    pub fn sent(&mut self, invoke_id: InvokeId, priority: Priority, service: &'static str, now: Moment) -> Sent {
         let base_ms = self.base_ms.get(service).copied().unwrap_or(0);
         let size_max = self.size_max;
         let window = self.window(priority);
@@ -137,14 +137,14 @@ impl Pace {
             *window = Window::new(window.tuning, size_max);
         }
         window.used_at = now;
-        window.round.first.get_or_insert(ticket);
-        window.open.insert(ticket, now.after_ms(base_ms + OVERDUE_MS));
-        Sent { ticket, priority, service, at: now }
+        window.round.first.get_or_insert(invoke_id);
+        window.open.insert(invoke_id, now.after_ms(base_ms + OVERDUE_MS));
+        Sent { invoke_id, priority, service, at: now }
     }
 
     /// `is_done`: the phone system has carried the service out. The delay of a failure says nothing.
-    pub fn settled(&mut self, sent: Sent, is_done: bool, now: Moment) {
-        self.window(sent.priority).close(sent.ticket, now);
+    pub fn completed(&mut self, sent: Sent, is_done: bool, now: Moment) {
+        self.window(sent.priority).close(sent.invoke_id, now);
         if !is_done {
             return;
         }
@@ -156,7 +156,7 @@ impl Pace {
         let size_max = if self.is_limited { self.size_max } else { self.size_max + REQUESTS_PER_MS * base_ms };
         let window = self.window(sent.priority);
         window.used_at = now;
-        if let Some(queued_ms) = window.measure(sent.ticket, delay_ms - base_ms) {
+        if let Some(queued_ms) = window.measure(sent.invoke_id, delay_ms - base_ms) {
             window.resize(base_ms, queued_ms, size_max, now);
         }
 
@@ -188,15 +188,15 @@ impl Window {
         Some(self.in_order_until.max(*overdue_at))
     }
 
-    fn close(&mut self, ticket: Ticket, now: Moment) {
-        if self.open.keys().next() == Some(&ticket) {
+    fn close(&mut self, invoke_id: InvokeId, now: Moment) {
+        if self.open.keys().next() == Some(&invoke_id) {
             self.in_order_until = now.after_ms(OVERDUE_MS);
         }
-        self.open.remove(&ticket);
+        self.open.remove(&invoke_id);
     }
 
     /// Counts an answer. At the end of a round, returns how long requests stay in the phone system's queue.
-    fn measure(&mut self, ticket: Ticket, excess_ms: u64) -> Option<u64> {
+    fn measure(&mut self, invoke_id: InvokeId, excess_ms: u64) -> Option<u64> {
         // A queue delays consecutive answers alike. Differences between them come from the work itself.
         self.jitter_ms = (7 * self.jitter_ms + excess_ms.abs_diff(self.excess_ms)) / 8;
         self.excess_ms = excess_ms;
@@ -206,7 +206,7 @@ impl Window {
         }
 
         // A request from before this round was sent with the window's previous size.
-        if ticket < self.round.first? {
+        if invoke_id < self.round.first? {
             return None;
         }
         let length = self.size.max(ROUND_MIN);
@@ -247,9 +247,9 @@ mod tests {
         spread_ms: u64,
         now: u64,
         busy_until: u64,
-        /// By their time and ticket, with their node.
+        /// By their time and invoke id, with their node.
         answers: BTreeMap<(u64, u64), (usize, Sent)>,
-        tickets: u64,
+        invoke_ids: u64,
     }
 
     impl Site {
@@ -264,7 +264,7 @@ mod tests {
                 now: 0,
                 busy_until: 0,
                 answers: BTreeMap::new(),
-                tickets: 0,
+                invoke_ids: 0,
             };
             for demand in [[Some(Priority::SignIn), None], [None; 2], [None, Some(Priority::SignIn)], [None; 2]] {
                 site.run(demand, 5);
@@ -280,18 +280,18 @@ mod tests {
                 let now = Moment(self.now);
                 while self.answers.keys().next().is_some_and(|(at, _)| *at <= self.now) {
                     let (_, (node, sent)) = self.answers.pop_first().unwrap();
-                    self.nodes[node].settled(sent, true, now);
+                    self.nodes[node].completed(sent, true, now);
                     answered[node] += 1;
                 }
                 for (node, priority) in demand.into_iter().enumerate() {
                     let Some(priority) = priority else { continue };
                     while self.nodes[node].wait_until(priority, now).is_none() {
-                        self.tickets += 1;
+                        self.invoke_ids += 1;
                         self.busy_until = self.busy_until.max(self.now) + self.work_ms;
-                        let sent = self.nodes[node].sent(Ticket(self.tickets), priority, "MonitorStart", now);
-                        let extra_ms = self.tickets.pow(2) * 7_919 % 10_007 % (self.spread_ms + 1);
+                        let sent = self.nodes[node].sent(InvokeId(self.invoke_ids), priority, "MonitorStart", now);
+                        let extra_ms = self.invoke_ids.pow(2) * 7_919 % 10_007 % (self.spread_ms + 1);
                         self.answers
-                            .insert((self.busy_until + self.distance_ms + extra_ms, self.tickets), (node, sent));
+                            .insert((self.busy_until + self.distance_ms + extra_ms, self.invoke_ids), (node, sent));
                     }
                 }
                 wait_ms = wait_ms.max(self.busy_until.saturating_sub(self.now));
@@ -354,7 +354,7 @@ mod tests {
     #[test]
     fn unanswered_requests_delay_others_briefly_and_a_command_not_at_all() {
         let mut pace = Pace::new(&Cti { recovery_window: 1, ..Cti::default() });
-        pace.sent(Ticket(1), Priority::Calls, "MonitorStart", Moment(0));
+        pace.sent(InvokeId(1), Priority::Calls, "MonitorStart", Moment(0));
         assert_eq!(pace.wait_until(Priority::Command, Moment(1)), None);
         assert_eq!(pace.wait_until(Priority::Calls, Moment(1)), Some(Moment(OVERDUE_MS)));
         assert_eq!(pace.wait_until(Priority::Calls, Moment(OVERDUE_MS)), None);

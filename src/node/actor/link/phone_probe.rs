@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, ActorContext, AsyncContext, Context, Handler};
-use lyncpin_cti::ServiceId;
+use lyncpin_cti::RequestId;
 use lyncpin_proto::csta::{EventBody, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::SessionId;
 use tokio::sync::oneshot;
@@ -79,15 +79,15 @@ impl Handler<FromLink> for PhoneProbe {
                     // If the link's mailbox is full, this phone stays unknown.
                     let _ = self.link_handle.invoke.try_send(Invoke {
                         session,
-                        ask: ServiceId(at as u64),
+                        request_id: RequestId(at as u64),
                         service,
                         deadline_ms,
                     });
                 }
                 let _ = self.link_handle.recovered.try_send(Recovered { session: self.id.clone() });
             }
-            FromLink::Settled { ask, result } => {
-                let Some(device) = self.devices.get(ask.0 as usize).cloned() else { return };
+            FromLink::Completed { request_id, result } => {
+                let Some(device) = self.devices.get(request_id.0 as usize).cloned() else { return };
                 match result {
                     Ok(Outcome::MonitorStart { xref, .. }) => {
                         self.monitors.insert(xref, device.clone());

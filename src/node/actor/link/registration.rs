@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, Addr};
-use lyncpin_cti::centre::CentreAsk;
+use lyncpin_cti::centre::CentreRequest;
 use lyncpin_proto::config::{Cti, PhoneSystem};
 use lyncpin_proto::machine::link::LinkState;
 use lyncpin_proto::machine::party::Party;
@@ -14,9 +14,9 @@ use tokio::time::timeout;
 use super::features::FeatureProbe;
 use super::{LinkActor, setting_copies};
 use crate::actor::failover::{lost_link, phone_moves, standby};
-use crate::actor::messages::AskCentre;
+use crate::actor::messages::ToCentre;
 use crate::actor::node::Node;
-use crate::actor::node::link_status::AskStatus;
+use crate::actor::node::link_status::QueryStatus;
 use crate::actor::node::links::{LinkEntry, TableMail};
 use crate::actor::node::recent_attempts::Attempt;
 use crate::actor::tasks::has_panicked;
@@ -164,7 +164,7 @@ fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, config: 
 
     if node.centre.is_read {
         // Ignores the mailbox's bound: sent once per run of the link.
-        link_handle.centre.do_send(AskCentre(CentreAsk::Follow));
+        link_handle.centre.do_send(ToCentre(CentreRequest::Follow));
     }
     FeatureProbe::new(entry.clone(), link_handle).start();
     node.routes.bind_again(&entry.name);
@@ -194,6 +194,6 @@ async fn publish_state(node: &Node, entry: &LinkEntry, mut state: watch::Receive
 /// Why the link is down. `None`: the cause is unknown.
 async fn reason(entry: &LinkEntry) -> Option<String> {
     let link_handle = entry.mail()?;
-    let Ok(Ok(status)) = timeout(REASON_TIMEOUT, link_handle.status.send(AskStatus)).await else { return None };
+    let Ok(Ok(status)) = timeout(REASON_TIMEOUT, link_handle.status.send(QueryStatus)).await else { return None };
     status.last_error
 }

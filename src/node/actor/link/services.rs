@@ -1,11 +1,11 @@
 //! Services at the phone system: who has asked for each, and what its answer changes.
 
 use actix::prelude::*;
-use lyncpin_cti::{LinkFailed, ServiceId, dmcc};
+use lyncpin_cti::{LinkFailed, RequestId, dmcc};
 use lyncpin_proto::config::PhoneSystem;
 use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
-use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, Ticket};
+use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, InvokeId};
 
 use super::pace::Sent;
 use super::phones::{Priority, Receipt, Request};
@@ -15,7 +15,7 @@ use crate::actor::messages::FromLink;
 /// Timed-out MonitorStarts whose answers are still read. Each keeps one of a CSTA connection's 9,998 invoke ids.
 const LATE_MONITORS_MAX: usize = 1_024;
 
-pub(super) type OnSent = Box<dyn Fn(Ticket, &SessionId) + Send>;
+pub(super) type OnSent = Box<dyn Fn(InvokeId, &SessionId) + Send>;
 
 /// An open [`Request`].
 pub(super) struct Pending {
@@ -24,7 +24,7 @@ pub(super) struct Pending {
     /// A service for a session needs the lease.
     pub session: Option<SessionId>,
     /// `None`: no session waits for the result.
-    pub ask: Option<ServiceId>,
+    pub request_id: Option<RequestId>,
     receipt: Option<Receipt>,
     paced: Option<Sent>,
     subject: Subject,
@@ -47,16 +47,16 @@ impl LinkActor {
     }
 
     /// Sends a request now. `priority`: `None` if it has not waited in the queue. The caller must call `after_step`.
-    pub(super) fn ask(
+    pub(super) fn send_request(
         &mut self,
         request: Request,
         priority: Option<Priority>,
         timeout_ms: u64,
         ctx: &mut Context<Self>,
     ) {
-        let Request { service, session, ask, receipt } = request;
-        self.last_request_id += 1;
-        let ticket = Ticket(self.last_request_id);
+        let Request { service, session, request_id, receipt } = request;
+        self.last_invoke_id += 1;
+        let invoke_id = InvokeId(self.last_invoke_id);
         let subject = match &service {
             Service::MonitorStart { .. } => Subject::Monitor,
             Service::SnapshotDevice { .. } => Subject::Snapshot,
@@ -64,13 +64,13 @@ impl LinkActor {
             _ => Subject::Other,
         };
         if let Some(legs) = &mut self.legs {
-            legs.asked(ticket, &service, session.as_ref(), &self.phones);
+            legs.sent(invoke_id, &service, session.as_ref(), &self.phones);
         }
 
         let kind = ServiceKind::of(&service);
-        let paced = priority.map(|priority| self.pace.sent(ticket, priority, service.name(), self.clock.now()));
-        self.asks.insert(ticket, Pending { service: Some(service), session, ask, receipt, paced, subject });
-        self.decide(Input::Ask { ticket, kind, timeout_ms }, ctx);
+        let paced = priority.map(|priority| self.pace.sent(invoke_id, priority, service.name(), self.clock.now()));
+        self.pending.insert(invoke_id, Pending { service: Some(service), session, request_id, receipt, paced, subject });
+        self.decide(Input::Request { invoke_id, kind, timeout_ms }, ctx);
     }
 
     /// Sends queued requests as far as the pace allows. Returns when to continue, unless an answer arrives earlier.
@@ -79,7 +79,7 @@ impl LinkActor {
             let priority = self.phones.next_priority()?;
             let now = self.clock.now();
             // Half of `outstanding_max` is reserved for the users' commands.
-            if priority != Priority::Command && self.asks.len() >= self.config.outstanding_max.div_ceil(2) {
+            if priority != Priority::Command && self.pending.len() >= self.config.outstanding_max.div_ceil(2) {
                 return None;
             }
             if let Some(until) = self.pace.wait_until(priority, now) {
@@ -91,79 +91,79 @@ impl LinkActor {
             }
 
             let Some(request) = self.phones.next_request(now) else { continue };
-            // Only a session's own question may be dropped. The table needs a result for each of its requests.
+            // Only a session's own query may be dropped. The table needs a result for each of its requests.
             let has_left = request.session.as_ref().is_some_and(|session| !self.sessions.is_bound(session));
-            if has_left && request.ask.is_some() {
+            if has_left && request.request_id.is_some() {
                 continue;
             }
-            self.ask(request, Some(priority), self.config.request_timeout_ms, ctx);
+            self.send_request(request, Some(priority), self.config.request_timeout_ms, ctx);
         }
         None
     }
 
-    pub(super) fn send(&mut self, ticket: Ticket, now: Moment) -> Vec<Input> {
-        let service = self.asks.get_mut(&ticket).and_then(|pending| pending.service.take());
+    pub(super) fn send(&mut self, invoke_id: InvokeId, now: Moment) -> Vec<Input> {
+        let service = self.pending.get_mut(&invoke_id).and_then(|pending| pending.service.take());
         let service = match service {
-            Some(service) if self.can_write() && self.may_serve(ticket) => service,
-            _ => return vec![Input::NotTaken { ticket }],
+            Some(service) if self.can_write() && self.may_serve(invoke_id) => service,
+            _ => return vec![Input::NotTaken { invoke_id }],
         };
 
-        let sent = match self.copies.get(&ticket) {
-            Some(copy) => self.driver.send_copy(ticket, &service, &copy.extension, now),
-            None => self.driver.send(ticket, &service, now),
+        let sent = match self.copies.get(&invoke_id) {
+            Some(copy) => self.driver.send_copy(invoke_id, &service, &copy.extension, now),
+            None => self.driver.send(invoke_id, &service, now),
         };
         match sent {
             Ok(outputs) => {
-                if let Some(Pending { session: Some(session), .. }) = self.asks.get(&ticket) {
-                    (self.on_sent)(ticket, session);
+                if let Some(Pending { session: Some(session), .. }) = self.pending.get(&invoke_id) {
+                    (self.on_sent)(invoke_id, session);
                     trace::sent(&self.tap, &self.config.name, session, service);
                 }
                 self.handle_outputs(outputs)
             }
             Err(error) => {
                 tracing::warn!(link = %self.config.name, unsayable = %error, "service not sent");
-                vec![Input::NotTaken { ticket }]
+                vec![Input::NotTaken { invoke_id }]
             }
         }
     }
 
     /// Abandons a service that has timed out. A MonitorStart stays open, because only its answer shows which monitor
     /// must be stopped. At a contact centre it is abandoned too, because it would log the user on.
-    fn give_up(&mut self, ticket: Ticket, subject: Subject, now: Moment) {
+    fn give_up(&mut self, invoke_id: InvokeId, subject: Subject, now: Moment) {
         if subject != Subject::Monitor || self.config.address.system.facts().is_contact_centre {
-            return self.driver.abandon(ticket, now);
+            return self.driver.abandon(invoke_id, now);
         }
         if self.late_monitors.len() >= LATE_MONITORS_MAX
             && let Some(oldest) = self.late_monitors.pop_front()
         {
             self.driver.abandon(oldest, now);
         }
-        self.late_monitors.push_back(ticket);
+        self.late_monitors.push_back(invoke_id);
     }
 
     /// Stops a monitor that was granted after its time-out.
-    pub(super) fn stop_if_late(&mut self, ticket: Ticket, outcome: &Outcome) {
-        let Some(at) = self.late_monitors.iter().position(|late| *late == ticket) else { return };
+    pub(super) fn stop_if_late(&mut self, invoke_id: InvokeId, outcome: &Outcome) {
+        let Some(at) = self.late_monitors.iter().position(|late| *late == invoke_id) else { return };
         self.late_monitors.remove(at);
         if let Outcome::MonitorStart { xref, .. } = outcome {
             self.phones.stop_stray(xref.as_str().into());
         }
     }
 
-    pub(super) fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) {
-        let Some(pending) = self.asks.remove(&ticket) else { return };
+    pub(super) fn complete(&mut self, invoke_id: InvokeId, result: Result<Outcome, LinkFailed>, now: Moment) {
+        let Some(pending) = self.pending.remove(&invoke_id) else { return };
         if result == Err(LinkFailed::TimedOut) {
-            self.give_up(ticket, pending.subject, now);
+            self.give_up(invoke_id, pending.subject, now);
         }
-        if let (Some(copy), Ok(outcome)) = (self.copies.remove(&ticket), &result) {
+        if let (Some(copy), Ok(outcome)) = (self.copies.remove(&invoke_id), &result) {
             // Err: the copier's connection has ended.
             let _ = copy.reply.send(outcome.clone());
         }
         if let Some(sent) = pending.paced {
-            self.pace.settled(sent, result.as_ref().is_ok_and(|outcome| !outcome.is_failure()), now);
+            self.pace.completed(sent, result.as_ref().is_ok_and(|outcome| !outcome.is_failure()), now);
         }
         if let Some(receipt) = pending.receipt {
-            self.phones.settle(receipt, &result, now);
+            self.phones.complete(receipt, &result, now);
         }
         if let Some(session) = &pending.session {
             trace::received(&self.tap, &self.config.name, session, &result);
@@ -172,10 +172,10 @@ impl LinkActor {
 
         self.execute_notices();
         if let Some(legs) = &mut self.legs {
-            legs.answered(ticket, result.as_ref().ok(), &self.phones, now);
+            legs.answered(invoke_id, result.as_ref().ok(), &self.phones, now);
         }
-        if let (Some(session), Some(ask)) = (pending.session, pending.ask) {
-            self.deliver(&session, FromLink::Settled { ask, result });
+        if let (Some(session), Some(request_id)) = (pending.session, pending.request_id) {
+            self.deliver(&session, FromLink::Completed { request_id, result });
         }
     }
 

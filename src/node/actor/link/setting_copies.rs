@@ -16,7 +16,7 @@ use futures_util::FutureExt;
 use lyncpin_cti::SettingChange;
 use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
-use lyncpin_proto::machine::link::{LinkState, Ticket};
+use lyncpin_proto::machine::link::{LinkState, InvokeId};
 use tokio::sync::{oneshot, watch};
 use tokio::time::{sleep, timeout};
 
@@ -59,10 +59,10 @@ impl Handler<CopierRequest> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, CopierRequest { service, copy }: CopierRequest, ctx: &mut Self::Context) {
-        // The ticket that `ask` gives next.
-        self.copies.insert(Ticket(self.last_request_id + 1), copy);
-        let request = Request { service, session: Some(SessionId::new(SESSION)), ask: None, receipt: None };
-        self.ask(request, None, self.config.request_timeout_ms, ctx);
+        // The invoke id that `send_request` gives next.
+        self.copies.insert(InvokeId(self.last_invoke_id + 1), copy);
+        let request = Request { service, session: Some(SessionId::new(SESSION)), request_id: None, receipt: None };
+        self.send_request(request, None, self.config.request_timeout_ms, ctx);
         self.after_step(ctx);
     }
 }
@@ -202,7 +202,7 @@ impl Copier<'_> {
                 && !self.given.get(&key).is_some_and(|given| given.is_written);
             if !has_it {
                 self.given.insert(key.clone(), Given { open: open.clone(), since: None, is_written: true });
-                if let Outcome::Failed(failure) = self.ask(open.change.service.clone(), &open).await? {
+                if let Outcome::Failed(failure) = self.request(open.change.service.clone(), &open).await? {
                     let link = &self.entry.name;
                     tracing::warn!(%link, %failure, "a server refuses a change of forwarding or do not disturb");
                 }
@@ -218,8 +218,8 @@ impl Copier<'_> {
         let is_durable = |given: &Given| given.since.is_some_and(|since| since.after_ms(DURABLE_AFTER_MS) <= now);
         let keys = Vec::from_iter(self.given.iter().filter(|(_, given)| is_durable(given)).map(|(key, _)| key.clone()));
         let any = &self.given.get(keys.first()?)?.open;
-        // Any question would do that the driver cannot answer itself.
-        self.ask(Service::GetMessageWaitingIndicator { device: any.change.device().to_owned() }, any).await?;
+        // Any query would do that the driver cannot answer itself.
+        self.request(Service::GetMessageWaitingIndicator { device: any.change.device().to_owned() }, any).await?;
 
         let is_done = |stored: &OpenChange, link: &str| {
             link == self.entry.name && self.given.get(&stored.key()).is_some_and(|given| given.open.at == stored.at)
@@ -230,7 +230,7 @@ impl Copier<'_> {
     }
 
     /// `None`: the server has not answered.
-    async fn ask(&self, service: Service, open: &OpenChange) -> Option<Outcome> {
+    async fn request(&self, service: Service, open: &OpenChange) -> Option<Outcome> {
         let (reply, outcome) = oneshot::channel();
         let copy = OpenCopy { extension: open.change.extension.clone(), reply };
         self.link.try_send(CopierRequest { service, copy }).ok()?;

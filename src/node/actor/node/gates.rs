@@ -19,7 +19,7 @@ use crate::transport::{Gate, LeaseState};
 /// First lines of the SIP messages that depend on no record.
 const STATELESS: [&[u8]; 4] = [b"SIP/2.0 503 ", b"SIP/2.0 400 ", b"SIP/2.0 100 ", b"OPTIONS "];
 /// First lines of the actions that only read from an Asterisk.
-const QUESTIONS: [&[u8]; 7] = [
+const QUERIES: [&[u8]; 7] = [
     b"Action: Getvar\r",
     b"Action: DBGet\r",
     b"Action: Status\r",
@@ -92,7 +92,7 @@ impl QueuedCommands {
     /// While a command may be queued, the link needs the lease for everything but questions to an Asterisk.
     pub fn gate(&self, gate: Gate) -> Gate {
         let queued = self.clone();
-        gate.except(move |bytes| !queued.0.load(Ordering::Relaxed) || has_only(&QUESTIONS, bytes))
+        gate.except(move |bytes| !queued.0.load(Ordering::Relaxed) || has_only(&QUERIES, bytes))
     }
 
     pub fn set(&self, may_be_queued: bool) {
@@ -117,9 +117,9 @@ mod tests {
 
     #[test]
     fn no_command_passes_with_a_question() {
-        let (question, command) = ("Action: Getvar\r\nChannel: 1\r\n\r\n", "Action: Hangup\r\nChannel: 1\r\n\r\n");
-        let passes = |parts: &[&str]| has_only(&QUESTIONS, parts.concat().as_bytes());
-        assert!(passes(&[question, question]));
-        assert!(!passes(&[command]) && !passes(&[question, command]) && !passes(&[command, question]));
+        let (query, command) = ("Action: Getvar\r\nChannel: 1\r\n\r\n", "Action: Hangup\r\nChannel: 1\r\n\r\n");
+        let passes = |parts: &[&str]| has_only(&QUERIES, parts.concat().as_bytes());
+        assert!(passes(&[query, query]));
+        assert!(!passes(&[command]) && !passes(&[query, command]) && !passes(&[command, query]));
     }
 }

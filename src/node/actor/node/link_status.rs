@@ -6,7 +6,7 @@ use serde::Serialize;
 /// Requests the status of a link.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "LinkStatus")]
-pub struct AskStatus;
+pub struct QueryStatus;
 
 /// Administrator → link: accept no new services, finish the pending ones, log out and stay down.
 #[derive(Clone, Copy, Debug, Message)]

@@ -17,11 +17,11 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
 use super::desks::RingingCalls;
-use super::link_status::{AskStatus, LinkCheck};
+use super::link_status::{QueryStatus, LinkCheck};
 use super::phone_links::PhoneLinks;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
-    Announce, AskCentre, AskPhones, AskSessions, Bind, EndStandby, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState,
+    Announce, ToCentre, QueryPhones, QuerySessions, Bind, EndStandby, Follow, HasCalls, Hurry, Invoke, Lease, PhoneState,
     Prepare, Recovered, Release, Synchronise, Unbind,
 };
 
@@ -36,9 +36,9 @@ pub struct LinkMail {
     pub invoke: Recipient<Invoke>,
     pub recovered: Recipient<Recovered>,
     pub has_calls: Recipient<HasCalls>,
-    pub status: Recipient<AskStatus>,
+    pub status: Recipient<QueryStatus>,
     pub lease: Recipient<Lease>,
-    pub centre: Recipient<AskCentre>,
+    pub centre: Recipient<ToCentre>,
 }
 
 /// Where a link actor receives the requests to its table of phones, and its settings for a failover.
@@ -47,8 +47,8 @@ pub(crate) struct TableMail {
     pub announce: Recipient<Announce>,
     pub synchronise: Recipient<Synchronise>,
     pub hurry: Recipient<Hurry>,
-    pub phones: Recipient<AskPhones>,
-    pub sessions: Recipient<AskSessions>,
+    pub phones: Recipient<QueryPhones>,
+    pub sessions: Recipient<QuerySessions>,
     pub release: Recipient<Release>,
     pub end_standby: Recipient<EndStandby>,
     pub has_standby_monitors: bool,
@@ -161,11 +161,11 @@ impl LinkEntry {
         self.is_up() || self.lost_at.lock().is_some_and(|at| now < at.after_ms(BACKUP_AWAITED_MS))
     }
 
-    /// See [`AskPhones`]. A link without an actor has no phones.
+    /// See [`QueryPhones`]. A link without an actor has no phones.
     pub(crate) async fn phone_states(&self, devices: Vec<Arc<str>>) -> Vec<Option<PhoneState>> {
         let absent = vec![None; devices.len()];
         match self.table() {
-            Some(table) if !devices.is_empty() => table.phones.send(AskPhones(devices)).await.unwrap_or(absent),
+            Some(table) if !devices.is_empty() => table.phones.send(QueryPhones(devices)).await.unwrap_or(absent),
             _ => absent,
         }
     }

@@ -255,8 +255,8 @@ impl Routes {
     }
 
     /// Whether another node may have carried out this service.
-    pub(crate) fn is_unsettled(&self, flow: FlowId, request: &Message) -> bool {
-        self.has_relayed() && self.write().router.is_unsettled(flow, request)
+    pub(crate) fn is_unresolved(&self, flow: FlowId, request: &Message) -> bool {
+        self.has_relayed() && self.write().router.is_unresolved(flow, request)
     }
 
     /// Waits until `is_so` returns true, and checks it whenever a session has moved. False: not `within` this

@@ -19,7 +19,7 @@ pub fn refuse(node: &Node, flow: FlowId, request: &Message, reason: NotRouted) {
     answer(node, flow, request, |open| {
         let rules = node.rules.load();
         match reason {
-            NotRouted::Later(_) if node.routes.is_unsettled(flow, request) => open.response(504, reason_of(504), None),
+            NotRouted::Later(_) if node.routes.is_unresolved(flow, request) => open.response(504, reason_of(504), None),
             NotRouted::Later(reason) => reason.response(&rules, open),
             NotRouted::NoDialog { has_ended } => open.response_after_end(&rules, has_ended),
         }

@@ -103,14 +103,14 @@ fn commit_and_start(
     let (node, flow) = (node.clone(), flow.clone());
     tasks::spawn("sign-in", async move {
         let signing_in = async {
-            let mut done = settle_commit(&node, &session, commit.await).await;
+            let mut done = resolve_commit(&node, &session, commit.await).await;
             if is_taken_by_page(&node, &done)
                 && !is_own_client(&session.dialog.user_agent)
                 && let Some(free_phone) = node.refusals.free_phone.get()
                 && (free_phone.0)(session.appearance.clone()).await
             {
                 let commit = node.records.commit(&key, 0, record::claims(&session), &*session);
-                done = settle_commit(&node, &session, commit.await).await;
+                done = resolve_commit(&node, &session, commit.await).await;
             }
             finish_sign_in(&node, &flow, &session, effects, (&open, invite), done);
         };
@@ -128,8 +128,8 @@ fn is_taken_by_page(node: &Node, done: &Result<u64, CommitRefused>) -> bool {
     claim.starts_with("station/") && is_phone_page(&holder.value.dialog.user_agent)
 }
 
-/// After an unsettled failure, the record may exist nevertheless. Then the commit counts as successful.
-async fn settle_commit(
+/// After an unresolved failure, the record may exist nevertheless. Then the commit counts as successful.
+async fn resolve_commit(
     node: &Arc<Node>,
     session: &Session,
     done: Result<u64, CommitRefused>,

@@ -42,9 +42,9 @@ impl SessionActor {
             Input::PbxEvent { .. } => {
                 self.node.counters.events.fetch_add(1, Ordering::Relaxed);
             }
-            Input::Settled { ask, result } => {
+            Input::Completed { request_id, result } => {
                 // Only services of the client are counted, not the session's own monitors and snapshots.
-                if let Some(pending) = self.session.asked.iter().find(|pending| pending.ask == *ask) {
+                if let Some(pending) = self.session.pending_commands.iter().find(|pending| pending.request_id == *request_id) {
                     self.node.counters.count_service(pending.service.name(), outcome_name(result));
                     if let Some(link) = self.node.links.by_name(&self.session.link) {
                         link.services.count(pending.service.name(), result);
@@ -108,7 +108,7 @@ impl SessionActor {
                 let agent = self.session.dialog.user_agent.as_str();
                 info!(session = %self.session.id, agent, "no answer to events; from now on each is sent at once");
             }
-            Note::Settled { service, resolution } => {
+            Note::Resolved { service, resolution } => {
                 info!(session = %self.session.id, service, verdict = resolution, "a command whose answer was lost is answered");
             }
             _ => debug!(session = %self.session.id, reason = name),

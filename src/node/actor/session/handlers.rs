@@ -10,7 +10,7 @@ use crate::actor::messages::{FromLink, Hurry, SessionNotice, StopForSwitchover, 
 use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::session_handle::Inbound;
 use crate::actor::router;
-use crate::supervision::child::Order;
+use crate::supervision::child::SupervisorCommand;
 
 impl Handler<SessionNotice> for SessionActor {
     type Result = ();
@@ -112,7 +112,7 @@ impl Handler<StopForSwitchover> for SessionActor {
 
 impl SessionActor {
     pub(super) fn stop_for_switchover(&mut self, at_once: bool, ctx: &mut Context<Self>) -> StopOutcome {
-        let awaits_outcome = self.session.asked.iter().any(|pending| !pending.is_unsettled);
+        let awaits_outcome = self.session.pending_commands.iter().any(|pending| !pending.is_unresolved);
         if (awaits_outcome || self.waits_for_named_server()) && !at_once {
             return StopOutcome::Busy;
         }
@@ -134,7 +134,7 @@ impl Handler<FromLink> for SessionActor {
                 Input::LinkUp { features }
             }
             FromLink::Down => Input::LinkDown,
-            FromLink::Settled { ask, result } => Input::Settled { ask, result },
+            FromLink::Completed { request_id, result } => Input::Completed { request_id, result },
             FromLink::Event(event) => Input::PbxEvent { event },
             FromLink::Missed => Input::Missed,
         };
@@ -142,13 +142,13 @@ impl Handler<FromLink> for SessionActor {
     }
 }
 
-impl Handler<Order> for SessionActor {
+impl Handler<SupervisorCommand> for SessionActor {
     type Result = ();
 
-    fn handle(&mut self, order: Order, ctx: &mut Self::Context) {
-        match order {
-            Order::Stop => self.receive(Mail::Stop, ctx),
-            Order::Probe(_) => {}
+    fn handle(&mut self, command: SupervisorCommand, ctx: &mut Self::Context) {
+        match command {
+            SupervisorCommand::Stop => self.receive(Mail::Stop, ctx),
+            SupervisorCommand::Probe(_) => {}
         }
     }
 }

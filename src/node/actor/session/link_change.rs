@@ -64,10 +64,10 @@ impl SessionActor {
     pub(super) fn on_link_input(&mut self, input: Input, ctx: &mut Context<Self>) {
         if self.link_in_use.is_some() && !self.is_between_links() {
             match &input {
-                Input::Settled { ask, result: Ok(Outcome::Failed(failure)) } => {
+                Input::Completed { request_id, result: Ok(Outcome::Failed(failure)) } => {
                     self.is_move_due = true;
                     match self.server_for_repetition(failure) {
-                        Some(other) if self.session.repeat_at_next_link(*ask) => self.change_link(&other, ctx),
+                        Some(other) if self.session.repeat_at_next_link(*request_id) => self.change_link(&other, ctx),
                         _ => {
                             self.move_if_due(ctx);
                         }
@@ -98,7 +98,7 @@ impl SessionActor {
     }
 
     fn awaits_results(&self) -> bool {
-        self.session.asked.iter().any(|pending| !pending.is_unsettled)
+        self.session.pending_commands.iter().any(|pending| !pending.is_unresolved)
     }
 
     fn better_link(&self) -> Option<Arc<LinkEntry>> {
@@ -135,7 +135,7 @@ impl SessionActor {
     /// request expires, so that no other server gets it.
     pub(super) fn move_to_named_server(&mut self, request: &mut Message, ctx: &mut Context<Self>) -> bool {
         let Some(name) = named_server::of(request) else { return false };
-        let Session { dialog, link, appearance, calls, asked, waiting, .. } = &self.session;
+        let Session { dialog, link, appearance, calls, pending_commands, waiting, .. } = &self.session;
         if !is_phone_page(&dialog.user_agent) || !dialog.owns(request) {
             return false;
         }
@@ -144,7 +144,7 @@ impl SessionActor {
             return false;
         }
 
-        let mut services = asked.iter().map(|one| &one.service).chain(waiting.iter().map(|one| &one.service));
+        let mut services = pending_commands.iter().map(|one| &one.service).chain(waiting.iter().map(|one| &one.service));
         let is_idle = calls.is_empty() && !services.any(Service::changes_world);
         let named = self.node.links.of_system(&appearance.system).find(|link| link.name == name).cloned();
         let Some(named) = named.filter(|link| is_idle && link.has_current_callers()) else {
@@ -163,7 +163,7 @@ impl SessionActor {
         if self.stay == Stay::Free || self.waits_for_named_server() {
             return;
         }
-        let has_call = !self.session.calls.is_empty() || !self.session.asked.is_empty();
+        let has_call = !self.session.calls.is_empty() || !self.session.pending_commands.is_empty();
         let has_server = self.node.links.by_name(&self.session.link).is_some_and(|link| link.has_current_callers());
         self.stay = if has_call && has_server { Stay::ForCall } else { Stay::Free };
     }

@@ -10,7 +10,7 @@
 //! | lost with the leader a moment ago, and the record is unchanged | commit again |
 //! | any other | stop, and route the request again |
 //!
-//! A step that has nothing to record writes nothing, for example a client's *question* such as GetDoNotDisturb. It needs
+//! A step that has nothing to record writes nothing, for example a client's *query* such as GetDoNotDisturb. It needs
 //! only the lease, unless the machine asks for a confirmation that this node still owns the session.
 
 mod answers;
@@ -29,14 +29,14 @@ use std::sync::Arc;
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, WrapFuture};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::runtime::check_in_simulation;
-use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::effect::{Effect, EndReason};
 use lyncpin_proto::machine::input::{FlowId, Input};
 use lyncpin_proto::machine::profile::is_phone_page;
-use lyncpin_proto::machine::session::{Batch, OpenQuestions, Session};
+use lyncpin_proto::machine::session::{Batch, OpenQueries, Session};
 use lyncpin_proto::sip;
 use tracing::{error, info};
 
@@ -96,7 +96,7 @@ pub struct SessionActor {
     /// The request of the last step, until its effects are executed. If its commit fails, the request is routed again.
     current_request: Option<(FlowId, Box<sip::Message>)>,
     /// Routed again if this actor exits.
-    open_questions: OpenQuestions,
+    open_queries: OpenQueries,
     /// Effects to execute before the first input: the 200 after a sign-in, or the result of `resume` after a
     /// restart.
     first: Vec<Effect>,
@@ -122,10 +122,10 @@ pub struct SessionActor {
 impl Drop for SessionActor {
     fn drop(&mut self) {
         self.node.calls.replace(&mut self.calls, std::iter::empty());
-        // If a record is being written, it shows whether the request was handled. A question is in no record.
+        // If a record is being written, it shows whether the request was handled. A query is in no record.
         let is_in_no_record = !self.session.is_to_be_recorded() || self.session.is_to_be_confirmed();
         let confirming = if self.is_committing && is_in_no_record { self.current_request.take() } else { None };
-        for (flow, request) in self.open_questions.take().chain(confirming) {
+        for (flow, request) in self.open_queries.take().chain(confirming) {
             router::returned(&self.node, self.node.routes.next_sequence(), flow, request);
         }
     }
@@ -159,7 +159,7 @@ impl SessionActor {
             batch: Batch::default(),
             is_committing: false,
             current_request: None,
-            open_questions: OpenQuestions::default(),
+            open_queries: OpenQueries::default(),
             first,
             supervised,
             is_over: false,
@@ -200,7 +200,7 @@ impl SessionActor {
         };
         self.count(&input);
 
-        let is_timeout = matches!(input, Input::Tick | Input::Settled { result: Err(_), .. });
+        let is_timeout = matches!(input, Input::Tick | Input::Completed { result: Err(_), .. });
         let is_silent = is_timeout && self.is_link_silent();
         self.session.set_link_silent(is_silent);
         let rules = self.node.rules.load();
@@ -325,7 +325,7 @@ impl SessionActor {
     fn execute_all(&mut self, version: u64, batch: Batch, ctx: &mut Context<Self>) {
         self.is_committing = false;
         self.version = version;
-        self.open_questions.update(&self.session, self.current_request.take());
+        self.open_queries.update(&self.session, self.current_request.take());
         self.follow_refusal();
         self.count_calls();
         for effect in batch.effects {
@@ -350,9 +350,9 @@ impl SessionActor {
         match effect {
             Effect::Respond { flow, message, others } => self.respond(flow, &message, &others, ctx),
             Effect::Send { message, next_hop } => self.send(message, next_hop, ctx),
-            Effect::Invoke { ask, service, deadline } => {
-                if !self.invoke(ask, service, deadline) {
-                    self.inputs.push_back(Input::Settled { ask, result: Err(LinkFailed::NotSent) });
+            Effect::Invoke { request_id, service, deadline } => {
+                if !self.invoke(request_id, service, deadline) {
+                    self.inputs.push_back(Input::Completed { request_id, result: Err(LinkFailed::NotSent) });
                 }
             }
             Effect::Recovered => {
@@ -373,12 +373,12 @@ impl SessionActor {
     }
 
     /// Whether a service may wait in the link's queue. Those that only synchronise the session with its phone may.
-    fn may_be_queued(&self, ask: ServiceId, service: &Service) -> bool {
-        let Session { asked, waiting, monitors, dialog, .. } = &self.session;
+    fn may_be_queued(&self, request_id: RequestId, service: &Service) -> bool {
+        let Session { pending_commands, waiting, monitors, dialog, .. } = &self.session;
         let is_sign_in = monitors.is_empty();
         // The session needs the service itself: the client has not requested it.
-        let is_own = !asked.iter().any(|pending| pending.ask == ask);
-        let has_command = asked.iter().any(|pending| !pending.open.is_question);
+        let is_own = !pending_commands.iter().any(|pending| pending.request_id == request_id);
+        let has_command = pending_commands.iter().any(|pending| !pending.open.is_query);
         match service {
             Service::MonitorStart { .. } => !is_sign_in || is_phone_page(&dialog.user_agent),
             Service::SnapshotDevice { .. } | Service::SnapshotCall { .. } => {
@@ -390,17 +390,17 @@ impl SessionActor {
     }
 
     /// Passes a service to the link. Returns false if it is not sent.
-    fn invoke(&self, ask: ServiceId, service: Service, deadline: Moment) -> bool {
+    fn invoke(&self, request_id: RequestId, service: Service, deadline: Moment) -> bool {
         let session = self.session.id.clone();
         let now = self.now();
-        if self.may_be_queued(ask, &service)
+        if self.may_be_queued(request_id, &service)
             && let Some(table) = &self.table
         {
             let is_sign_in = self.session.monitors.is_empty();
             let recorded = self.session.recorded_setting(&service);
             let Session { calls, pbx_call_ids, .. } = &self.session;
             let known_calls = calls.0.keys().map(|call| pbx_call_ids.get(call).unwrap_or(call).clone()).collect();
-            let request = Synchronise { session, ask, service, recorded, is_sign_in, known_calls };
+            let request = Synchronise { session, request_id, service, recorded, is_sign_in, known_calls };
             let is_taken = table.synchronise.try_send(request).is_ok();
             self.hurry_if_user_waits();
             return is_taken;
@@ -410,7 +410,7 @@ impl SessionActor {
             return false;
         }
         let Some(link) = &self.link else { return false };
-        link.invoke.try_send(Invoke { session, ask, service, deadline_ms: deadline.ms_from(now) }).is_ok()
+        link.invoke.try_send(Invoke { session, request_id, service, deadline_ms: deadline.ms_from(now) }).is_ok()
     }
 
     fn bind(&mut self, ctx: &mut Context<Self>) {
@@ -423,7 +423,7 @@ impl SessionActor {
             Some(link) => link.bind.do_send(Bind {
                 session: self.session.id.clone(),
                 inbox: ctx.address().recipient(),
-                has_calls: !self.session.calls.is_empty() || !self.session.asked.is_empty(),
+                has_calls: !self.session.calls.is_empty() || !self.session.pending_commands.is_empty(),
             }),
             // This link is no longer configured.
             None => self.inputs.push_back(Input::LinkDown),
@@ -452,7 +452,7 @@ impl SessionActor {
             self.node.record_session_end(&self.session, reason);
         }
         self.is_over = true;
-        self.open_questions = OpenQuestions::default();
+        self.open_queries = OpenQueries::default();
         self.node.routes.leave(&self.session);
         self.unbind();
         ctx.stop();

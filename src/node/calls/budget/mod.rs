@@ -1,7 +1,7 @@
 //! All past calls of a site share one budget in bytes, because every machine keeps them in memory.
 //!
 //! The journals, the earlier calls and the call-backs count. If they exceed the budget, one node deletes the oldest calls
-//! of the phones with the longest lists, and the oldest settled call-backs. It never deletes a running call or an open
+//! of the phones with the longest lists, and the oldest closed call-backs. It never deletes a running call or an open
 //! call-back. [`plan`] decides, and this file commits the plan slowly enough for the witness's line.
 
 mod plan;
@@ -94,7 +94,7 @@ impl CallFeed {
         }
         *self.budget.exceeded.lock() = Some((self.clock.now(), plan.budget_bytes));
         self.edit_slowly::<EarlierCalls>(&plan.earlier, DELETIONS_AT_ONCE, |_, _| Edit::Remove).await?;
-        self.edit_slowly::<CallBack>(&plan.call_backs, DELETIONS_AT_ONCE, |_, stored| remove_if_settled(stored))
+        self.edit_slowly::<CallBack>(&plan.call_backs, DELETIONS_AT_ONCE, |_, stored| remove_if_closed(stored))
             .await?;
         let decide = |key: &str, stored: Option<&Journal>| self.shortened(key, stored, plan.share_bytes);
         self.edit_slowly(&plan.journals, JOURNALS_AT_ONCE, decide).await
@@ -129,7 +129,7 @@ impl CallFeed {
 }
 
 /// A person may have reopened the call-back since the plan was made.
-fn remove_if_settled(stored: Option<&CallBack>) -> Edit<CallBack> {
+fn remove_if_closed(stored: Option<&CallBack>) -> Edit<CallBack> {
     match stored {
         Some(call_back) if !call_back.is_pending() => Edit::Remove,
         _ => Edit::Keep,

@@ -14,8 +14,8 @@ use crate::store::{Record, Records, part_of};
 
 /// A plan frees a little more than necessary, so that the next calls need no further one.
 const TARGET_PER_CENT: usize = 90;
-/// The part of the budget that settled call-backs keep.
-const SETTLED_PER_CENT: usize = 10;
+/// The part of the budget that closed call-backs keep.
+const CLOSED_PER_CENT: usize = 10;
 /// Open call-backs beyond this part of the budget do not count, because they would leave no room for any list.
 const OPEN_PER_CENT: usize = 50;
 
@@ -34,7 +34,7 @@ pub(super) struct Plan {
     pub share_bytes: usize,
     /// The keys of the earlier calls to delete, with each phone's oldest first.
     pub earlier: Vec<Arc<str>>,
-    /// The keys of the settled call-backs to delete.
+    /// The keys of the closed call-backs to delete.
     pub call_backs: Vec<Arc<str>>,
     /// The keys of the journals to shorten.
     pub journals: Vec<Arc<str>>,
@@ -66,17 +66,17 @@ impl PastCalls {
         if lists_bytes + call_backs_bytes <= budget_bytes {
             return None;
         }
-        let settled = self.settled_call_backs();
-        let settled_bytes = total_bytes(&settled);
-        let open_bytes = (call_backs_bytes - settled_bytes).min(budget_bytes * OPEN_PER_CENT / 100);
-        if lists_bytes + settled_bytes + open_bytes <= budget_bytes {
+        let closed = self.closed_call_backs();
+        let closed_bytes = total_bytes(&closed);
+        let open_bytes = (call_backs_bytes - closed_bytes).min(budget_bytes * OPEN_PER_CENT / 100);
+        if lists_bytes + closed_bytes + open_bytes <= budget_bytes {
             return None;
         }
 
-        let settled_bytes = settled_bytes.min(budget_bytes * SETTLED_PER_CENT / 100);
-        let share_bytes = fair_share(phone_sizes, budget_bytes * TARGET_PER_CENT / 100 - open_bytes - settled_bytes);
+        let closed_bytes = closed_bytes.min(budget_bytes * CLOSED_PER_CENT / 100);
+        let share_bytes = fair_share(phone_sizes, budget_bytes * TARGET_PER_CENT / 100 - open_bytes - closed_bytes);
         let mut plan = Plan { budget_bytes, share_bytes, ..Plan::default() };
-        for record in beyond(&settled, settled_bytes) {
+        for record in beyond(&closed, closed_bytes) {
             plan.call_backs.push(record.key.clone());
         }
         for records in &self.phones {
@@ -89,16 +89,16 @@ impl PastCalls {
     }
 
     /// Returns them newest first. An unreadable call-back counts as open.
-    fn settled_call_backs(&self) -> Vec<Record> {
-        let mut settled = Vec::new();
+    fn closed_call_backs(&self) -> Vec<Record> {
+        let mut closed = Vec::new();
         for record in &self.call_backs {
             let Ok(call_back) = part_of::<CallBack, CallBack>(record) else { continue };
             if !call_back.is_pending() {
-                settled.push((call_back.last_ms(), record.clone()));
+                closed.push((call_back.last_ms(), record.clone()));
             }
         }
-        settled.sort_by_key(|(at_ms, _)| Reverse(*at_ms));
-        settled.into_iter().map(|(_, record)| record).collect()
+        closed.sort_by_key(|(at_ms, _)| Reverse(*at_ms));
+        closed.into_iter().map(|(_, record)| record).collect()
     }
 }
 

@@ -109,11 +109,11 @@ async fn the_longest_lists_lose_their_oldest_calls() {
 async fn no_budget_deletes_an_open_call_back_or_the_last_calls() {
     let feed = feed().await;
     add_calls(&feed, 1, 60).await;
-    let settled = CallBack { settled_by: Some("Bob".to_owned()), ..CallBack::default() };
-    let [open_key, reopened_key, settled_key] = ["a", "b", "c"].map(|name| format!("{CALL_BACKS}{name}"));
+    let closed = CallBack { closed_by: Some("Bob".to_owned()), ..CallBack::default() };
+    let [open_key, reopened_key, closed_key] = ["a", "b", "c"].map(|name| format!("{CALL_BACKS}{name}"));
     put(&feed, &open_key, CallBack::default()).await;
-    put(&feed, &reopened_key, settled.clone()).await;
-    put(&feed, &settled_key, settled).await;
+    put(&feed, &reopened_key, closed.clone()).await;
+    put(&feed, &closed_key, closed).await;
     let plan = plan_for(&feed, 0).unwrap();
     put(&feed, &reopened_key, CallBack::default()).await;
     feed.shorten(&plan).await.unwrap();

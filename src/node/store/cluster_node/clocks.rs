@@ -16,7 +16,7 @@ use crate::store::Records;
 use crate::store::pair_clock::{Compared, Date, Differences, PairClock};
 
 /// The whole message.
-pub(super) const QUESTION: &[u8] = b"clocks?";
+pub(super) const REQUEST: &[u8] = b"clocks?";
 
 /// The clock of a voter that starts. From now on it decides whether the other voters' certificates have expired.
 pub(super) fn start(security: &Security) -> Arc<PairClock> {
@@ -39,12 +39,12 @@ async fn read_others(node: &Node, clock: &PairClock, is_enough: fn(Compared) -> 
     let mut asking = FuturesUnordered::new();
     for link in links {
         asking.push(async move {
-            let asked_at = Instant::now();
-            let answer = link.ask(Kind::Relay, QUESTION, Duration::from_millis(STATUS_TIMEOUT_MS)).await.ok()?;
+            let requested_at = Instant::now();
+            let answer = link.request(Kind::Relay, REQUEST, Duration::from_millis(STATUS_TIMEOUT_MS)).await.ok()?;
             // An answer that has waited for a frozen process is of unknown age.
-            let is_recent = asked_at.elapsed() < Duration::from_millis(2 * STATUS_TIMEOUT_MS);
+            let is_recent = requested_at.elapsed() < Duration::from_millis(2 * STATUS_TIMEOUT_MS);
             let reading = serde_json::from_slice(&answer).ok()?;
-            is_recent.then(|| clock.compare(reading, asked_at))
+            is_recent.then(|| clock.compare(reading, requested_at))
         });
     }
     let mut readings = Vec::new();

@@ -101,7 +101,7 @@ struct PeerRequests {
 
 impl Relay for PeerRequests {
     fn handle(&self, from: u64, body: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        if body == clocks::QUESTION {
+        if body == clocks::REQUEST {
             let answer = serde_json::to_vec(&self.clock.reading()).map_err(|error| error.to_string());
             return Box::pin(async { answer });
         }
@@ -262,7 +262,7 @@ impl ClusterNode {
     /// `None`: the voter does not answer, or has no status yet.
     async fn peer_status(&self, id: u64) -> Option<Vec<u8>> {
         let link = self.0.node.links().to(id)?;
-        let asking = async move { link.ask(Kind::Status, &[], Duration::from_millis(STATUS_TIMEOUT_MS)).await };
+        let asking = async move { link.request(Kind::Status, &[], Duration::from_millis(STATUS_TIMEOUT_MS)).await };
         match self.0.threads.handle.spawn(asking).await {
             Ok(Ok(status)) if !status.is_empty() => Some(status),
             _ => None,
@@ -390,7 +390,7 @@ impl Peers for ClusterNode {
         let runtime = self.0.threads.handle.clone();
         Box::pin(async move {
             let Some(link) = link else { return Err("it is not known".to_owned()) };
-            let task = runtime.spawn(async move { link.ask(Kind::Relay, &message, timeout).await });
+            let task = runtime.spawn(async move { link.request(Kind::Relay, &message, timeout).await });
             match task.await {
                 Ok(answer) => answer.map_err(|error| error.to_string()),
                 Err(error) => Err(error.to_string()),

@@ -9,7 +9,7 @@ use tokio::sync::{Notify, watch};
 use tokio::task::{JoinHandle, LocalSet};
 
 use super::*;
-use crate::supervision::child::{ChildHandle, Exit, Order};
+use crate::supervision::child::{ChildHandle, Exit, SupervisorCommand};
 
 /// An input with the fingerprint 1000 + its number.
 #[derive(Clone, Copy, Debug, Message)]
@@ -40,14 +40,14 @@ impl Actor for Counter {
     type Context = Context<Self>;
 }
 
-impl Handler<Order> for Counter {
+impl Handler<SupervisorCommand> for Counter {
     type Result = ();
 
-    fn handle(&mut self, order: Order, ctx: &mut Self::Context) {
-        match order {
-            Order::Stop if self.ignores_stops => {}
-            Order::Stop => ctx.stop(),
-            Order::Probe(_) => {}
+    fn handle(&mut self, command: SupervisorCommand, ctx: &mut Self::Context) {
+        match command {
+            SupervisorCommand::Stop if self.ignores_stops => {}
+            SupervisorCommand::Stop => ctx.stop(),
+            SupervisorCommand::Probe(_) => {}
         }
     }
 }
@@ -134,7 +134,7 @@ impl Fixture {
         .on(move |event| reported.0.events.lock().push(event.clone()))
     }
 
-    async fn ask(&self, key: u64, input: Input) -> Option<Result<u64, Parked>> {
+    async fn request(&self, key: u64, input: Input) -> Option<Result<u64, Parked>> {
         let addr = self.0.addrs.lock()[&key].clone();
         let answer = tokio::time::timeout(Duration::from_secs(600), addr.send(input)).await;
         answer.expect("it answers or exits").ok()
@@ -197,11 +197,11 @@ async fn a_child_that_panics_comes_back_from_its_stored_value() {
         let running = Running::new(fixture.plan());
         running.children.start(1).unwrap();
         pass_ms(1).await;
-        assert_eq!(fixture.ask(1, Input::Add).await, Some(Ok(1)));
-        assert_eq!(fixture.ask(1, Input::Add).await, Some(Ok(2)));
-        assert_eq!(fixture.ask(1, Input::Panic).await, None);
+        assert_eq!(fixture.request(1, Input::Add).await, Some(Ok(1)));
+        assert_eq!(fixture.request(1, Input::Add).await, Some(Ok(2)));
+        assert_eq!(fixture.request(1, Input::Panic).await, None);
         pass_ms(5).await;
-        assert_eq!(fixture.ask(1, Input::Add).await, Some(Ok(3)));
+        assert_eq!(fixture.request(1, Input::Add).await, Some(Ok(3)));
         assert_eq!(fixture.events(), [DynamicEvent::Exited { key: 1, exit: Exit::Panicked }]);
         assert_eq!(running.stop().await, Ended::Stopped);
     })
@@ -215,10 +215,10 @@ async fn a_child_that_ends_is_forgotten_and_one_that_fails_itself_is_restarted()
         let running = Running::new(fixture.plan());
         running.children.start(1).unwrap();
         pass_ms(1).await;
-        fixture.ask(1, Input::Fail).await;
+        fixture.request(1, Input::Fail).await;
         pass_ms(100).await;
         assert_eq!((fixture.starts(), running.children.children_count()), (2, 1));
-        fixture.ask(1, Input::Stop).await;
+        fixture.request(1, Input::Stop).await;
         pass_ms(100_000).await;
         assert_eq!((fixture.starts(), running.children.children_count()), (2, 0));
         running.children.start(1).unwrap();
@@ -239,13 +239,13 @@ async fn a_thousand_children_that_crash_at_once_all_come_back() {
         }
         pass_ms(1).await;
         for key in 0..1000 {
-            fixture.ask(key, Input::Add).await;
+            fixture.request(key, Input::Add).await;
         }
         fixture.0.addrs.lock().values().for_each(|addr| addr.do_send(Input::Panic));
         pass_ms(10).await;
         assert_eq!((fixture.starts(), running.children.children_count()), (2000, 1000));
         for key in 0..1000 {
-            assert_eq!(fixture.ask(key, Input::Add).await, Some(Ok(2)));
+            assert_eq!(fixture.request(key, Input::Add).await, Some(Ok(2)));
         }
         assert!(fixture.events().iter().all(|event| matches!(event, DynamicEvent::Exited { .. })));
         assert_eq!(running.stop().await, Ended::Stopped);
@@ -272,7 +272,7 @@ async fn a_child_in_a_crash_loop_is_given_up_and_the_others_continue() {
         let exited = DynamicEvent::Exited { key, exit };
         assert_eq!(fixture.events(), [exited.clone(), exited, DynamicEvent::GivenUp { key, exit }]);
         assert_eq!(running.children.children_count(), 1);
-        assert_eq!(fixture.ask(2, Input::Add).await, Some(Ok(1)));
+        assert_eq!(fixture.request(2, Input::Add).await, Some(Ok(1)));
         running.stop().await;
     })
     .await;
@@ -288,16 +288,16 @@ async fn an_input_that_crashes_its_child_three_times_is_parked_and_the_others_co
         pass_ms(1).await;
         for crash in 1..=3 {
             assert_eq!(running.children.parked(), []);
-            assert_eq!(fixture.ask(1, Input::Panic).await, None, "crash {crash}");
+            assert_eq!(fixture.request(1, Input::Panic).await, None, "crash {crash}");
             pass_ms(20).await;
-            assert_eq!(fixture.ask(2, Input::Add).await, Some(Ok(crash)));
+            assert_eq!(fixture.request(2, Input::Add).await, Some(Ok(crash)));
         }
         let poison = 1000 + Input::Panic as u64;
         assert_eq!(running.children.parked(), [(1, poison)]);
         assert!(fixture.events().contains(&DynamicEvent::Parked { key: 1, input: poison }));
-        assert_eq!(fixture.ask(1, Input::Panic).await, Some(Err(Parked)));
-        assert_eq!(fixture.ask(1, Input::Add).await, Some(Ok(1)), "other inputs are served");
-        assert_eq!(fixture.ask(2, Input::Panic).await, None, "for the other child it is not parked");
+        assert_eq!(fixture.request(1, Input::Panic).await, Some(Err(Parked)));
+        assert_eq!(fixture.request(1, Input::Add).await, Some(Ok(1)), "other inputs are served");
+        assert_eq!(fixture.request(2, Input::Panic).await, None, "for the other child it is not parked");
         running.stop().await;
     })
     .await;
@@ -313,10 +313,10 @@ async fn a_hung_child_is_found_killed_and_replaced() {
         }
         pass_ms(60_000).await;
         assert_eq!(fixture.events(), [], "healthy children answer");
-        fixture.ask(7, Input::Hang).await;
+        fixture.request(7, Input::Hang).await;
         pass_ms(20_100).await;
         assert_eq!(fixture.events(), [DynamicEvent::Exited { key: 7, exit: Exit::Killed }]);
-        assert_eq!(fixture.ask(7, Input::Add).await, Some(Ok(1)));
+        assert_eq!(fixture.request(7, Input::Add).await, Some(Ok(1)));
         assert_eq!(fixture.starts(), 21);
         running.stop().await;
     })
@@ -331,11 +331,11 @@ async fn an_input_that_hangs_its_child_three_times_is_parked_too() {
         running.children.start(1).unwrap();
         for _ in 0..3 {
             pass_ms(100).await;
-            fixture.ask(1, Input::Hang).await;
+            fixture.request(1, Input::Hang).await;
             pass_ms(20_100).await;
         }
         assert_eq!(running.children.parked(), [(1, 1000 + Input::Hang as u64)]);
-        assert_eq!(fixture.ask(1, Input::Hang).await, Some(Err(Parked)));
+        assert_eq!(fixture.request(1, Input::Hang).await, Some(Err(Parked)));
         running.stop().await;
     })
     .await;
@@ -350,8 +350,8 @@ async fn a_child_that_does_not_stop_in_time_is_killed_and_not_restarted() {
             running.children.start(key).unwrap();
         }
         pass_ms(1).await;
-        fixture.ask(1, Input::IgnoreStops).await;
-        fixture.ask(2, Input::IgnoreStops).await;
+        fixture.request(1, Input::IgnoreStops).await;
+        fixture.request(2, Input::IgnoreStops).await;
         assert!(running.children.stop(&1));
         assert!(running.children.stop(&3));
         assert!(!running.children.stop(&4));
@@ -419,12 +419,12 @@ fn children_on_arbiters_come_back_from_their_stored_values() {
         }
         fixture.wait_for_starts(200).await;
         for key in 0..200 {
-            assert_eq!(fixture.ask(key, Input::Add).await, Some(Ok(1)));
-            fixture.ask(key, Input::Panic).await;
+            assert_eq!(fixture.request(key, Input::Add).await, Some(Ok(1)));
+            fixture.request(key, Input::Panic).await;
         }
         fixture.wait_for_starts(400).await;
         for key in 0..200 {
-            assert_eq!(fixture.ask(key, Input::Add).await, Some(Ok(2)));
+            assert_eq!(fixture.request(key, Input::Add).await, Some(Ok(2)));
         }
         assert_eq!(running.stop().await, Ended::Stopped);
     });

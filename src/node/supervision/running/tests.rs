@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, LocalSet};
 
 use super::*;
-use crate::supervision::child::Order;
+use crate::supervision::child::SupervisorCommand;
 
 /// Sets a child's behaviour.
 #[derive(Clone, Copy, Debug, Message)]
@@ -37,14 +37,14 @@ impl Actor for Child {
     }
 }
 
-impl Handler<Order> for Child {
+impl Handler<SupervisorCommand> for Child {
     type Result = ();
 
-    fn handle(&mut self, order: Order, ctx: &mut Self::Context) {
-        match order {
-            Order::Stop if self.ignores_stops => {}
-            Order::Stop => ctx.stop(),
-            Order::Probe(_) => {}
+    fn handle(&mut self, command: SupervisorCommand, ctx: &mut Self::Context) {
+        match command {
+            SupervisorCommand::Stop if self.ignores_stops => {}
+            SupervisorCommand::Stop => ctx.stop(),
+            SupervisorCommand::Probe(_) => {}
         }
     }
 }
@@ -486,7 +486,7 @@ impl Actor for Blocks {
     type Context = Context<Self>;
 
     fn started(&mut self, ctx: &mut Self::Context) {
-        ctx.address().do_send(Order::Stop);
+        ctx.address().do_send(SupervisorCommand::Stop);
         self.started.send(()).unwrap();
         if let Some(released) = self.released.take() {
             let _ = released.recv();
@@ -494,8 +494,8 @@ impl Actor for Blocks {
     }
 }
 
-impl Handler<Order> for Blocks {
+impl Handler<SupervisorCommand> for Blocks {
     type Result = ();
 
-    fn handle(&mut self, _: Order, _: &mut Self::Context) {}
+    fn handle(&mut self, _: SupervisorCommand, _: &mut Self::Context) {}
 }

@@ -8,7 +8,7 @@ use super::*;
 /// A server that sends this certificate and requests none.
 async fn server(shown: (String, String), authority: &Authority) -> (Echo, Files) {
     let files = Files::new(shown, authority.pem());
-    let options = TlsOptions { clients: ClientCertificates::NotAsked, ..files.options(&[]) };
+    let options = TlsOptions { clients: ClientCertificates::NotRequested, ..files.options(&[]) };
     (echo(ListenOptions::default(), Some(rustls(options))).await, files)
 }
 

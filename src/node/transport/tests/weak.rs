@@ -70,7 +70,7 @@ async fn a_weak_front_end_that_is_called_back_is_refused_with_the_reason() {
     let read = |name: &str| std::fs::read_to_string(pool.path().join(name)).unwrap();
     // Our own listener sends the old certificate.
     let old = Files::new((read("sha1.pem"), read("sha1.key")), &read("ca.pem"));
-    let listener = TlsOptions { clients: ClientCertificates::NotAsked, ..old.options(&[]) };
+    let listener = TlsOptions { clients: ClientCertificates::NotRequested, ..old.options(&[]) };
     let echo = echo(ListenOptions::default(), Some(certificates::rustls(listener))).await;
     for engine in certificates::engines(&options) {
         let connector =

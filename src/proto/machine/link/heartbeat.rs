@@ -20,7 +20,7 @@ pub enum Beat {
     /// Nothing to do.
     Quiet,
     /// Send a heartbeat now.
-    Ask,
+    Send,
     /// Too many heartbeats were missed.
     Dead,
 }
@@ -48,7 +48,7 @@ impl Heartbeat {
     }
 
     /// A request was sent for another reason than silence. Its round-trip time is measured too.
-    pub(crate) fn asked(&mut self, now: Moment) {
+    pub(crate) fn sent(&mut self, now: Moment) {
         self.requested_at = Some(now);
     }
 
@@ -62,7 +62,7 @@ impl Heartbeat {
         self.unanswered += 1;
         self.requested_at = Some(now);
         self.due = now.after_ms(self.interval_ms);
-        Beat::Ask
+        Beat::Send
     }
 
     pub(crate) fn deadline(&self) -> Moment {
@@ -79,7 +79,7 @@ mod tests {
         let mut heartbeat = Heartbeat::new(100, 3, Moment(0));
         assert_eq!(heartbeat.beat(Moment(99)), Beat::Quiet);
         for at in [100, 200, 300] {
-            assert_eq!(heartbeat.beat(Moment(at)), Beat::Ask);
+            assert_eq!(heartbeat.beat(Moment(at)), Beat::Send);
         }
         assert_eq!(heartbeat.clone().beat(Moment(400)), Beat::Dead);
         heartbeat.received(Moment(399));
@@ -90,9 +90,9 @@ mod tests {
     #[test]
     fn a_resumed_node_sends_a_heartbeat_before_it_fails_the_link() {
         let mut heartbeat = Heartbeat::new(100, 1, Moment(0));
-        assert_eq!(heartbeat.beat(Moment(100)), Beat::Ask);
+        assert_eq!(heartbeat.beat(Moment(100)), Beat::Send);
         let mut heartbeat = Heartbeat::new(100, 1, Moment(0));
-        assert_eq!(heartbeat.beat(Moment(9_000)), Beat::Ask);
+        assert_eq!(heartbeat.beat(Moment(9_000)), Beat::Send);
         assert_eq!(heartbeat.beat(Moment(9_000)), Beat::Quiet);
         assert_eq!(heartbeat.beat(Moment(9_100)), Beat::Dead);
     }

@@ -5,9 +5,9 @@ use crate::csta::{Event, Outcome};
 use crate::machine::link::ServiceKind;
 use crate::machine::service_request::LinkFailed;
 
-/// Identifies one request on one link; never used twice in a process.
+/// Identifies one request on one link; never used twice in a process. A driver maps it to its protocol's own id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Ticket(pub u64);
+pub struct InvokeId(pub u64);
 
 /// A random number from 0 to 1000, as an input: the state machine has no randomness of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,10 +78,10 @@ pub enum Input {
     Closed { generation: u64, reason: DownReason },
     /// The driver received a message on the connection of this generation.
     Received { generation: u64, received: Received },
-    /// Send a service to the PBX and settle it within `timeout_ms`, at most the link's own `request_timeout_ms`.
-    Ask { ticket: Ticket, kind: ServiceKind, timeout_ms: u64 },
+    /// Send a service to the PBX and complete it within `timeout_ms`, at most the link's own `request_timeout_ms`.
+    Request { invoke_id: InvokeId, kind: ServiceKind, timeout_ms: u64 },
     /// The connection or the driver rejected the service of `Effect::Send`; nothing was sent.
-    NotTaken { ticket: Ticket },
+    NotTaken { invoke_id: InvokeId },
     /// Time has passed.
     Tick,
 }
@@ -113,12 +113,12 @@ pub enum Received {
         status: SystemStatus,
     },
     Answer {
-        ticket: Ticket,
+        invoke_id: InvokeId,
         outcome: Outcome,
     },
-    /// A message that cannot be read. `ticket`: it is the answer to this service.
+    /// A message that cannot be read. `invoke_id`: it is the answer to this service.
     Unreadable {
-        ticket: Option<Ticket>,
+        invoke_id: Option<InvokeId>,
         error: Unreadable,
     },
     Event(Event),
@@ -288,7 +288,7 @@ impl DownReason {
 pub enum LinkRequest {
     Login,
     ResetTimer,
-    AskStatus,
+    QueryStatus,
     AnswerStatus { invoke: u16 },
     Logout,
 }
@@ -304,13 +304,13 @@ pub enum Effect {
         generation: u64,
     },
     LinkRequest(LinkRequest),
-    /// Send the ticket's service. If that is not possible, [`Input::NotTaken`] follows.
+    /// Send the service with this id. If that is not possible, [`Input::NotTaken`] follows.
     Send {
-        ticket: Ticket,
+        invoke_id: InvokeId,
     },
-    /// The result of the ticket; exactly one for each ticket.
-    Settle {
-        ticket: Ticket,
+    /// The result of a request; there is exactly one for each.
+    Complete {
+        invoke_id: InvokeId,
         result: Result<Outcome, LinkFailed>,
     },
     Report(Event),
@@ -325,7 +325,7 @@ pub enum Effect {
     Waiting {
         reason: DownReason,
     },
-    /// Sessions must not use the link; everything open has been settled before this.
+    /// Sessions must not use the link; everything open has been completed before this.
     Down {
         reason: DownReason,
     },

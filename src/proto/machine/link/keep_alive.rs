@@ -81,12 +81,12 @@ impl Link {
         effects
     }
 
-    /// Settles every service that has timed out.
+    /// Completes every service that has timed out.
     fn expire(&mut self, now: Moment) -> Vec<Effect> {
         let mut effects = Vec::new();
         let mut wants_heartbeat = false;
-        while let Some((ticket, kind)) = self.open.take_expired(now) {
-            effects.push(Effect::Settle { ticket, result: Err(LinkFailed::TimedOut) });
+        while let Some((invoke_id, kind)) = self.open.take_expired(now) {
+            effects.push(Effect::Complete { invoke_id, result: Err(LinkFailed::TimedOut) });
             if kind == ServiceKind::CallSnapshot {
                 wants_heartbeat |= self.snapshot_support.note_time_out();
             } else if let Some(keep_alive) = self.keep_alive_mut() {
@@ -101,9 +101,9 @@ impl Link {
 
     fn keep_alive(&mut self, now: Moment, jitter: Jitter) -> Vec<Effect> {
         let heartbeat_ms = self.timing.heartbeat_ms.max(1);
-        let question_due = match &mut self.state {
-            State::Syncing { next_question, .. } if *next_question <= now => {
-                *next_question = now.after_ms(heartbeat_ms);
+        let query_due = match &mut self.state {
+            State::Syncing { next_query, .. } if *next_query <= now => {
+                *next_query = now.after_ms(heartbeat_ms);
                 true
             }
             _ => false,
@@ -130,8 +130,8 @@ impl Link {
                 keep_alive.heartbeat.received(now);
                 effects.extend(self.heartbeat(now));
             }
-            Beat::Ask => effects.extend(self.heartbeat(now)),
-            Beat::Quiet if question_due => effects.extend(self.heartbeat(now)),
+            Beat::Send => effects.extend(self.heartbeat(now)),
+            Beat::Quiet if query_due => effects.extend(self.heartbeat(now)),
             Beat::Quiet => {}
         }
         effects
@@ -146,12 +146,12 @@ impl Link {
     pub(super) fn ping(&mut self, now: Moment) -> Option<Effect> {
         let hides_status = self.quirks.answers_status == Some(false);
         let keep_alive = self.keep_alive_mut()?;
-        keep_alive.heartbeat.asked(now);
+        keep_alive.heartbeat.sent(now);
         keep_alive.awaited_since.get_or_insert(now);
         if hides_status && keep_alive.duration_ms > 0 {
             return Some(Effect::LinkRequest(LinkRequest::ResetTimer));
         }
-        Some(Effect::LinkRequest(LinkRequest::AskStatus))
+        Some(Effect::LinkRequest(LinkRequest::QueryStatus))
     }
 
     pub(super) fn heartbeat_answered(&mut self, now: Moment) {

@@ -37,14 +37,14 @@ impl Link {
 
         let mut keep_alive = KeepAlive::new(&self.timing, now);
         keep_alive.granted(duration_ms, now);
-        keep_alive.heartbeat.asked(now);
-        let mut effects = vec![Effect::LinkRequest(LinkRequest::AskStatus)];
+        keep_alive.heartbeat.sent(now);
+        let mut effects = vec![Effect::LinkRequest(LinkRequest::QueryStatus)];
         if self.quirks.answers_status == Some(false) {
             effects.extend(self.come_up(keep_alive, resumed, now));
         } else {
-            let next_question = now.after_ms(self.timing.heartbeat_ms.max(1));
+            let next_query = now.after_ms(self.timing.heartbeat_ms.max(1));
             let until = Some(now.after_ms(self.status_timeout_ms()));
-            self.state = State::Syncing { keep_alive, next_question, until, is_out_of_service: false, resumed };
+            self.state = State::Syncing { keep_alive, next_query, until, is_out_of_service: false, resumed };
         }
         effects
     }

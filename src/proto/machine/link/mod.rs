@@ -16,10 +16,10 @@ pub use contact::Contact;
 pub use heartbeat::{Beat, Heartbeat};
 pub use io::{
     DownReason, Effect, Input, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received, SystemStatus,
-    Ticket, Unreadable,
+    InvokeId, Unreadable,
 };
 use lyncpin_cluster::backoff::Backoff;
-pub use open::OpenAsks;
+pub use open::OpenInvokes;
 pub use rest::{Rest, is_about_password};
 pub use silence::ServiceKind;
 
@@ -41,7 +41,7 @@ const QUICK_RETRIES_MAX: u32 = 120;
 ///    ▲ ▲                    │                 │                │                     │ Drain
 ///    │ └────────────────────┴─────────────────┴────────────────┴──── any failure ────┤
 ///    │                                                                               ▼
-///    └─────────────── open services settled and logged out, or time-out ──────── Draining
+///    └─────────────── open services completed and logged out, or time-out ──────── Draining
 /// ```
 ///
 /// Each connection is one generation. Input of an earlier generation is dropped, because a PBX that was frozen
@@ -68,7 +68,7 @@ pub struct Link {
     rtt_ms: Option<u64>,
     /// The services that were sent and have no result yet: at most `outstanding_max`, each with a deadline. It is empty
     /// unless the link is up or drains.
-    open: OpenAsks,
+    open: OpenInvokes,
     /// What earlier connections have shown about the phone system.
     quirks: Quirks,
     /// Whether the phone system answers SnapshotCall.
@@ -105,7 +105,7 @@ enum State {
     /// The session is granted, and the status is not known yet.
     Syncing {
         keep_alive: KeepAlive,
-        next_question: Moment,
+        next_query: Moment,
         /// At this time the link serves without a status, or reports why it waits. `None`: it has reported that.
         until: Option<Moment>,
         /// The phone system has reported that it is out of service.
@@ -152,7 +152,7 @@ impl Link {
             rest: Rest::ALONE,
             last_down_reason: None,
             rtt_ms: None,
-            open: OpenAsks::default(),
+            open: OpenInvokes::default(),
             quirks: Quirks::default(),
             snapshot_support: SnapshotSupport::default(),
         }
@@ -209,8 +209,8 @@ impl Link {
         let of_state = match &self.state {
             State::Down { next_try } => *next_try,
             State::Connecting { until } | State::Authenticating { until, .. } => Some(*until),
-            State::Syncing { keep_alive, next_question, until, .. } => {
-                [Some(keep_alive.deadline()), Some(*next_question), *until].into_iter().flatten().min()
+            State::Syncing { keep_alive, next_query, until, .. } => {
+                [Some(keep_alive.deadline()), Some(*next_query), *until].into_iter().flatten().min()
             }
             State::Up { keep_alive, .. } => Some(keep_alive.deadline()),
             State::Draining { keep_alive, until, .. } => Some(keep_alive.deadline().min(*until)),
@@ -254,8 +254,8 @@ impl Link {
                 self.received(received, now, jitter)
             }
             Input::Received { .. } => Vec::new(),
-            Input::Ask { ticket, kind, timeout_ms } => self.ask(ticket, kind, timeout_ms, now),
-            Input::NotTaken { ticket } => self.settle(ticket, Err(LinkFailed::NotSent), now),
+            Input::Request { invoke_id, kind, timeout_ms } => self.request(invoke_id, kind, timeout_ms, now),
+            Input::NotTaken { invoke_id } => self.complete(invoke_id, Err(LinkFailed::NotSent), now),
             Input::Tick => self.tick(now, jitter),
         }
     }
@@ -309,11 +309,11 @@ impl Link {
         vec![Effect::Connect { generation: self.generation }]
     }
 
-    /// Takes the link down from any state: settles open services, reports the reason, begins the back-off.
+    /// Takes the link down from any state: completes open services, reports the reason, begins the back-off.
     fn lose(&mut self, error: DownReason, now: Moment, jitter: Jitter) -> Vec<Effect> {
         let mut effects = vec![Effect::Disconnect { generation: self.generation }];
-        for ticket in self.open.take_all() {
-            effects.push(Effect::Settle { ticket, result: Err(LinkFailed::Lost) });
+        for invoke_id in self.open.take_all() {
+            effects.push(Effect::Complete { invoke_id, result: Err(LinkFailed::Lost) });
         }
         if matches!((&self.state, &error), (State::Syncing { .. }, DownReason::HeartbeatMissed)) {
             // After an update, the system may no longer answer RequestSystemStatus.
@@ -382,13 +382,13 @@ impl Link {
                 effects.extend(self.status(status, now, jitter));
                 effects
             }
-            Received::Answer { ticket, outcome } => self.settle(ticket, Ok(outcome), now),
-            Received::Unreadable { ticket: None, .. } => Vec::new(),
-            Received::Unreadable { ticket: Some(ticket), .. } => {
-                // A question changes nothing, so it counts as refused. A command may have been carried out.
-                let is_command = self.open.kind(ticket) == Some(ServiceKind::Command);
+            Received::Answer { invoke_id, outcome } => self.complete(invoke_id, Ok(outcome), now),
+            Received::Unreadable { invoke_id: None, .. } => Vec::new(),
+            Received::Unreadable { invoke_id: Some(invoke_id), .. } => {
+                // A query changes nothing, so it counts as refused. A command may have been carried out.
+                let is_command = self.open.kind(invoke_id) == Some(ServiceKind::Command);
                 let refused = Outcome::Failed(Failure::service_not_supported());
-                self.settle(ticket, if is_command { Err(LinkFailed::TimedOut) } else { Ok(refused) }, now)
+                self.complete(invoke_id, if is_command { Err(LinkFailed::TimedOut) } else { Ok(refused) }, now)
             }
             Received::Event(event) if matches!(self.state, State::Up { .. } | State::Draining { .. }) => {
                 vec![Effect::Report(event)]
@@ -401,27 +401,27 @@ impl Link {
         }
     }
 
-    fn ask(&mut self, ticket: Ticket, kind: ServiceKind, timeout_ms: u64, now: Moment) -> Vec<Effect> {
+    fn request(&mut self, invoke_id: InvokeId, kind: ServiceKind, timeout_ms: u64, now: Moment) -> Vec<Effect> {
         let is_up = matches!(self.state, State::Up { .. });
         if !is_up || self.open.len() >= self.timing.outstanding_max {
-            return vec![Effect::Settle { ticket, result: Err(LinkFailed::NotSent) }];
+            return vec![Effect::Complete { invoke_id, result: Err(LinkFailed::NotSent) }];
         }
         if kind == ServiceKind::CallSnapshot && self.snapshot_support.is_unsupported() {
             let result = Ok(Outcome::Failed(Failure::service_not_supported()));
-            return vec![Effect::Settle { ticket, result }];
+            return vec![Effect::Complete { invoke_id, result }];
         }
         let timeout_ms = timeout_ms.min(self.timing.request_timeout_ms).max(1);
-        self.open.put(ticket, kind, now.after_ms(timeout_ms));
-        vec![Effect::Send { ticket }]
+        self.open.put(invoke_id, kind, now.after_ms(timeout_ms));
+        vec![Effect::Send { invoke_id }]
     }
 
-    /// Settles a ticket that is still open. Any other was settled before.
-    fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) -> Vec<Effect> {
-        let Some(kind) = self.open.take(ticket) else { return Vec::new() };
+    /// Completes a request that is still open. Any other was completed before.
+    fn complete(&mut self, invoke_id: InvokeId, result: Result<Outcome, LinkFailed>, now: Moment) -> Vec<Effect> {
+        let Some(kind) = self.open.take(invoke_id) else { return Vec::new() };
         if kind == ServiceKind::CallSnapshot && result.is_ok() {
             self.snapshot_support.note_answer();
         }
-        let mut effects = vec![Effect::Settle { ticket, result }];
+        let mut effects = vec![Effect::Complete { invoke_id, result }];
         effects.extend(self.log_out_when_idle(now));
         effects
     }

@@ -2,46 +2,46 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::io::Ticket;
+use super::io::InvokeId;
 use super::silence::ServiceKind;
 use crate::id::Moment;
 
-/// Tickets by deadline. Each ticket is removed exactly once.
+/// Invoke ids by deadline. Each invoke id is removed exactly once.
 #[derive(Debug, Default)]
-pub struct OpenAsks {
-    open: BTreeMap<Ticket, (Moment, ServiceKind)>,
-    order: BTreeSet<(Moment, Ticket)>,
+pub struct OpenInvokes {
+    open: BTreeMap<InvokeId, (Moment, ServiceKind)>,
+    order: BTreeSet<(Moment, InvokeId)>,
 }
 
-impl OpenAsks {
-    pub(crate) fn put(&mut self, ticket: Ticket, kind: ServiceKind, deadline: Moment) {
-        self.take(ticket);
-        self.open.insert(ticket, (deadline, kind));
-        self.order.insert((deadline, ticket));
+impl OpenInvokes {
+    pub(crate) fn put(&mut self, invoke_id: InvokeId, kind: ServiceKind, deadline: Moment) {
+        self.take(invoke_id);
+        self.open.insert(invoke_id, (deadline, kind));
+        self.order.insert((deadline, invoke_id));
     }
 
     /// `None`: it is no longer open.
-    pub(crate) fn take(&mut self, ticket: Ticket) -> Option<ServiceKind> {
-        let (deadline, kind) = self.open.remove(&ticket)?;
-        self.order.remove(&(deadline, ticket));
+    pub(crate) fn take(&mut self, invoke_id: InvokeId) -> Option<ServiceKind> {
+        let (deadline, kind) = self.open.remove(&invoke_id)?;
+        self.order.remove(&(deadline, invoke_id));
         Some(kind)
     }
 
-    pub(crate) fn kind(&self, ticket: Ticket) -> Option<ServiceKind> {
-        self.open.get(&ticket).map(|(_, kind)| *kind)
+    pub(crate) fn kind(&self, invoke_id: InvokeId) -> Option<ServiceKind> {
+        self.open.get(&invoke_id).map(|(_, kind)| *kind)
     }
 
-    /// Removes an expired ticket, the one with the earliest deadline first.
-    pub(crate) fn take_expired(&mut self, now: Moment) -> Option<(Ticket, ServiceKind)> {
-        let (deadline, ticket) = *self.order.first()?;
+    /// Removes an expired invoke id, the one with the earliest deadline first.
+    pub(crate) fn take_expired(&mut self, now: Moment) -> Option<(InvokeId, ServiceKind)> {
+        let (deadline, invoke_id) = *self.order.first()?;
         if deadline > now {
             return None;
         }
-        self.take(ticket).map(|kind| (ticket, kind))
+        self.take(invoke_id).map(|kind| (invoke_id, kind))
     }
 
-    /// All of them, oldest ticket first.
-    pub(crate) fn take_all(&mut self) -> Vec<Ticket> {
+    /// All of them, oldest invoke id first.
+    pub(crate) fn take_all(&mut self) -> Vec<InvokeId> {
         self.order.clear();
         std::mem::take(&mut self.open).into_keys().collect()
     }
@@ -50,10 +50,10 @@ impl OpenAsks {
         self.order.first().map(|(deadline, _)| *deadline)
     }
 
-    /// Whether `order` has exactly the open tickets, each with its deadline.
+    /// Whether `order` has exactly the open invoke ids, each with its deadline.
     pub(super) fn has_all_deadlines(&self) -> bool {
         self.order.len() == self.open.len()
-            && self.open.iter().all(|(ticket, (deadline, _))| self.order.contains(&(*deadline, *ticket)))
+            && self.open.iter().all(|(invoke_id, (deadline, _))| self.order.contains(&(*deadline, *invoke_id)))
     }
 
     pub(crate) fn len(&self) -> usize {

@@ -8,7 +8,7 @@ pub enum ServiceKind {
     /// It may change something. Without an answer, it may have been carried out.
     Command,
     /// It changes nothing and can be repeated.
-    Question,
+    Query,
     /// SnapshotCall: useful, but optional. A phone system that leaves two unanswered gets no more on this connection.
     CallSnapshot,
 }
@@ -18,7 +18,7 @@ impl ServiceKind {
         match service {
             Service::SnapshotCall { .. } => Self::CallSnapshot,
             service if service.changes_world() => Self::Command,
-            _ => Self::Question,
+            _ => Self::Query,
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::id::Moment;
 use crate::machine::call::{CALLS_MAX, Call, Calls, PARTIES_MAX, is_turned_away};
 use crate::machine::device::{name_in, plain};
 use crate::machine::dial_plan::Origin;
-use crate::machine::link::Ticket;
+use crate::machine::link::InvokeId;
 use crate::machine::number::Numbers;
 use crate::machine::party::unmarked;
 use crate::machine::session::{Names, Parties, keep_names};
@@ -19,7 +19,7 @@ use crate::machine::session::{Names, Parties, keep_names};
 /// A request whose answer the tracker reads.
 #[derive(Debug)]
 struct Request {
-    ticket: Ticket,
+    invoke_id: InvokeId,
     service: Service,
     /// The calls that have had an event since. The answer may be older than that event.
     overtaken: BTreeSet<String>,
@@ -61,7 +61,7 @@ impl PhoneTracker {
         Self { device: device.to_owned(), ..Self::default() }
     }
 
-    /// Whether [`Self::asked`] needs this service.
+    /// Whether [`Self::sent`] needs this service.
     pub fn reads(service: &Service) -> bool {
         let is_snapshot = matches!(service, Service::SnapshotDevice { .. } | Service::SnapshotCall { .. });
         is_snapshot || dialled_by(service).is_some() || ended_by(service).is_some()
@@ -297,15 +297,15 @@ impl PhoneTracker {
     }
 
     /// The link sends this service for the phone. [`Self::answered`] must follow.
-    pub fn asked(&mut self, ticket: Ticket, service: &Service) {
+    pub fn sent(&mut self, invoke_id: InvokeId, service: &Service) {
         // The end of the call may be reported before the answer.
         self.set_declined(service, true);
-        self.requests.push(Request { ticket, service: service.clone(), overtaken: BTreeSet::new() });
+        self.requests.push(Request { invoke_id, service: service.clone(), overtaken: BTreeSet::new() });
     }
 
     /// `outcome`: `None` if there is no answer.
-    pub fn answered(&mut self, ticket: Ticket, outcome: Option<&Outcome>, numbers: Numbers<'_>, now: Moment) {
-        let Some(at) = self.requests.iter().position(|request| request.ticket == ticket) else { return };
+    pub fn answered(&mut self, invoke_id: InvokeId, outcome: Option<&Outcome>, numbers: Numbers<'_>, now: Moment) {
+        let Some(at) = self.requests.iter().position(|request| request.invoke_id == invoke_id) else { return };
         let Request { service, overtaken, .. } = self.requests.remove(at);
         if outcome.is_none_or(Outcome::is_failure) {
             self.set_declined(&service, false);

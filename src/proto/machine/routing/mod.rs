@@ -305,9 +305,9 @@ impl<H: Clone> Router<H> {
     }
 
     /// Whether another node may have carried out this service. Its refusal must then leave the result open.
-    pub fn is_unsettled(&self, flow: FlowId, request: &Message) -> bool {
+    pub fn is_unresolved(&self, flow: FlowId, request: &Message) -> bool {
         request.method() == Some("INFO")
-            && our_tag(request).is_some_and(|session| self.relays.is_unsettled(&session, flow, request))
+            && our_tag(request).is_some_and(|session| self.relays.is_unresolved(&session, flow, request))
     }
 
     /// The flow of this response's request, if that was relayed before its session moved here.

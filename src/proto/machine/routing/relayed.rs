@@ -114,7 +114,7 @@ impl Relays {
     }
 
     /// Whether the request was relayed and has no response, so that its owner may have carried it out.
-    pub fn is_unsettled(&self, session: &str, flow: FlowId, request: &Message) -> bool {
+    pub fn is_unresolved(&self, session: &str, flow: FlowId, request: &Message) -> bool {
         let Some(relayed) = self.by_session.get(session) else { return false };
         relayed.iter().any(|one| one.is_that(flow, request) && !one.is_answered())
     }

@@ -413,7 +413,7 @@ fn a_service_whose_relay_is_not_confirmed_is_unsettled_and_the_one_behind_it_is_
     known.passes(QUEUED_MAX_MS);
     assert_eq!(router.step(&known, &session(), taken(1, OWNER, false)), []);
     assert_eq!(router.tick(&known), [1, 2].map(|cseq| refuse(cseq, NotRouted::Later(TryLater::OwnerAway))));
-    assert_eq!([1, 2].map(|cseq| router.is_unsettled(FLOW, &info(cseq))), [true, false]);
+    assert_eq!([1, 2].map(|cseq| router.is_unresolved(FLOW, &info(cseq))), [true, false]);
 }
 
 #[test]

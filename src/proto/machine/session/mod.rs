@@ -10,8 +10,8 @@
 //!
 //! The session actor calls [`Session::step`], commits the record if [`Session::is_to_be_recorded`], and then
 //! carries out the effects in order. It calls `step` with [`Input::Tick`] when [`Session::deadline`] passes.
-//! After a restart or a takeover, it calls [`Session::resume`], which decides from the record alone. Questions are not
-//! in the record: see [`OpenQuestions`].
+//! After a restart or a takeover, it calls [`Session::resume`], which decides from the record alone. Queries are not
+//! in the record: see [`OpenQueries`].
 
 mod batch;
 mod features;
@@ -40,8 +40,8 @@ pub use self::invariants::SessionViolation;
 pub use self::keepalive::UNRECORDED_MAX;
 pub(crate) use self::pbx::{Names, Parties, keep_names};
 pub use self::pbx::{Pbx, SILENCE_RETRY_MS, SNAPSHOT_RETRY_MS, outdate_message_lamp};
-pub use self::question::OpenQuestions;
-use self::question::Questions;
+pub use self::question::OpenQueries;
+use self::question::Queries;
 pub(super) use self::request::{interval_too_short, record_routes, unknown_extension, warning};
 use super::call::Calls;
 use super::dialog::Dialog;
@@ -54,7 +54,7 @@ use super::rules::Rules;
 use super::transaction::{AnsweredRing, OpenRequest};
 use crate::csta::{ConnectionId, Failure, Service};
 use crate::id::{Moment, SessionId};
-use crate::machine::service_request::ServiceId;
+use crate::machine::service_request::RequestId;
 
 /// The longest delay between two nodes' copies of an event that a switchover allows for.
 const LINK_LAG_MS: u64 = 2_000;
@@ -104,10 +104,10 @@ pub struct Session {
     #[serde(rename = "natives")]
     pub pbx_call_ids: BTreeMap<String, String>,
     /// The client's services that were sent to the PBX and have no outcome yet, each with its own id. If the link is not
-    /// ready, all are unsettled.
-    #[serde(serialize_with = "question::recorded")]
-    pub asked: Vec<Asked>,
-    /// Requests that wait for the link, in order. A request is in at most one of `waiting`, `asked` and `answered`.
+    /// ready, all are unresolved.
+    #[serde(rename = "asked", serialize_with = "question::recorded")]
+    pub pending_commands: Vec<PendingCommand>,
+    /// Requests that wait for the link, in order. A request is in at most one of `waiting`, `pending_commands` and `answered`.
     #[serde(serialize_with = "question::recorded")]
     pub waiting: Vec<Waiting>,
     /// The last responses, for retransmitted requests.
@@ -140,7 +140,8 @@ pub struct Session {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub monitor_refusal: Option<Box<Failure>>,
     /// The id of the next command. It is above the ids of all earlier ones, also after a takeover.
-    next_ask: u64,
+    #[serde(rename = "next_ask")]
+    next_request_id: u64,
     /// The number in the next cross-reference id. It only rises, so no id is used twice.
     next_xref: u32,
     /// Keep-alives since the record was written, at most [`UNRECORDED_MAX`].
@@ -155,11 +156,11 @@ pub struct Session {
     /// The effects of the last step must wait until the cluster has confirmed that this node is the owner.
     #[serde(skip)]
     is_to_be_confirmed: bool,
-    /// The CSeq numbers and the responses of the questions, which the record omits.
+    /// The CSeq numbers and the responses of the queries, which the record omits.
     #[serde(skip)]
-    questions: Questions,
+    queries: Queries,
     /// The state at the present link. It has a monitor only while that link is ready, and holds events back only while
-    /// `asked` has a command that places a call.
+    /// `pending_commands` has a command that places a call.
     #[serde(skip)]
     pub pbx: Pbx,
 }
@@ -175,8 +176,9 @@ pub struct Monitor {
 /// A client's service that was sent to the PBX and has no outcome yet. A command is recorded before it is sent, and is
 /// never sent again, so it is carried out at most once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Asked {
-    pub ask: ServiceId,
+pub struct PendingCommand {
+    #[serde(rename = "ask")]
+    pub request_id: RequestId,
     pub open: OpenRequest,
     pub namespace: String,
     /// With the PBX's ids and device names.
@@ -184,7 +186,8 @@ pub struct Asked {
     /// The INFO is answered by this time in any case.
     pub answer_by: Moment,
     /// The link was lost or the PBX did not answer. Only a snapshot shows whether the service was carried out.
-    pub is_unsettled: bool,
+    #[serde(rename = "is_unsettled")]
+    pub is_unresolved: bool,
     /// The call in a snapshot that this command has begun.
     pub found: Option<ConnectionId>,
     /// When a snapshot first did not show that the command was carried out.
@@ -244,7 +247,7 @@ impl Session {
             parties: Parties::default(),
             reported_calls: Calls::default(),
             pbx_call_ids: BTreeMap::new(),
-            asked: Vec::new(),
+            pending_commands: Vec::new(),
             waiting: Vec::new(),
             answered: AnsweredRing::default(),
             outbox: Outbox::new(profile.answers_events()),
@@ -257,13 +260,13 @@ impl Session {
             has_unread_settings: false,
             is_unregistered: false,
             monitor_refusal: None,
-            next_ask: 1,
+            next_request_id: 1,
             next_xref: 1,
             unrecorded: 0,
             is_written: false,
             is_to_be_recorded: true,
             is_to_be_confirmed: false,
-            questions: Questions::default(),
+            queries: Queries::default(),
             pbx: Pbx::default(),
         }
     }
@@ -286,7 +289,7 @@ impl Session {
             Input::FlowLost => self.on_flow_lost(cx, &mut effects),
             Input::LinkUp { features } => self.on_link_up(cx, features, &mut effects),
             Input::LinkDown => self.on_link_down(cx, &mut effects),
-            Input::Settled { ask, result } => self.on_settled(cx, ask, result, &mut effects),
+            Input::Completed { request_id, result } => self.on_completed(cx, request_id, result, &mut effects),
             Input::PbxEvent { event } => self.on_pbx_event(cx, event, &mut effects),
             Input::Missed => self.on_missed(cx, &mut effects),
             Input::Chosen { appearance, link } => self.on_chosen(cx, *appearance, link, &mut effects),
@@ -341,8 +344,8 @@ impl Session {
 
     /// Frees the unused capacity of an idle session: four open requests take more memory than everything else in it.
     fn shrink(&mut self) {
-        if self.asked.is_empty() {
-            self.asked = Vec::new();
+        if self.pending_commands.is_empty() {
+            self.pending_commands = Vec::new();
         }
         if self.waiting.is_empty() {
             self.waiting = Vec::new();
@@ -352,7 +355,7 @@ impl Session {
         }
         self.monitors.shrink_to_fit();
         self.answered.shrink();
-        self.questions.answered.shrink();
+        self.queries.answered.shrink();
     }
 
     /// When to call `step` with `Tick` at the latest.
@@ -364,7 +367,7 @@ impl Session {
     /// The deadline without the keep-alive.
     fn deadline_of_others(&self) -> Moment {
         let mut first = self.expires_at();
-        for pending in &self.asked {
+        for pending in &self.pending_commands {
             first = first.min(pending.answer_by);
         }
         for waiting in &self.waiting {
@@ -390,8 +393,8 @@ impl Session {
         }
 
         self.require_record_unless_quiet();
-        for pending in &mut self.asked {
-            pending.is_unsettled = true;
+        for pending in &mut self.pending_commands {
+            pending.is_unresolved = true;
         }
         self.pbx.inherited = self.calls.0.keys().cloned().collect();
         self.pbx.is_resumed = true;
@@ -426,13 +429,13 @@ impl Session {
     }
 
     /// Id of a client's service. A call that the service begins carries this id as correlator data. Commands use a
-    /// counter in the record. Questions use an id from the time, so that they need no write.
-    fn next_ask(&mut self, cx: Context<'_>, open: &OpenRequest) -> ServiceId {
-        if open.is_question {
-            return self.pbx.next_ask(cx.now);
+    /// counter in the record. Queries use an id from the time, so that they need no write.
+    fn next_request_id(&mut self, cx: Context<'_>, open: &OpenRequest) -> RequestId {
+        if open.is_query {
+            return self.pbx.next_request_id(cx.now);
         }
-        let ask = ServiceId(self.next_ask);
-        self.next_ask += 1;
-        ask
+        let request_id = RequestId(self.next_request_id);
+        self.next_request_id += 1;
+        request_id
     }
 }

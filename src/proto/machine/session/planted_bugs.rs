@@ -11,15 +11,15 @@ impl Session {
     pub(super) fn plant_bugs(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         if mutant(Mutant::BlindRepeat) {
             let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
-            let again = self.asked.iter().map(|pending| Effect::Invoke {
-                ask: pending.ask,
+            let again = self.pending_commands.iter().map(|pending| Effect::Invoke {
+                request_id: pending.request_id,
                 service: pending.service.clone(),
                 deadline,
             });
             effects.extend(again);
         }
         if mutant(Mutant::AskedNotRecorded) {
-            self.asked.clear();
+            self.pending_commands.clear();
         }
         if mutant(Mutant::CSeqInMemory) {
             self.outbox.lane = Lane::Idle;

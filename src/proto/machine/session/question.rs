@@ -1,38 +1,38 @@
-//! Questions of the client, such as GetDoNotDisturb or OPTIONS. They change nothing and can be asked again. So no record is
+//! Queries of the client, such as GetDoNotDisturb or OPTIONS. They change nothing and can be asked again. So no record is
 //! written for them, and none contains them: neither the request, nor its answer, nor its CSeq number.
 //!
-//! If a question has no answer yet when its session stops, its request is repeated:
+//! If a query has no answer yet when its session stops, its request is repeated:
 //!
 //! | event | the request is repeated by |
 //! |---|---|
-//! | the session's actor exits, or the session moves to another node | this node, from [`OpenQuestions`] |
+//! | the session's actor exits, or the session moves to another node | this node, from [`OpenQueries`] |
 //! | the node fails, and the client's connection with it | the client, over another connection |
 //! | the node fails, and the client is connected to another one | that node: see [`crate::machine::routing`] |
 //!
 //! To the new owner it is a new request: its CSeq is higher than those in the record, or in a gap between them (RFC 3261
-//! §12.2.2). Where its number could not be accepted, a question is recorded like a command: with `cseq_tolerant = false`,
-//! and if the client restarts its CSeq while the question is open.
+//! §12.2.2). Where its number could not be accepted, a query is recorded like a command: with `cseq_tolerant = false`,
+//! and if the client restarts its CSeq while the query is open.
 
 use serde::{Serialize, Serializer};
 
-use super::{Asked, Context, Session, Waiting};
+use super::{PendingCommand, Context, Session, Waiting};
 use crate::csta::{Failure, Outcome};
 use crate::machine::effect::Effect;
 use crate::machine::input::FlowId;
 use crate::machine::service_request::LinkFailed;
-use crate::machine::transaction::{AnsweredRing, OpenRequest, Order, RemoteCSeq, fingerprint};
+use crate::machine::transaction::{AnsweredRing, OpenRequest, CSeqOrder, RemoteCSeq, fingerprint};
 use crate::sip::Message;
 
-/// The questions so far. Not part of the record.
+/// The queries so far. Not part of the record.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Questions {
+pub(super) struct Queries {
     /// Their CSeq numbers.
     numbers: RemoteCSeq,
     /// Their responses, for retransmissions.
     pub answered: AnsweredRing,
 }
 
-impl Questions {
+impl Queries {
     /// The client has restarted its CSeq.
     pub fn become_past(&mut self) {
         self.numbers = RemoteCSeq::default();
@@ -40,7 +40,7 @@ impl Questions {
     }
 }
 
-impl AsRef<OpenRequest> for Asked {
+impl AsRef<OpenRequest> for PendingCommand {
     fn as_ref(&self) -> &OpenRequest {
         &self.open
     }
@@ -52,48 +52,48 @@ impl AsRef<OpenRequest> for Waiting {
     }
 }
 
-/// Serializes a list of open requests for the record: without the questions.
+/// Serializes a list of open requests for the record: without the queries.
 pub(super) fn recorded<R: AsRef<OpenRequest> + Serialize, S: Serializer>(
     requests: &[R],
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
     let is_recorded = |request: &&R| {
         let open: &OpenRequest = request.as_ref();
-        !open.is_question
+        !open.is_query
     };
     serializer.collect_seq(requests.iter().filter(is_recorded))
 }
 
 impl Session {
-    /// Compares a CSeq number with those of all earlier requests, questions included.
-    pub(super) fn order_of(&self, cseq: u32) -> Order {
+    /// Compares a CSeq number with those of all earlier requests, queries included.
+    pub(super) fn order_of(&self, cseq: u32) -> CSeqOrder {
         match self.dialog.remote_cseq.order(cseq) {
-            _ if self.questions.numbers.has_seen(cseq) => Order::Seen,
-            Order::Next if cseq < self.questions.numbers.highest => Order::Late,
+            _ if self.queries.numbers.has_seen(cseq) => CSeqOrder::Seen,
+            CSeqOrder::Next if cseq < self.queries.numbers.highest => CSeqOrder::Late,
             order => order,
         }
     }
 
     pub(super) fn highest_cseq(&self) -> u32 {
-        self.dialog.remote_cseq.highest.max(self.questions.numbers.highest)
+        self.dialog.remote_cseq.highest.max(self.queries.numbers.highest)
     }
 
-    /// The last request was a question. `recorded`: the CSeq numbers before it. `has_changed`: the request has changed
+    /// The last request was a query. `recorded`: the CSeq numbers before it. `has_changed`: the request has changed
     /// the record all the same, because any request shows that the client can be reached.
-    pub(super) fn question_handled(&mut self, cseq: u32, recorded: RemoteCSeq, has_changed: bool, effects: &[Effect]) {
+    pub(super) fn query_handled(&mut self, cseq: u32, recorded: RemoteCSeq, has_changed: bool, effects: &[Effect]) {
         self.dialog.remote_cseq = recorded;
-        self.questions.numbers.see(cseq);
+        self.queries.numbers.see(cseq);
         self.is_to_be_recorded = has_changed;
         // It is answered from this session's state, or the phone system is asked.
         self.is_to_be_confirmed = !effects.is_empty();
     }
 
-    /// Answers a question with the result from the phone system. No event and no command waits for it. The node has
+    /// Answers a query with the result from the phone system. No event and no command waits for it. The node has
     /// confirmed that it owns the session after the client had asked, so the answer is not an old one.
-    pub(super) fn on_question_settled(
+    pub(super) fn on_query_completed(
         &mut self,
         cx: Context<'_>,
-        pending: &Asked,
+        pending: &PendingCommand,
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
@@ -103,38 +103,38 @@ impl Session {
         self.is_to_be_recorded = self.changeable_by_answer() != before;
     }
 
-    /// The parts of the record that the answer to a question can change.
+    /// The parts of the record that the answer to a query can change.
     fn changeable_by_answer(&self) -> impl PartialEq + use<> {
         let settings = (self.is_do_not_disturb, self.is_forwarded, self.forwarded_to.clone());
         (settings, self.calls.len(), self.pbx_call_ids.clone())
     }
 
-    /// The questions without an answer.
-    fn open_questions(&self) -> impl Iterator<Item = &OpenRequest> {
-        let pending = self.asked.iter().map(|pending| &pending.open);
-        pending.chain(self.waiting.iter().map(|waiting| &waiting.open)).filter(|open| open.is_question)
+    /// The queries without an answer.
+    fn open_queries(&self) -> impl Iterator<Item = &OpenRequest> {
+        let pending = self.pending_commands.iter().map(|pending| &pending.open);
+        pending.chain(self.waiting.iter().map(|waiting| &waiting.open)).filter(|open| open.is_query)
     }
 }
 
-/// The requests of a session's open questions. The session's actor keeps them and routes them again if it exits,
+/// The requests of a session's open queries. The session's actor keeps them and routes them again if it exits,
 /// because over TCP the client does not repeat them.
 #[derive(Debug, Default)]
-pub struct OpenQuestions(Vec<Request>);
+pub struct OpenQueries(Vec<Request>);
 
-/// An open question as it was received, with the flow for its response.
+/// An open query as it was received, with the flow for its response.
 #[derive(Debug)]
 struct Request {
-    /// No two open questions have the same number.
+    /// No two open queries have the same number.
     cseq: u32,
     flow: FlowId,
     message: Box<Message>,
 }
 
-impl OpenQuestions {
+impl OpenQueries {
     /// To be called after each step. `request`: the one that was handled.
     pub fn update(&mut self, session: &Session, request: Option<(FlowId, Box<Message>)>) {
-        self.0.retain(|existing| session.open_questions().any(|open| open.cseq == existing.cseq));
-        if session.open_questions().next().is_none() {
+        self.0.retain(|existing| session.open_queries().any(|open| open.cseq == existing.cseq));
+        if session.open_queries().next().is_none() {
             // Frees its memory.
             self.0 = Vec::new();
             return;
@@ -142,8 +142,8 @@ impl OpenQuestions {
 
         let Some((flow, message)) = request else { return };
         let Ok(cseq) = message.headers.cseq() else { return };
-        // A refused request can have the number of an open question, and must not replace it.
-        let is_open = session.open_questions().any(|open| {
+        // A refused request can have the number of an open query, and must not replace it.
+        let is_open = session.open_queries().any(|open| {
             open.cseq == cseq.number && open.method == cseq.method && open.fingerprint == fingerprint(&message.body)
         });
         if !is_open {

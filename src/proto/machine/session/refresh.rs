@@ -25,7 +25,7 @@ impl Session {
         }
         let (message, next_hop) = self.dialog.request("UPDATE", cx.rules, None, true);
         // Repeated without an answer, until the session ends.
-        self.dialog.refresh = Some(Refresh { at: timeout_at(cx.now), asked: Some(self.dialog.local_cseq) });
+        self.dialog.refresh = Some(Refresh { at: timeout_at(cx.now), open_cseq: Some(self.dialog.local_cseq) });
         effects.push(Effect::Send { message, next_hop });
     }
 
@@ -39,10 +39,10 @@ impl Session {
         effects: &mut Vec<Effect>,
     ) -> bool {
         let Some(refresh) = &mut self.dialog.refresh else { return false };
-        if refresh.asked != Some(cseq) {
+        if refresh.open_cseq != Some(cseq) {
             return false;
         }
-        refresh.asked = None;
+        refresh.open_cseq = None;
 
         match status {
             // Err: its Contact or route set cannot be read, and the old ones stay.
@@ -70,6 +70,6 @@ impl Session {
         self.dialog.expire_as(Some(agreed), cx.rules, cx.now);
         // The session is not refreshed before the client has confirmed it.
         self.dialog.expires_at = expires_at;
-        self.dialog.refresh = Some(Refresh { at: cx.now, asked: None });
+        self.dialog.refresh = Some(Refresh { at: cx.now, open_cseq: None });
     }
 }

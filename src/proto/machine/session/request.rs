@@ -23,8 +23,8 @@ use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::input::FlowId;
 use crate::machine::media;
 use crate::machine::refusal::TryLater;
-use crate::machine::session_timer::Asked;
-use crate::machine::transaction::{AnswerBody, Answered, OpenRequest, Order, RemoteCSeq, ReplyPath, Retransmission};
+use crate::machine::session_timer::RequestedTimer;
+use crate::machine::transaction::{AnswerBody, Answered, OpenRequest, CSeqOrder, RemoteCSeq, ReplyPath, Retransmission};
 use crate::sip::transaction::branch;
 use crate::sip::{Message, reason_of};
 
@@ -83,14 +83,14 @@ impl Session {
         }
 
         let cseq = open.cseq;
-        let is_question = self.serve_method(cx, open, request, effects);
+        let is_query = self.serve_method(cx, open, request, effects);
         self.pump(cx, effects);
-        if is_question {
-            self.question_handled(cseq, recorded, !is_at_rest, effects);
+        if is_query {
+            self.query_handled(cseq, recorded, !is_at_rest, effects);
         }
     }
 
-    /// Serves a new request that has passed all checks. Returns whether it is a question, which is not recorded.
+    /// Serves a new request that has passed all checks. Returns whether it is a query, which is not recorded.
     fn serve_method(
         &mut self,
         cx: Context<'_>,
@@ -107,13 +107,13 @@ impl Session {
                 effects.push(Effect::End(EndReason::SignedOut));
             }
             "OPTIONS" => {
-                let open = OpenRequest { is_question: cx.rules.cseq_tolerant, ..open };
+                let open = OpenRequest { is_query: cx.rules.cseq_tolerant, ..open };
                 let mut response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
                 response.headers.push("Accept", CSTA_TYPE);
                 response.headers.push("Allow", ALLOW);
                 response.headers.push("Supported", SUPPORTED);
                 self.respond(&open, response, effects);
-                return open.is_question;
+                return open.is_query;
             }
             // Never answered, by their definition.
             "BENOTIFY" => {}
@@ -139,12 +139,12 @@ impl Session {
         let is_gone = open.flow == FlowId::GONE;
         if let Some(earlier) = self.open_requests().find(|earlier| earlier.is_repeated_by(open)) {
             if !is_gone {
-                earlier.comes_again(open);
+                earlier.on_retransmission(open);
             }
             return true;
         }
 
-        let answer = self.answered.find(open).or_else(|| self.questions.answered.find(open));
+        let answer = self.answered.find(open).or_else(|| self.queries.answered.find(open));
         let Some(answer) = answer.cloned() else { return false };
         // pidgin-sipe starts again at CSeq 1 with every re-INVITE: same number, same body, another transaction.
         if open.method == "INVITE" && self.dialog.invite_branch != branch(request) {
@@ -178,7 +178,7 @@ impl Session {
     }
 
     fn open_requests(&mut self) -> impl Iterator<Item = &mut OpenRequest> {
-        let pending = self.asked.iter_mut().map(|pending| &mut pending.open);
+        let pending = self.pending_commands.iter_mut().map(|pending| &mut pending.open);
         pending.chain(self.waiting.iter_mut().map(|waiting| &mut waiting.open))
     }
 
@@ -188,9 +188,9 @@ impl Session {
         let seen = self.highest_cseq();
         let order = self.order_of(open.cseq);
         let accepted = match order {
-            Order::Next => true,
-            Order::Late => cx.rules.cseq_tolerant,
-            Order::Seen => cx.rules.cseq_tolerant && open.method == "INVITE",
+            CSeqOrder::Next => true,
+            CSeqOrder::Late => cx.rules.cseq_tolerant,
+            CSeqOrder::Seen => cx.rules.cseq_tolerant && open.method == "INVITE",
         };
         if !accepted {
             let response = self.dialog.answer(open, 500, "CSeq Out of Order", cx.rules, None);
@@ -199,20 +199,20 @@ impl Session {
         }
 
         match order {
-            Order::Next => self.dialog.remote_cseq.see(open.cseq),
-            Order::Late => {
+            CSeqOrder::Next => self.dialog.remote_cseq.see(open.cseq),
+            CSeqOrder::Late => {
                 self.dialog.remote_cseq.see(open.cseq);
                 effects.push(Effect::Note(Note::LateCSeq { seen, got: open.cseq }));
             }
-            Order::Seen => {
+            CSeqOrder::Seen => {
                 // The client restarts its CSeq: a later INFO with a number used before is not a retransmission.
                 self.dialog.remote_cseq = RemoteCSeq::starting_at(open.cseq);
                 self.answered.become_past();
-                self.questions.become_past();
+                self.queries.become_past();
                 for earlier in self.open_requests() {
                     earlier.is_past = true;
-                    // If a question were repeated now, its number would be taken for that of a new request.
-                    earlier.is_question = false;
+                    // If a query were repeated now, its number would be taken for that of a new request.
+                    earlier.is_query = false;
                 }
                 effects.push(Effect::Note(Note::LateCSeq { seen, got: open.cseq }));
             }
@@ -292,7 +292,7 @@ impl Session {
         }
     }
 
-    /// True: it is a question that leaves no trace in the record.
+    /// True: it is a query that leaves no trace in the record.
     fn on_info(
         &mut self,
         cx: Context<'_>,
@@ -329,10 +329,10 @@ impl Session {
         let namespace = document.namespace.to_string();
         match document.payload {
             Payload::Service(service) => {
-                let is_question = cx.rules.cseq_tolerant && service.is_question();
-                open.is_question = is_question;
+                let is_query = cx.rules.cseq_tolerant && service.is_query();
+                open.is_query = is_query;
                 self.serve(cx, open, namespace, service, deadline::of(request, cx.now), effects);
-                return is_question;
+                return is_query;
             }
             // A client's answer to one of our services only needs the 200.
             Payload::Outcome(_) => {
@@ -374,7 +374,7 @@ impl Session {
             // The encoder allocates a kilobyte.
             xml.shrink_to_fit();
         }
-        let answered = if open.is_question { &mut self.questions.answered } else { &mut self.answered };
+        let answered = if open.is_query { &mut self.queries.answered } else { &mut self.answered };
         answered.remember(Answered {
             cseq: open.cseq,
             method: open.method.clone(),
@@ -436,7 +436,7 @@ pub(in crate::machine) fn interval_too_short(
     open: &OpenRequest,
     request: &Message,
 ) -> Option<Message> {
-    if !Asked::by(request).is_too_short(cx.rules) {
+    if !RequestedTimer::by(request).is_too_short(cx.rules) {
         return None;
     }
     let mut response = open.response(422, reason_of(422), None);

@@ -6,14 +6,14 @@
 use super::pbx::{Coverage, hide_trunk};
 use super::request::{reply, xml};
 use super::snapshot::no_such_call;
-use super::{Asked, Context, MONITORS_MAX, Monitor, Session, Waiting};
+use super::{PendingCommand, Context, MONITORS_MAX, Monitor, Session, Waiting};
 use crate::csta::{ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use crate::id::Moment;
 use crate::machine::call::CALLS_MAX;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::{CommandError, Effect, Note};
 use crate::machine::refusal::TryLater;
-use crate::machine::service_request::{LinkFailed, ServiceId};
+use crate::machine::service_request::{LinkFailed, RequestId};
 use crate::machine::tel::Tel;
 use crate::machine::transaction::{AnswerBody, OpenRequest};
 use crate::sip::reason_of;
@@ -154,26 +154,26 @@ impl Session {
             let failure = refusal(&service, Failure::resource_out_of_service(), effects);
             return self.answer_service(cx, &open, &namespace, failure, effects);
         }
-        if self.asked.len() >= cx.rules.open_max {
+        if self.pending_commands.len() >= cx.rules.open_max {
             effects.push(refused_here(&service));
             note_failure(&service, CommandError::TooManyOpen, effects);
             return self.respond(&open, TryLater::TooManyOpen.response(cx.rules, &open), effects);
         }
 
-        let ask = self.next_ask(cx, &open);
-        match self.with_pbx_ids(cx, service.clone(), ask) {
+        let request_id = self.next_request_id(cx, &open);
+        match self.with_pbx_ids(cx, service.clone(), request_id) {
             Ok(translated) => {
-                self.note_repeatable(ask, service);
+                self.note_repeatable(request_id, service);
                 let service = translated;
                 let deadline = cx.now.after_ms(cx.rules.request_timeout_ms).min(until);
-                effects.push(Effect::Invoke { ask, service: service.clone(), deadline });
-                self.asked.push(Asked {
-                    ask,
+                effects.push(Effect::Invoke { request_id, service: service.clone(), deadline });
+                self.pending_commands.push(PendingCommand {
+                    request_id,
                     open,
                     namespace,
                     service,
                     answer_by: until,
-                    is_unsettled: false,
+                    is_unresolved: false,
                     found: None,
                     missed_at: None,
                 });
@@ -187,21 +187,21 @@ impl Session {
     }
 
     /// A command that names no call needs no particular server.
-    fn note_repeatable(&mut self, ask: ServiceId, service: Service) {
+    fn note_repeatable(&mut self, request_id: RequestId, service: Service) {
         if matches!(service, Service::MakeCall { .. } | Service::SetForwarding { .. } | Service::SetDoNotDisturb { .. })
         {
-            self.pbx.repeatable.retain(|(earlier, _)| self.asked.iter().any(|pending| pending.ask == *earlier));
-            self.pbx.repeatable.push((ask, service));
+            self.pbx.repeatable.retain(|(earlier, _)| self.pending_commands.iter().any(|pending| pending.request_id == *earlier));
+            self.pbx.repeatable.push((request_id, service));
         }
     }
 
     /// The server has definitely not carried out this command, and the session is about to move to another one. The
     /// command then waits for the new link. Returns false if it cannot be repeated, or if other services are open.
-    pub fn repeat_at_next_link(&mut self, ask: ServiceId) -> bool {
-        let is_only_one = matches!(&self.asked[..], [pending] if pending.ask == ask && !pending.is_unsettled);
+    pub fn repeat_at_next_link(&mut self, request_id: RequestId) -> bool {
+        let is_only_one = matches!(&self.pending_commands[..], [pending] if pending.request_id == request_id && !pending.is_unresolved);
         if is_only_one
-            && let Some(at) = self.pbx.repeatable.iter().position(|(open, _)| *open == ask)
-            && let Some(Asked { open, namespace, answer_by: until, .. }) = self.asked.pop()
+            && let Some(at) = self.pbx.repeatable.iter().position(|(open, _)| *open == request_id)
+            && let Some(PendingCommand { open, namespace, answer_by: until, .. }) = self.pending_commands.pop()
         {
             let (_, service) = self.pbx.repeatable.remove(at);
             self.waiting.insert(0, Waiting { open, namespace, service, until });
@@ -239,7 +239,7 @@ impl Session {
 
     /// Translates a service for the PBX. A connection is found by its call id alone, because clients shorten or
     /// swap device ids.
-    fn with_pbx_ids(&self, cx: Context<'_>, mut service: Service, ask: ServiceId) -> Result<Service, Failure> {
+    fn with_pbx_ids(&self, cx: Context<'_>, mut service: Service, request_id: RequestId) -> Result<Service, Failure> {
         if let Some(leaf) = Features::of_service(&service) {
             let is_offered =
                 self.pbx.features().is_none_or(|offered| offered.offers(leaf)) && cx.rules.features.offers(leaf);
@@ -261,11 +261,11 @@ impl Session {
             Service::MakeCall { calling, called, correlator, .. } => {
                 *calling = self.pbx_device(cx, calling).ok_or_else(Failure::invalid_calling_device_id)?;
                 *called = self.digits_for(cx, called).ok_or_else(Failure::invalid_called_device_id)?;
-                *correlator = Some(self.correlator_for(ask));
+                *correlator = Some(self.correlator_for(request_id));
             }
             Service::ConsultationCall { consulted, correlator, .. } => {
                 *consulted = self.digits_for(cx, consulted).ok_or_else(Failure::invalid_called_device_id)?;
-                *correlator = Some(self.correlator_for(ask));
+                *correlator = Some(self.correlator_for(request_id));
             }
             Service::SingleStepTransferCall { to, .. } | Service::DeflectCall { to, .. } => {
                 *to = self.digits_for(cx, to).ok_or_else(Failure::invalid_destination)?;
@@ -306,70 +306,70 @@ impl Session {
     }
 
     /// Marks the call that this service begins, so that a snapshot finds it if the answer is lost.
-    fn correlator_for(&self, ask: ServiceId) -> String {
-        hex(&format!("{}-{}", self.id, ask.0))
+    fn correlator_for(&self, request_id: RequestId) -> String {
+        hex(&format!("{}-{}", self.id, request_id.0))
     }
 
-    fn awaits_result(&self, ask: ServiceId) -> bool {
-        self.asked.iter().any(|pending| pending.ask == ask)
+    fn awaits_result(&self, request_id: RequestId) -> bool {
+        self.pending_commands.iter().any(|pending| pending.request_id == request_id)
     }
 
     /// Handles the result of a service: one of the session's own (monitor, snapshot), or one of the client's.
-    pub(super) fn on_settled(
+    pub(super) fn on_completed(
         &mut self,
         cx: Context<'_>,
-        ask: ServiceId,
+        request_id: RequestId,
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
-        if self.pbx.is_ours(ask) {
-            self.on_internal_settled(cx, ask, result, effects);
+        if self.pbx.is_ours(request_id) {
+            self.on_internal_completed(cx, request_id, result, effects);
             return self.pump(cx, effects);
         }
-        self.pbx.repeatable.retain(|(open, _)| *open != ask);
+        self.pbx.repeatable.retain(|(open, _)| *open != request_id);
         self.pbx.repeatable.shrink_to_fit();
-        let Some(at) = self.asked.iter().position(|pending| pending.ask == ask) else { return };
-        if self.asked[at].open.is_question {
-            let pending = self.asked.remove(at);
-            return self.on_question_settled(cx, &pending, result, effects);
+        let Some(at) = self.pending_commands.iter().position(|pending| pending.request_id == request_id) else { return };
+        if self.pending_commands[at].open.is_query {
+            let pending = self.pending_commands.remove(at);
+            return self.on_query_completed(cx, &pending, result, effects);
         }
 
         match result {
             Ok(Outcome::Failed(failure)) if failure.means_no_such_call() => {
-                let pending = self.asked.remove(at);
+                let pending = self.pending_commands.remove(at);
                 self.on_no_such_call(cx, &pending, failure, effects);
             }
             // The call may have been placed all the same. Its events or a snapshot show that.
             Ok(Outcome::Failed(failure))
-                if failure.is_uncertain() && self.asked[at].number().is_some() && self.pbx.is_monitored() =>
+                if failure.is_uncertain() && self.pending_commands[at].number().is_some() && self.pbx.is_monitored() =>
             {
-                self.asked[at].is_unsettled = true;
-                self.pbx.failed_without_reason = Some(ask);
-                self.settle_by_events(cx, effects);
-                if self.awaits_result(ask) {
+                self.pending_commands[at].is_unresolved = true;
+                self.pbx.failed_without_reason = Some(request_id);
+                self.resolve_by_events(cx, effects);
+                if self.awaits_result(request_id) {
                     self.on_missed(cx, effects);
                 }
             }
-            // A late answer counts too: for an unsettled command, it is the most reliable information.
+            // A late answer counts too: for an unresolved command, it is the most reliable information.
             Ok(outcome) => {
-                let pending = self.asked.remove(at);
+                let pending = self.pending_commands.remove(at);
                 self.answer_pending(cx, &pending, outcome, effects);
             }
-            Err(_) if self.asked[at].is_unsettled => {}
+            Err(_) if self.pending_commands[at].is_unresolved => {}
             // It may have been carried out. Only the PBX's state can show it, and until then the INFO stays open.
-            Err(LinkFailed::Lost | LinkFailed::TimedOut) if self.asked[at].service.changes_world() => {
-                self.asked[at].is_unsettled = true;
+            Err(LinkFailed::Lost | LinkFailed::TimedOut) if self.pending_commands[at].service.changes_world() => {
+                self.pending_commands[at].is_unresolved = true;
                 if result == Err(LinkFailed::TimedOut) {
-                    self.note_timed_out(ask);
+                    self.note_timed_out(request_id);
                 }
-                self.settle_by_events(cx, effects);
-                if result == Err(LinkFailed::TimedOut) && self.awaits_result(ask) {
+                self.resolve_by_events(cx, effects);
+                if result == Err(LinkFailed::TimedOut) && self.awaits_result(request_id) {
                     self.on_missed(cx, effects);
                 }
             }
             // Nothing has changed at the PBX.
             Err(LinkFailed::NotSent | LinkFailed::Lost | LinkFailed::TimedOut) => {
-                let pending = self.asked.remove(at);
+                let pending = self.pending_commands.remove(at);
                 let failure = refusal(&pending.service, Failure::resource_out_of_service(), effects);
                 self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
             }
@@ -383,7 +383,7 @@ impl Session {
     pub(super) fn answer_pending(
         &mut self,
         cx: Context<'_>,
-        pending: &Asked,
+        pending: &PendingCommand,
         outcome: Outcome,
         effects: &mut Vec<Effect>,
     ) {
@@ -487,9 +487,9 @@ impl Session {
     }
 }
 
-pub(super) fn is_about_no_call(question: &Service) -> bool {
+pub(super) fn is_about_no_call(query: &Service) -> bool {
     matches!(
-        question,
+        query,
         Service::GetForwarding { .. } | Service::GetDoNotDisturb { .. } | Service::GetMessageWaitingIndicator { .. }
     )
 }

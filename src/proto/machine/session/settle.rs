@@ -1,4 +1,4 @@
-//! Settles commands whose answer was lost: the PBX's state shows whether they were carried out. They are never
+//! Resolves commands whose answer was lost: the PBX's state shows whether they were carried out. They are never
 //! sent again.
 //!
 //! | the snapshot | the client's INFO gets |
@@ -13,13 +13,13 @@ use lyncpin_cluster::mutant::{Mutant, mutant};
 
 use super::pbx::Snapshot;
 use super::service::{is_about_no_call, note_failure, refusal};
-use super::{Asked, Context, Session};
+use super::{PendingCommand, Context, Session};
 use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState, Outcome, Service};
 use crate::machine::call::Call;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::{CommandError, Effect, Note};
 use crate::machine::reconcile::cleared;
-use crate::machine::service_request::ServiceId;
+use crate::machine::service_request::RequestId;
 use crate::sip::reason_of;
 
 /// How long a command may still be on its way to the PBX, or unread in its socket, after the link was lost.
@@ -55,7 +55,7 @@ fn names_call(service: &Service) -> bool {
     names_call
 }
 
-impl Asked {
+impl PendingCommand {
     /// The number that the service dials, if it begins a call.
     pub(super) fn number(&self) -> Option<&str> {
         match &self.service {
@@ -85,13 +85,13 @@ impl Session {
 
     /// Whether a MakeCall or ConsultationCall has no answer yet. The client does not have the id of its call then.
     pub(super) fn is_placing_call(&self) -> bool {
-        self.asked.iter().any(|pending| pending.number().is_some())
+        self.pending_commands.iter().any(|pending| pending.number().is_some())
     }
 
     /// Finds the MakeCall or ConsultationCall that has begun a call of the snapshot: by correlator data, or by
     /// calling device and dialled number. This includes commands whose answer is still expected, because the
     /// client must receive that answer before any event of the call.
-    pub(super) fn settle_by_intent(
+    pub(super) fn resolve_by_intent(
         &mut self,
         cx: Context<'_>,
         correlator: Option<&str>,
@@ -100,11 +100,11 @@ impl Session {
     ) -> bool {
         // A call that the client has already can only match by correlator data.
         let is_new = !self.calls.contains(&self.name_of(&connection.call));
-        for at in 0..self.asked.len() {
-            let pending = &self.asked[at];
+        for at in 0..self.pending_commands.len() {
+            let pending = &self.pending_commands[at];
             let may_match = correlator.is_some() || (is_new && pending.found.is_none());
             if may_match && self.is_call_of(cx, pending, correlator, (&call.calling, &call.called)) {
-                self.asked[at].found = Some(connection.clone());
+                self.pending_commands[at].found = Some(connection.clone());
                 return true;
             }
         }
@@ -116,7 +116,7 @@ impl Session {
     pub(super) fn is_call_of(
         &self,
         cx: Context<'_>,
-        pending: &Asked,
+        pending: &PendingCommand,
         correlator: Option<&str>,
         (calling, called): (&DeviceRef, &DeviceRef),
     ) -> bool {
@@ -135,23 +135,23 @@ impl Session {
     }
 
     /// Answers a MakeCall that the PBX leaves unanswered, as soon as the PBX has reported its call.
-    pub(super) fn settle_by_events(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+    pub(super) fn resolve_by_events(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         while let Some((at, call)) = self.first_placed_call(cx) {
-            let pending = self.asked.remove(at);
+            let pending = self.pending_commands.remove(at);
             let begun = ConnectionId::new(self.native_call(&call), cx.rules.device_id(&self.appearance));
             let outcome = match pending.service {
                 Service::ConsultationCall { .. } => Outcome::ConsultationCall { initiated: begun },
                 _ => Outcome::MakeCall { calling: begun },
             };
-            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), resolution: "done" }));
+            effects.push(Effect::Note(Note::Resolved { service: pending.service.name(), resolution: "done" }));
             self.answer_pending(cx, &pending, outcome, effects);
         }
     }
 
-    /// The index of the first unsettled command whose call the PBX has reported, and the id of that call.
+    /// The index of the first unresolved command whose call the PBX has reported, and the id of that call.
     fn first_placed_call(&self, cx: Context<'_>) -> Option<(usize, String)> {
-        for (at, pending) in self.asked.iter().enumerate() {
-            if pending.is_unsettled
+        for (at, pending) in self.pending_commands.iter().enumerate() {
+            if pending.is_unresolved
                 && let Some(call) = self.reported_call(cx, pending)
             {
                 return Some((at, call));
@@ -160,29 +160,29 @@ impl Session {
         None
     }
 
-    /// Answers every unsettled command from the snapshot.
-    pub(super) fn settle(&mut self, cx: Context<'_>, snapshot: &mut Snapshot, effects: &mut Vec<Effect>) {
-        let is_due = |pending: &mut Asked| pending.is_unsettled || pending.found.is_some();
-        let unsettled: Vec<Asked> = self.asked.extract_if(.., is_due).collect();
-        for mut pending in unsettled {
+    /// Answers every unresolved command from the snapshot.
+    pub(super) fn resolve(&mut self, cx: Context<'_>, snapshot: &mut Snapshot, effects: &mut Vec<Effect>) {
+        let is_due = |pending: &mut PendingCommand| pending.is_unresolved || pending.found.is_some();
+        let unresolved: Vec<PendingCommand> = self.pending_commands.extract_if(.., is_due).collect();
+        for mut pending in unresolved {
             if pending.found.is_none() && self.is_unverified(&pending, snapshot) {
-                self.settle_unverified(cx, pending, snapshot, effects);
+                self.resolve_unverified(cx, pending, snapshot, effects);
                 continue;
             }
             let mut resolution = self.resolution_of(&pending, snapshot);
             if resolution == Resolution::NotExecuted && self.may_be_in_flight(cx, &mut pending) {
-                self.asked.push(pending);
+                self.pending_commands.push(pending);
                 continue;
             }
-            if resolution == Resolution::NotExecuted && self.pbx.at_former_link.contains(&pending.ask) {
+            if resolution == Resolution::NotExecuted && self.pbx.at_former_link.contains(&pending.request_id) {
                 resolution = Resolution::Undecided;
             }
 
-            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), resolution: resolution.label() }));
+            effects.push(Effect::Note(Note::Resolved { service: pending.service.name(), resolution: resolution.label() }));
             match resolution {
                 Resolution::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
                 Resolution::NotExecuted => {
-                    let was_answered = self.pbx.failed_without_reason == Some(pending.ask);
+                    let was_answered = self.pbx.failed_without_reason == Some(pending.request_id);
                     let failure = if was_answered { Failure::generic() } else { Failure::resource_out_of_service() };
                     let failure = refusal(&pending.service, failure, effects);
                     self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
@@ -193,42 +193,42 @@ impl Session {
     }
 
     /// The PBX has received this command, unless the whole link is silent, and has not answered it.
-    pub(super) fn note_timed_out(&mut self, ask: ServiceId) {
-        self.pbx.timed_out.retain(|earlier| self.asked.iter().any(|pending| pending.ask == *earlier));
-        self.pbx.timed_out.push(ask);
+    pub(super) fn note_timed_out(&mut self, request_id: RequestId) {
+        self.pbx.timed_out.retain(|earlier| self.pending_commands.iter().any(|pending| pending.request_id == *earlier));
+        self.pbx.timed_out.push(request_id);
     }
 
-    /// Settles a command on a PBX that cannot list calls and reports nothing about this one.
+    /// Resolves a command on a PBX that cannot list calls and reports nothing about this one.
     ///
     /// Some systems ignore every request for a call that has ended, and the client could never remove it. So a call counts
     /// as cleared if the PBX has ignored the command, but has answered the SnapshotDevice that followed on the same link.
-    fn settle_unverified(
+    fn resolve_unverified(
         &mut self,
         cx: Context<'_>,
-        mut pending: Asked,
+        mut pending: PendingCommand,
         snapshot: &mut Snapshot,
         effects: &mut Vec<Effect>,
     ) {
-        let is_ignored = self.pbx.timed_out.contains(&pending.ask);
+        let is_ignored = self.pbx.timed_out.contains(&pending.request_id);
         let cleared = if is_ignored { self.cleared_unseen(&pending) } else { None };
         match cleared {
             // The pending snapshot may be older than the command. Another one follows.
             Some(_) if pending.missed_at.is_none() && (snapshot.is_silent || self.pbx.again) => {
                 pending.missed_at = Some(cx.now);
-                self.asked.push(pending);
+                self.pending_commands.push(pending);
             }
             Some(call) => {
                 snapshot.calls.0.remove(&call);
                 self.end_call(cx, &pending, &call, effects);
             }
-            None if snapshot.is_silent => self.asked.push(pending),
+            None if snapshot.is_silent => self.pending_commands.push(pending),
             None => self.answer_504(cx, &pending, effects),
         }
     }
 
     /// The call that this command was to clear, if the client still has it. `None` while the whole link is silent: the
     /// command may not have reached the PBX.
-    fn cleared_unseen(&self, pending: &Asked) -> Option<String> {
+    fn cleared_unseen(&self, pending: &PendingCommand) -> Option<String> {
         let (Service::ClearConnection { connection, .. } | Service::ClearCall { call: connection }) = &pending.service
         else {
             return None;
@@ -241,12 +241,12 @@ impl Session {
     }
 
     /// Answers that the call is cleared, then reports its end.
-    fn end_call(&mut self, cx: Context<'_>, pending: &Asked, call: &str, effects: &mut Vec<Effect>) {
+    fn end_call(&mut self, cx: Context<'_>, pending: &PendingCommand, call: &str, effects: &mut Vec<Effect>) {
         let outcome = match pending.service {
             Service::ClearCall { .. } => Outcome::ClearCall,
             _ => Outcome::ClearConnection,
         };
-        effects.push(Effect::Note(Note::Settled { service: pending.service.name(), resolution: "done" }));
+        effects.push(Effect::Note(Note::Resolved { service: pending.service.name(), resolution: "done" }));
         self.answer_service(cx, &pending.open, &pending.namespace, outcome, effects);
         self.pbx.on_call_end(call);
         let event = cleared(call, &self.line, &self.line, LocalState::Null);
@@ -257,7 +257,7 @@ impl Session {
     pub(super) fn on_no_such_call(
         &mut self,
         cx: Context<'_>,
-        pending: &Asked,
+        pending: &PendingCommand,
         failure: Failure,
         effects: &mut Vec<Effect>,
     ) {
@@ -273,7 +273,7 @@ impl Session {
 
     /// A PBX carries out the commands it has received, even if their sender has failed. If the first snapshot
     /// does not show the result, another one is requested.
-    fn may_be_in_flight(&mut self, cx: Context<'_>, pending: &mut Asked) -> bool {
+    fn may_be_in_flight(&mut self, cx: Context<'_>, pending: &mut PendingCommand) -> bool {
         let missed_at = *pending.missed_at.get_or_insert(cx.now);
         let again_at = missed_at.after_ms(IN_FLIGHT_MS);
         let is_soon = pending.service.changes_world() && cx.now < again_at;
@@ -283,21 +283,21 @@ impl Session {
         is_soon
     }
 
-    /// The link was lost or replaced, so open services get no answer. Commands wait for a snapshot. Questions
+    /// The link was lost or replaced, so open services get no answer. Commands wait for a snapshot. Queries
     /// that concern no call are sent to the new link; all others fail.
     pub(super) fn fail_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        for pending in &mut self.asked {
-            pending.is_unsettled = true;
+        for pending in &mut self.pending_commands {
+            pending.is_unresolved = true;
         }
         self.pbx.timed_out = Vec::new();
-        let questions: Vec<Asked> = self.asked.extract_if(.., |pending| !pending.service.changes_world()).collect();
-        for mut pending in questions {
+        let queries: Vec<PendingCommand> = self.pending_commands.extract_if(.., |pending| !pending.service.changes_world()).collect();
+        for mut pending in queries {
             if self.pbx.is_ready() && is_about_no_call(&pending.service) {
-                pending.ask = self.next_ask(cx, &pending.open);
-                pending.is_unsettled = false;
+                pending.request_id = self.next_request_id(cx, &pending.open);
+                pending.is_unresolved = false;
                 let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
-                effects.push(Effect::Invoke { ask: pending.ask, service: pending.service.clone(), deadline });
-                self.asked.push(pending);
+                effects.push(Effect::Invoke { request_id: pending.request_id, service: pending.service.clone(), deadline });
+                self.pending_commands.push(pending);
             } else {
                 let failure = Outcome::Failed(Failure::resource_out_of_service());
                 self.answer_pending(cx, &pending, failure, effects);
@@ -306,34 +306,34 @@ impl Session {
     }
 
     /// No snapshot is available: the response reports the result of the command as unknown.
-    pub(super) fn settle_without_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let unsettled: Vec<Asked> = self.asked.extract_if(.., |pending| pending.is_unsettled).collect();
-        for pending in unsettled {
+    pub(super) fn resolve_without_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        let unresolved: Vec<PendingCommand> = self.pending_commands.extract_if(.., |pending| pending.is_unresolved).collect();
+        for pending in unresolved {
             self.answer_504(cx, &pending, effects);
         }
     }
 
     /// The PBX did not answer a snapshot, which will be requested again. A MakeCall that holds back events no longer
     /// waits for it.
-    pub(super) fn settle_in_silence(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+    pub(super) fn resolve_in_silence(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         if !self.pbx.has_early() {
             return;
         }
-        let is_placing = |pending: &mut Asked| pending.is_unsettled && pending.number().is_some();
-        for pending in self.asked.extract_if(.., is_placing).collect::<Vec<_>>() {
+        let is_placing = |pending: &mut PendingCommand| pending.is_unresolved && pending.number().is_some();
+        for pending in self.pending_commands.extract_if(.., is_placing).collect::<Vec<_>>() {
             self.answer_504(cx, &pending, effects);
         }
     }
 
     /// Answers that the result is not known. A CSTA failure would mean that the command was not carried out.
-    fn answer_504(&mut self, cx: Context<'_>, pending: &Asked, effects: &mut Vec<Effect>) {
+    fn answer_504(&mut self, cx: Context<'_>, pending: &PendingCommand, effects: &mut Vec<Effect>) {
         note_failure(&pending.service, CommandError::Unanswered, effects);
         let response = self.dialog.answer(&pending.open, 504, reason_of(504), cx.rules, None);
         self.respond(&pending.open, response, effects);
     }
 
     pub(super) fn tick_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let due: Vec<Asked> = self.asked.extract_if(.., |pending| cx.now >= pending.answer_by).collect();
+        let due: Vec<PendingCommand> = self.pending_commands.extract_if(.., |pending| cx.now >= pending.answer_by).collect();
         for pending in &due {
             self.answer_504(cx, pending, effects);
         }
@@ -343,7 +343,7 @@ impl Session {
     }
 
     /// Whether the command concerns a call that the snapshot could not verify.
-    fn is_unverified(&self, pending: &Asked, snapshot: &Snapshot) -> bool {
+    fn is_unverified(&self, pending: &PendingCommand, snapshot: &Snapshot) -> bool {
         let mut is_unverified = false;
         pending.service.clone().for_each_connection_mut(|connection| {
             is_unverified |= snapshot.unverified.iter().any(|call| self.native_call(call) == connection.call);
@@ -352,7 +352,7 @@ impl Session {
     }
 
     /// Compares the snapshot with the state that the command would have left.
-    fn resolution_of(&self, pending: &Asked, snapshot: &Snapshot) -> Resolution {
+    fn resolution_of(&self, pending: &PendingCommand, snapshot: &Snapshot) -> Resolution {
         use LocalState::{Connected, Hold};
 
         // `None`: the phone no longer has the call.
@@ -394,7 +394,7 @@ impl Session {
                 (Some(_), Some(_)) => Resolution::NotExecuted,
                 _ => Resolution::Undecided,
             },
-            // A question changed nothing; the client may ask again.
+            // A query changed nothing; the client may ask again.
             service if !service.changes_world() => Resolution::NotExecuted,
             _ => Resolution::Undecided,
         }

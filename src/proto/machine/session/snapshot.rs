@@ -33,14 +33,14 @@ impl Session {
 
     /// Answers from the session's own view, which matches the events sent to the client. A PBX may promise a
     /// list and never send it.
-    fn snapshot(&self, cx: Context<'_>, question: &Service) -> Outcome {
-        match question {
+    fn snapshot(&self, cx: Context<'_>, query: &Service) -> Outcome {
+        match query {
             Service::SnapshotDevice { device } if !self.is_own(cx, device) => {
                 Outcome::Failed(Failure::invalid_device_id())
             }
             Service::SnapshotCall { call } => match self.calls.0.get(&call.call) {
                 Some(existing) => self.snapshot_of_call(&call.call, existing),
-                None => Outcome::Failed(no_such_call(question)),
+                None => Outcome::Failed(no_such_call(query)),
             },
             _ => self.snapshot_of_device(),
         }

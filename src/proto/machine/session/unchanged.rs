@@ -43,14 +43,14 @@ impl Session {
     /// The session moves to another link of its phone system. The next step that is about this link is recorded.
     pub fn move_to(&mut self, link: String) {
         self.link = link;
-        self.pbx.at_former_link = self.asked.iter().map(|pending| pending.ask).collect();
+        self.pbx.at_former_link = self.pending_commands.iter().map(|pending| pending.request_id).collect();
         self.is_written = false;
     }
 
     /// The phone's state before a step. `None`: that step must be recorded in any case.
     pub(super) fn phone_if_record_may_stay(&self, input: &Input) -> Option<Phone> {
         let is_about_link = match input {
-            Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Settled { .. } => true,
+            Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Completed { .. } => true,
             Input::Tick => self.is_watch() || self.is_reading_due(),
             _ => false,
         };
@@ -72,7 +72,7 @@ impl Session {
 
     /// No request of the client is open, and nothing waits to be sent to it.
     pub(super) fn is_quiet(&self) -> bool {
-        self.asked.is_empty() && self.waiting.is_empty() && self.outbox.is_quiet() && self.outbox.lane == Lane::Idle
+        self.pending_commands.is_empty() && self.waiting.is_empty() && self.outbox.is_quiet() && self.outbox.lane == Lane::Idle
     }
 
     fn phone(&self) -> Phone {

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::timers::{Retransmission, timeout_at};
 use super::input::FlowId;
-use crate::sip::transaction::RequestId;
+use crate::sip::transaction::RequestKey;
 pub use crate::sip::transaction::{fingerprint, invite_key};
 use crate::sip::{Malformed, Message, Via, transaction};
 
@@ -41,9 +41,9 @@ pub struct OpenRequest {
     /// Other flows on which the request was received, the latest last.
     #[serde(skip)]
     pub ways: Vec<ReplyPath>,
-    /// The request is a question, which no record contains: see [`super::session::OpenQuestions`].
+    /// The request is a query, which no record contains: see [`super::session::OpenQueries`].
     #[serde(skip)]
-    pub is_question: bool,
+    pub is_query: bool,
 }
 
 /// A flow, and the Via headers that the response needs there.
@@ -68,13 +68,13 @@ impl OpenRequest {
             branch: client_branch(request),
             is_past: false,
             ways: Vec::new(),
-            is_question: false,
+            is_query: false,
         })
     }
 
     /// The same request was received on another flow. A client repeats a request when its flow is lost. The
     /// copies may arrive in any order, so each is answered.
-    pub(crate) fn comes_again(&mut self, later: &OpenRequest) {
+    pub(crate) fn on_retransmission(&mut self, later: &OpenRequest) {
         self.ways.retain(|way| way.flow != later.flow);
         let vias = std::mem::replace(&mut self.vias, later.vias.clone());
         let flow = std::mem::replace(&mut self.flow, later.flow);
@@ -90,8 +90,8 @@ impl OpenRequest {
         self.id().is_repeated_by(later.id(), self.is_past)
     }
 
-    fn id(&self) -> RequestId<'_> {
-        RequestId { cseq: self.cseq, method: &self.method, body: self.fingerprint, branch: self.branch }
+    fn id(&self) -> RequestKey<'_> {
+        RequestKey { cseq: self.cseq, method: &self.method, body: self.fingerprint, branch: self.branch }
     }
 
     /// A final response without a body. A To without a tag gets one (RFC 3261 §8.2.6.2): the dialog's, or
@@ -135,7 +135,7 @@ pub struct Answered {
 
 impl Answered {
     fn is_repeated_by(&self, later: &OpenRequest) -> bool {
-        let id = RequestId { cseq: self.cseq, method: &self.method, body: self.fingerprint, branch: self.branch };
+        let id = RequestKey { cseq: self.cseq, method: &self.method, body: self.fingerprint, branch: self.branch };
         id.is_repeated_by(later.id(), self.is_past)
     }
 }
@@ -156,7 +156,7 @@ pub enum AnswerBody {
 
 /// A CSeq number, compared with those received before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Order {
+pub enum CSeqOrder {
     /// Higher than all before.
     Next,
     /// Lower than the highest, and new: requests on several flows may overtake each other.
@@ -178,14 +178,14 @@ impl RemoteCSeq {
         Self { highest: number, below: u64::MAX }
     }
 
-    pub fn order(&self, number: u32) -> Order {
+    pub fn order(&self, number: u32) -> CSeqOrder {
         if number > self.highest {
-            return Order::Next;
+            return CSeqOrder::Next;
         }
         match self.highest - number {
-            0 => Order::Seen,
-            gap @ 1..=64 if self.below & (1 << (gap - 1)) == 0 => Order::Late,
-            _ => Order::Seen,
+            0 => CSeqOrder::Seen,
+            gap @ 1..=64 if self.below & (1 << (gap - 1)) == 0 => CSeqOrder::Late,
+            _ => CSeqOrder::Seen,
         }
     }
 
@@ -284,21 +284,21 @@ mod tests {
     fn cseq_numbers_may_come_in_any_near_order_but_never_twice() {
         // RFC 3261 §12.2.2, widened for dialogs spread over several connections.
         let mut seen = RemoteCSeq::starting_at(1);
-        assert_eq!(seen.order(1), Order::Seen);
-        assert_eq!(seen.order(3), Order::Next);
+        assert_eq!(seen.order(1), CSeqOrder::Seen);
+        assert_eq!(seen.order(3), CSeqOrder::Next);
         seen.see(3);
-        assert_eq!(seen.order(2), Order::Late);
+        assert_eq!(seen.order(2), CSeqOrder::Late);
         seen.see(2);
-        assert_eq!(seen.order(2), Order::Seen);
-        assert_eq!(seen.order(3), Order::Seen);
-        assert_eq!(seen.order(0), Order::Seen);
+        assert_eq!(seen.order(2), CSeqOrder::Seen);
+        assert_eq!(seen.order(3), CSeqOrder::Seen);
+        assert_eq!(seen.order(0), CSeqOrder::Seen);
         seen.see(67);
-        assert_eq!(seen.order(3), Order::Seen, "64 below the highest is the last one remembered");
-        assert_eq!(seen.order(4), Order::Late);
-        assert_eq!(seen.order(66), Order::Late);
+        assert_eq!(seen.order(3), CSeqOrder::Seen, "64 below the highest is the last one remembered");
+        assert_eq!(seen.order(4), CSeqOrder::Late);
+        assert_eq!(seen.order(66), CSeqOrder::Late);
         seen.see(500);
-        assert_eq!(seen.order(67), Order::Seen, "too far below to check");
-        assert_eq!(seen.order(499), Order::Late);
+        assert_eq!(seen.order(67), CSeqOrder::Seen, "too far below to check");
+        assert_eq!(seen.order(499), CSeqOrder::Late);
         assert!(seen.has_seen(500) && !seen.has_seen(499) && !seen.has_seen(501));
         assert!(!seen.has_seen(67), "it was, and that is no longer known");
     }

@@ -132,7 +132,7 @@ async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: St
 /// Whether a local account, whose password was right, may use the admin page.
 async fn admit(node: &dyn Backend, account: &Account) -> Result<Result<(), Denial>, ApiError> {
     let people = node.feature::<People>()?;
-    people.settle().await;
+    people.wait_for_registry().await;
     let person = people.person_of_account(&*SiteAccounts::of(node)?.load()?, account);
     Ok(decide(Credential::AdminPage(account.role), AccountStatus::Valid, person, Action::Read(Role::Viewer)))
 }

@@ -82,7 +82,7 @@ async fn follow(people: &People) {
     for _ in 0..3 {
         people.list.rebuild().await;
         people.review().await.unwrap();
-        people.finish_questions().await.unwrap();
+        people.finish_conflicts().await.unwrap();
     }
 }
 

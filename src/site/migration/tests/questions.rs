@@ -70,7 +70,7 @@ impl Row<'_> {
     }
 
     /// The question of 0.7 about this person and a row of an import.
-    fn question(self, candidate: Row<'_>, kind: &str, is_held_back: bool) -> Value {
+    fn conflict(self, candidate: Row<'_>, kind: &str, is_held_back: bool) -> Value {
         json!({
             "address": self.0, "before": self.description(), "candidates": [[candidate.0, candidate.description()]],
             "is_listed": false, "kind": kind, "is_held_back": is_held_back, "since_ms": earlier_ms(),
@@ -79,10 +79,10 @@ impl Row<'_> {
     }
 
     /// The same for a row of the users file.
-    fn file_question(self, candidate: Row<'_>, kind: &str) -> Value {
-        let mut question = self.question(candidate, kind, false);
-        question["rows"] = json!({ "imported": [], "hidden": [["file", candidate.0]], "kept": [self.user(self.0)], "kept_accounts": [] });
-        question
+    fn file_conflict(self, candidate: Row<'_>, kind: &str) -> Value {
+        let mut conflict = self.conflict(candidate, kind, false);
+        conflict["rows"] = json!({ "imported": [], "hidden": [["file", candidate.0]], "kept": [self.user(self.0)], "kept_accounts": [] });
+        conflict
     }
 }
 
@@ -90,10 +90,10 @@ async fn put_record(people: &People, record: Value) {
     put::<31>(people, &format!("site/people/{}", hash(record["address"].as_str().unwrap())), record).await;
 }
 
-async fn put_question(people: &People, question: Value) {
-    let folder = if question["rows"]["imported"] == json!([]) { "list" } else { "import" };
-    let key = format!("site/users/waiting/{folder}/{}", hash(question["address"].as_str().unwrap()));
-    put::<24>(people, &key, question).await;
+async fn put_conflict(people: &People, conflict: Value) {
+    let folder = if conflict["rows"]["imported"] == json!([]) { "list" } else { "import" };
+    let key = format!("site/users/waiting/{folder}/{}", hash(conflict["address"].as_str().unwrap()));
+    put::<24>(people, &key, conflict).await;
     people.list.rebuild().await;
 }
 
@@ -160,10 +160,10 @@ async fn the_keys_decide_the_open_questions_of_0_7_and_successors_inherit_the_ca
             put_record(people, row.closed_record(people)).await;
             put_call_back(people, row.1, &[row.0]).await;
         }
-        put_question(people, anna.question(new_anna, "name", false)).await;
-        put_question(people, bert.question(carl, "phone", false)).await;
-        put_question(people, dora.file_question(new_dora, "name")).await;
-        put_question(people, emil.file_question(finn, "several")).await;
+        put_conflict(people, anna.conflict(new_anna, "name", false)).await;
+        put_conflict(people, bert.conflict(carl, "phone", false)).await;
+        put_conflict(people, dora.file_conflict(new_dora, "name")).await;
+        put_conflict(people, emil.file_conflict(finn, "several")).await;
         people.take_file(&table(&[new_dora, finn])).await;
     };
     upgrade(store, async |people| {
@@ -204,7 +204,7 @@ async fn the_calls_that_0_7_has_kept_go_to_a_newcomer_and_follow_a_move() {
         put_call_back(people, "5101", &[anna.0, bert.0]).await;
 
         put_record(people, carl.closed_record(people)).await;
-        put_question(people, carl.question(Row(carl.0, "5104", "Karl Roth"), "several", false)).await;
+        put_conflict(people, carl.conflict(Row(carl.0, "5104", "Karl Roth"), "several", false)).await;
         put_call_back(people, "5104", &[&put_placeholder(people, "5104").await]).await;
     };
     upgrade(store, async |people| {
@@ -241,7 +241,7 @@ async fn store_held_import(people: &People) {
         let mut record = if is_held_back { row.record(people) } else { row.closed_record(people) };
         record["kept_calls"] = row.kept_calls(!is_held_back);
         put_record(people, record).await;
-        put_question(people, row.question(*next, if is_held_back { "mail_domain" } else { "phone" }, is_held_back))
+        put_conflict(people, row.conflict(*next, if is_held_back { "mail_domain" } else { "phone" }, is_held_back))
             .await;
     }
     for (number, part) in after.chunks(5).enumerate() {

@@ -19,7 +19,7 @@ use tracing::{error, info, warn};
 
 use self::keepalived::{Instance, Keepalived};
 pub use self::network::{AddressError, examine};
-use super::protocol::{AgentLink, Order, Placement, Rank, Request};
+use super::protocol::{AgentLink, HoldRequest, Placement, Rank, Request};
 
 const STEP_INTERVAL: Duration = Duration::from_millis(25);
 /// After a resignation, the other node waits for VRRP's skew time, which is at most 44 ms with our priorities.
@@ -36,7 +36,7 @@ const CONNECTIONS_MAX: usize = 16;
 /// The state that the connections and the agent's thread share.
 #[derive(Default)]
 struct Shared {
-    latest: Mutex<Option<(Order, Instant)>>,
+    latest: Mutex<Option<(HoldRequest, Instant)>>,
     /// The time until the node counts as lost. See [`Request::Heartbeat`].
     lost_in: Mutex<Option<Duration>>,
     problem: Mutex<Option<String>>,
@@ -51,9 +51,9 @@ impl Shared {
         let Some(left) = *lost_in else { return false };
         *lost_in = left.checked_sub(STEP_INTERVAL);
         if lost_in.is_none()
-            && let Some((order, _)) = self.latest.lock().as_mut()
+            && let Some((hold, _)) = self.latest.lock().as_mut()
         {
-            order.rank = Rank::Absent;
+            hold.rank = Rank::Absent;
         }
         lost_in.is_none()
     }
@@ -93,10 +93,10 @@ async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
     let mut expects_heartbeat = false;
     while let Ok(request) = link.read().await {
         let problem = match request {
-            Request::Hold(order) => {
+            Request::Hold(hold) => {
                 let now = Instant::now();
                 ordered_at = Some(now);
-                *shared.latest.lock() = Some((order, now));
+                *shared.latest.lock() = Some((hold, now));
                 shared.problem.lock().clone()
             }
             Request::Heartbeat { lost_after_ms } => {
@@ -117,10 +117,10 @@ async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
         *shared.lost_in.lock() = Some(Duration::ZERO);
     }
     // A later order from another connection stays in force.
-    if let Some((order, at)) = shared.latest.lock().as_mut()
+    if let Some((hold, at)) = shared.latest.lock().as_mut()
         && Some(*at) == ordered_at
     {
-        order.rank = Rank::Absent;
+        hold.rank = Rank::Absent;
     }
 }
 
@@ -163,25 +163,25 @@ impl Agent {
         while !self.shared.is_stopping.load(Ordering::Relaxed) {
             let is_lost = self.shared.count_step();
             let latest = *self.shared.latest.lock();
-            let order = latest.and_then(|(order, at)| in_force(order, at.elapsed()));
-            let mut result = self.step(order);
+            let hold = latest.and_then(|(hold, at)| in_force(hold, at.elapsed()));
+            let mut result = self.step(hold);
             if is_lost && result.is_ok() {
                 result = self.hand_over();
             }
             if let Err(error) = result {
                 self.running = None;
-                self.failed = order.map(|order| (order.placement, Instant::now()));
+                self.failed = hold.map(|hold| (hold.placement, Instant::now()));
                 self.report(Some(error.to_string()));
             }
-            self.reset_connections_after_a_move(order.is_some_and(|order| order.is_quiet));
+            self.reset_connections_after_a_move(hold.is_some_and(|hold| hold.is_quiet));
             std::thread::sleep(STEP_INTERVAL);
         }
         self.running = None;
         self.reset_connections_after_a_move(false);
     }
 
-    fn step(&mut self, order: Option<Order>) -> Result<(), AddressError> {
-        let Some(Order { placement, rank, is_quiet }) = order else {
+    fn step(&mut self, hold: Option<HoldRequest>) -> Result<(), AddressError> {
+        let Some(HoldRequest { placement, rank, is_quiet }) = hold else {
             self.running = None;
             return Ok(());
         };
@@ -253,13 +253,13 @@ impl Agent {
 }
 
 /// The meaning of an order that has this age. `None`: the address is released.
-fn in_force(order: Order, age: Duration) -> Option<Order> {
+fn in_force(hold: HoldRequest, age: Duration) -> Option<HoldRequest> {
     if age > ABANDONED_AFTER {
         None
     } else if age > FROZEN_AFTER {
-        Some(Order { rank: Rank::Absent, ..order })
+        Some(HoldRequest { rank: Rank::Absent, ..hold })
     } else {
-        Some(order)
+        Some(hold)
     }
 }
 
@@ -295,7 +295,7 @@ mod tests {
     fn a_silent_node_loses_its_rank_and_later_the_address() {
         let placement = Placement { address: [10, 0, 0, 20].into(), own: [10, 0, 0, 1].into(), peer: None };
         let rank = |ms| {
-            in_force(Order { placement, rank: Rank::Ready, is_quiet: false }, Duration::from_millis(ms))
+            in_force(HoldRequest { placement, rank: Rank::Ready, is_quiet: false }, Duration::from_millis(ms))
                 .map(|one| one.rank)
         };
         assert_eq!([900, 1_100, 10_100].map(rank), [Some(Rank::Ready), Some(Rank::Absent), None]);

@@ -43,7 +43,7 @@ impl Rehearsal {
     }
 
     /// `judged`: the node that fails the failover test if this step fails.
-    async fn ask<T: DeserializeOwned>(&self, node: &str, step: RehearsalStep, judged: &str) -> Result<T, Failure> {
+    async fn request<T: DeserializeOwned>(&self, node: &str, step: RehearsalStep, judged: &str) -> Result<T, Failure> {
         let answer: Result<Result<T, ApiError>, ApiError> = if node == self.name {
             serde_json::from_value(self.answer(step).await).map_err(ApiError::failed)
         } else {
@@ -53,14 +53,14 @@ impl Rehearsal {
     }
 
     async fn clients_at(&self, node: &str) -> Result<Clients, Failure> {
-        self.ask(node, RehearsalStep::ListClients, node).await
+        self.request(node, RehearsalStep::ListClients, node).await
     }
 
     /// Returns the longest wait of a user in milliseconds.
     pub(super) async fn conduct(&self, Roles { serving, standby }: &Roles) -> Result<u64, Failure> {
         // The move of an address resets connections, so the way back needs new ones too.
         for node in [standby, serving] {
-            self.ask::<()>(node, RehearsalStep::ReachFrontEnds, node).await?;
+            self.request::<()>(node, RehearsalStep::ReachFrontEnds, node).await?;
         }
 
         let has_address = self.way_in.address.is_some();
@@ -68,7 +68,7 @@ impl Rehearsal {
         let before = self.clients_at(serving).await?;
         let mut missing = if has_address { before.pages } else { BTreeSet::new() };
         let there = self.serve_at_standby(serving, standby, &mut missing, is_lync_busy).await;
-        let back = self.ask::<u64>(standby, RehearsalStep::MoveUsers { is_return: true }, serving).await;
+        let back = self.request::<u64>(standby, RehearsalStep::MoveUsers { is_return: true }, serving).await;
         let waited_ms = there?.max(back?);
 
         // A missing page that returns now was open all the time, so it could not reach the standby.
@@ -118,7 +118,7 @@ impl Rehearsal {
         is_lync_busy: bool,
     ) -> Result<u64, Failure> {
         let requests = self.clients_at(standby).await?.lync_requests;
-        let moving = self.ask::<u64>(serving, RehearsalStep::MoveUsers { is_return: false }, standby);
+        let moving = self.request::<u64>(serving, RehearsalStep::MoveUsers { is_return: false }, standby);
         let following = async { Ok(self.await_pages(standby, missing, PATIENCE).await) };
         let (moved_ms, followed) = tokio::try_join!(moving, following)?;
         let until = Instant::now() + PATIENCE;

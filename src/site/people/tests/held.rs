@@ -79,7 +79,7 @@ async fn each_answer_can_be_undone_after_a_restart_and_then_be_given_differently
             let mut people = with_staff(source, 6).await;
             let call = people.miss_call("5100");
             publish(&people, source, &[rows("kim", 0..6, "y.test")]).await;
-            let id = people.open_questions().await.unwrap()[0].id();
+            let id = people.open_conflicts().await.unwrap()[0].id();
             people.answer(&answers(wrong, &id)).await.unwrap();
             assert_eq!((people.user_at("5100").as_str(), people.asked().await), ("kim0@y.test", 5), "{case}");
             assert_eq!(people.page_of("kim0")(&call), wrong == "same", "{case}");

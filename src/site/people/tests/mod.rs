@@ -209,6 +209,6 @@ impl People {
     }
 
     pub(crate) async fn asked(&self) -> usize {
-        self.open_questions().await.unwrap().len()
+        self.open_conflicts().await.unwrap().len()
     }
 }

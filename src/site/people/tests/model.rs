@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use lyncpin_users::identity::Question;
+use lyncpin_users::identity::IdentityConflict;
 
 use super::company::Company;
 use super::history::{self, Event, History, LARGE_COMPANY};
@@ -61,7 +61,7 @@ impl Site {
         self.publish(company).await?;
         self.check_open_pages(company, Rule::PersonWithKeyWorksUnasked)?;
 
-        let held = self.people.open_questions().await.unwrap();
+        let held = self.people.open_conflicts().await.unwrap();
         if !held.is_empty() {
             let is_large = closing_count > 5 && closing_count * 5 > before.len();
             require(is_large, Rule::OnlyLargeChangeIsHeldBack, || format!("{closing_count} would be closed"))?;
@@ -86,8 +86,8 @@ impl Site {
         }
         let mut answers = Answers::default();
         if self.reads_previews {
-            let questions = self.people.plan(&table, layout.replaces, &answers).questions;
-            answers = self.truthful_answers(company, &questions)?;
+            let conflicts = self.people.plan(&table, layout.replaces, &answers).conflicts;
+            answers = self.truthful_answers(company, &conflicts)?;
         }
         self.people.update().await.unwrap();
         let plan = self.people.plan(&table, layout.replaces, &answers);
@@ -101,21 +101,21 @@ impl Site {
         self.people.address_of_account(&page.to_string())
     }
 
-    fn truthful_answers(&mut self, company: &Company, questions: &[Question]) -> Result<Answers, Violation> {
+    fn truthful_answers(&mut self, company: &Company, conflicts: &[IdentityConflict]) -> Result<Answers, Violation> {
         let mut answers = Answers::default();
-        for question in questions {
-            self.transcript += &format!("  asked: {:?} {}\n", question.kind, question.before);
+        for conflict in conflicts {
+            self.transcript += &format!("  asked: {:?} {}\n", conflict.kind, conflict.before);
             let page =
-                (0..self.pages.len()).find(|at| self.address_of(*at).as_ref() == Some(&question.address)).unwrap();
-            require(!self.open.contains(&page), Rule::PersonWithKeyWorksUnasked, || question.before.to_string())?;
+                (0..self.pages.len()).find(|at| self.address_of(*at).as_ref() == Some(&conflict.address)).unwrap();
+            require(!self.open.contains(&page), Rule::PersonWithKeyWorksUnasked, || conflict.before.to_string())?;
             let person = self.pages[page].person;
-            match question.candidates.iter().position(|(_, row)| row.phones == company.phones(person)) {
+            match conflict.candidates.iter().position(|(_, row)| row.phones == company.phones(person)) {
                 Some(own) => {
-                    answers.same += &format!("{},", question.candidate_ids()[own]);
+                    answers.same += &format!("{},", conflict.candidate_ids()[own]);
                     self.open.insert(page);
                 }
-                None if company.staff[person].is_omitted => answers.colleague += &format!("{},", question.id()),
-                None => answers.successor += &format!("{},", question.id()),
+                None if company.staff[person].is_omitted => answers.colleague += &format!("{},", conflict.id()),
+                None => answers.successor += &format!("{},", conflict.id()),
             }
         }
         Ok(answers)

@@ -154,7 +154,7 @@ async fn a_row_at_a_listed_phone_can_be_answered_and_a_corrected_spelling_ends_n
     for (name, answer, count) in [("Nan Roth", "same", 1), ("Vera Ott", "colleague", 2), ("Anna Bergk", "", 2)] {
         let people = with_anna(Source::Entered, "Name,Extension\nAnna Berg,5101\n").await;
         let next = format!("Name,Extension\n{name},5101\n");
-        let id = people.preview(&next, false, &Answers::default()).questions[0].id();
+        let id = people.preview(&next, false, &Answers::default()).conflicts[0].id();
         people.import_table(&next, false, &answers(answer, &id)).await;
         people.import_part(&next).await;
         assert_eq!((people.phones_of("anna").concat().as_str(), people.listed().len()), ("5101", count), "{name}");

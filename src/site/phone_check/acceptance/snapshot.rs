@@ -7,7 +7,7 @@ use lyncpin_proto::csta::{Failure, LocalState, Outcome, Service};
 use super::phone::Phone;
 use super::trial::Trial;
 use crate::phone_check::conversation::refusal_at;
-use crate::phone_check::question::ask_about;
+use crate::phone_check::question::query_about;
 
 impl Trial<'_> {
     /// The events have shown that this phone has one call, and holds it.
@@ -18,7 +18,7 @@ impl Trial<'_> {
         }
         // The client cannot ask, because its session answers from the events.
         let snapshot = Service::SnapshotDevice { device: self.test.node.rules.load().device_id(&phone.entry) };
-        let Some(answer) = ask_about(&self.test.node, &self.test.threads, &phone.entry, snapshot).await else {
+        let Some(answer) = query_about(&self.test.node, &self.test.threads, &phone.entry, snapshot).await else {
             return Err(Trouble::new("the phone system does not answer SnapshotDevice", "check its load"));
         };
         let calls = match answer {

@@ -22,7 +22,7 @@ use self::listing::{ListedPhone, Listing};
 use super::phone_view::AppearanceView;
 use super::{PhonePage, shared_phone};
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
-use crate::phone_check::question::{ask_about, ask_link};
+use crate::phone_check::question::{query_about, request_over_link};
 
 /// Phones of one person that are asked whether they are registered.
 const PROBED_MAX: usize = 16;
@@ -149,7 +149,7 @@ impl PhonePage {
 
     async fn probe(&self, system: Option<&str>, devices: Vec<String>) -> Option<Registered> {
         let probe = move |id, link_handle, answer| PhoneProbe::new(id, link_handle, devices, answer);
-        ask_link(&self.threads, self.node.links.pick(system)?, probe).await
+        request_over_link(&self.threads, self.node.links.pick(system)?, probe).await
     }
 
     /// The phones with the number of this entry. `None`: the phone system does not answer now.
@@ -159,7 +159,7 @@ impl PhonePage {
             return Some(Listing::default());
         }
         let device = rules.device_id(&entry.at_phone("*"));
-        Some(match ask_about(&self.node, &self.threads, entry, Service::SnapshotDevice { device }).await? {
+        Some(match query_about(&self.node, &self.threads, entry, Service::SnapshotDevice { device }).await? {
             Outcome::SnapshotDevice { calls, .. } => Listing::read(calls),
             _ => Listing::default(),
         })
@@ -171,7 +171,7 @@ impl PhonePage {
             return None;
         }
         let line = Some(self.node.rules.load().device_id(phone));
-        match ask_about(&self.node, &self.threads, phone, Service::GetCstaFeatures { line }).await? {
+        match query_about(&self.node, &self.threads, phone, Service::GetCstaFeatures { line }).await? {
             Outcome::GetCstaFeatures { features } => Some(features),
             _ => None,
         }

@@ -80,9 +80,9 @@ impl CallBackIndex {
         concerned
     }
 
-    /// The newest pending and settled call-backs of each owner, without duplicates.
+    /// The newest pending and closed call-backs of each owner, without duplicates.
     pub fn newest_of(&self, owners: &[Owner]) -> Vec<Arc<CallBack>> {
-        // All settled call-backs sort before this place.
+        // All closed call-backs sort before this place.
         let first_pending: Place = (true, 0, "".into());
         let mut keys = BTreeSet::new();
         for owner in owners {

@@ -74,7 +74,7 @@ impl PhonePage {
     }
 
     /// Gives the people of a colleague's phone a call-back. `calls`: those that the user's phone has now.
-    pub(in crate::phone_page) async fn ask_to_call_back(
+    pub(in crate::phone_page) async fn request_call_back(
         &self,
         user: &str,
         calls: &[PhoneCallView],
@@ -90,7 +90,7 @@ impl PhonePage {
         let key = format!("{:016x}", fingerprint(content.as_bytes()));
         let listed = self.name_of(&number);
         let is_number_foreign = !listed.is_empty() && listed != name;
-        // Only a conversation that begins later settles it, so the present one does not.
+        // Only a conversation that begins later closes it, so the present one does not.
         let now_ms = self.node.clock.now().0;
         let missed = PhoneCall {
             id: key.clone(),

@@ -124,7 +124,7 @@ impl PhonePage {
         Teams { owners, own_since_ms, account, disputed: holder.disputed, unattended }
     }
 
-    /// The open call-backs and messages of these teams, and those that were settled after the list was cleared.
+    /// The open call-backs and messages of these teams, and those that were closed after the list was cleared.
     pub(super) fn listed_call_backs(&self, teams: &Teams, cleared_ms: u64) -> Vec<CallBack> {
         let newest = self.call_backs.lock().newest_of(&teams.owners);
         let mut listed = Vec::new();
@@ -159,7 +159,7 @@ impl PhonePage {
         if let Some(stored) = &stored
             && stored.value.is_pending()
         {
-            self.settle_if_reached(&stored.value.call);
+            self.close_if_reached(&stored.value.call);
         }
         self.show_changes(&owners);
     }

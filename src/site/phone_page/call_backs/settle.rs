@@ -1,6 +1,6 @@
-//! Settles and reopens call-backs. Both nodes act on each conversation, so each step can be repeated.
+//! Closes and reopens call-backs. Both nodes act on each conversation, so each step can be repeated.
 //!
-//! A conversation with the caller settles the call-backs of the person's teams, those of the group that the caller has now
+//! A conversation with the caller closes the call-backs of the person's teams, those of the group that the caller has now
 //! reached, and those that only the front desk has. The PBX cannot tell a mailbox from a person, so an outgoing call
 //! counts only after [`CONVERSATION_MS`]. A text that has not reached its reader needs Done.
 
@@ -12,7 +12,7 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::calls::{PhoneCall, call_back_key};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::site::Edit;
-use lyncpin_proto::machine::call_back::{CONVERSATION_MS, CallBack, Owner, Settlement};
+use lyncpin_proto::machine::call_back::{CONVERSATION_MS, CallBack, Owner, Closing};
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::party::is_uncertain;
 use lyncpin_proto::machine::person_id::Address;
@@ -77,7 +77,7 @@ fn has_lasted(call: &PhoneCall, began_ms: u64) -> bool {
 }
 
 impl PhonePage {
-    /// Settles the call-backs that this call has answered, if any.
+    /// Closes the call-backs that this call has answered, if any.
     pub(in crate::phone_page) fn note_conversation(&self, call: &PhoneCall) {
         let Some(began_ms) = conversation_ms(call) else { return };
         if !call.is_outgoing || has_lasted(call, began_ms) {
@@ -89,7 +89,7 @@ impl PhonePage {
 
     fn count_conversation(&self, call: &PhoneCall) {
         self.conversations.lock().add(call);
-        self.settle_by_conversation(call);
+        self.close_by_conversation(call);
     }
 
     /// Does not wait for the end of the call, because a colleague might call the same customer meanwhile.
@@ -107,15 +107,15 @@ impl PhonePage {
         });
     }
 
-    /// Settles a new call-back if its caller has been reached in the meantime.
-    pub(super) fn settle_if_reached(&self, lost: &PhoneCall) {
+    /// Closes a new call-back if its caller has been reached in the meantime.
+    pub(super) fn close_if_reached(&self, lost: &PhoneCall) {
         let conversations = self.conversations.lock().after(lost);
         for call in &conversations {
-            self.settle_by_conversation(call);
+            self.close_by_conversation(call);
         }
     }
 
-    fn settle_by_conversation(&self, call: &PhoneCall) {
+    fn close_by_conversation(&self, call: &PhoneCall) {
         let Some(at_ms) = conversation_ms(call) else { return };
         if call.number.is_empty() {
             return;
@@ -137,21 +137,21 @@ impl PhonePage {
             return;
         }
 
-        let settlement = match call.users.first() {
-            Some(user) if call.answered_ms.is_some() => self.settlement_by(user, at_ms),
+        let closing = match call.users.first() {
+            Some(user) if call.answered_ms.is_some() => self.closing_by(user, at_ms),
             // The page shows the name that belongs to this line.
-            _ => Settlement { name: call.answered_by.clone(), person: None, at_ms },
+            _ => Closing { name: call.answered_by.clone(), person: None, at_ms },
         };
-        let settle = move |call_back: &mut CallBack| {
+        let close = move |call_back: &mut CallBack| {
             if call_back.is_answered_at(at_ms) {
-                call_back.settle(&settlement);
+                call_back.close(&closing);
             }
         };
         let itself = self.itself.clone();
         spawn_task(async move {
             for attempt in 1..=ATTEMPTS_MAX {
                 let Some(page) = itself.upgrade() else { return };
-                match page.change_call_backs(&answered, &settle).await {
+                match page.change_call_backs(&answered, &close).await {
                     Ok(()) => return,
                     Err(error) if attempt == ATTEMPTS_MAX => warn!(reason = %error, "a call-back stays open"),
                     Err(_) => drop(page),
@@ -202,37 +202,37 @@ impl PhonePage {
         found
     }
 
-    /// Done: settles the calls from this number that began until this time, or the message of this time.
-    pub(in crate::phone_page) async fn settle_caller(
+    /// Done: closes the calls from this number that began until this time, or the message of this time.
+    pub(in crate::phone_page) async fn close_for_caller(
         &self,
         user: &str,
         number: &str,
         until_ms: u64,
     ) -> Result<(), PhoneError> {
         let meant = self.shown_call_backs(user, number, until_ms).await;
-        let settlement = self.settlement_by(user, self.node.clock.now().0);
-        self.change_call_backs(&meant, &|one| one.settle(&settlement)).await
+        let closing = self.closing_by(user, self.node.clock.now().0);
+        self.change_call_backs(&meant, &|one| one.close(&closing)).await
     }
 
-    /// Settles the calls that this person has only as the front desk, and that began until this time.
-    pub(in crate::phone_page) async fn settle_front_desk(&self, user: &str, until_ms: u64) -> Result<(), PhoneError> {
+    /// Closes the calls that this person has only as the front desk, and that began until this time.
+    pub(in crate::phone_page) async fn close_for_front_desk(&self, user: &str, until_ms: u64) -> Result<(), PhoneError> {
         let teams = self.teams_of(user);
         let mut meant = self.call_backs.lock().all();
         meant.retain(|one| one.is_pending() && teams.owe_as_front_desk(one) && one.call.started_ms <= until_ms);
-        let settlement = self.settlement_by(user, self.node.clock.now().0);
-        let settle = |one: &mut CallBack| {
+        let closing = self.closing_by(user, self.node.clock.now().0);
+        let close = |one: &mut CallBack| {
             if self.is_left_to_front_desk(one) {
-                one.settle(&settlement);
+                one.close(&closing);
             } else {
                 // Clearing the front desk's list must not clear those of its colleagues.
                 one.owed_by.retain(|owner| *owner != Owner::FrontDesk);
             }
         };
-        self.change_call_backs(&meant, &settle).await
+        self.change_call_backs(&meant, &close).await
     }
 
     /// Reopens the last call from this number that began until this time, and the caller's other calls that
-    /// were settled with it.
+    /// were closed with it.
     pub(in crate::phone_page) async fn reopen_caller(
         &self,
         user: &str,
@@ -245,7 +245,7 @@ impl PhonePage {
         };
         let mut meant = self.call_backs_of_contact(number);
         meant.retain(|one| {
-            one.call.key != last.call.key && one.settled_ms.is_some() && one.settled_ms == last.settled_ms
+            one.call.key != last.call.key && one.closed_ms.is_some() && one.closed_ms == last.closed_ms
         });
         meant.push(last);
         let now_ms = self.node.clock.now().0;
@@ -272,9 +272,9 @@ impl PhonePage {
         Vec::new()
     }
 
-    fn settlement_by(&self, user: &str, at_ms: u64) -> Settlement {
+    fn closing_by(&self, user: &str, at_ms: u64) -> Closing {
         let person = Some(self.people.register.person_at(&Address::of(user)));
-        Settlement { name: self.name_or_line(user), person, at_ms }
+        Closing { name: self.name_or_line(user), person, at_ms }
     }
 
     /// The name by which colleagues recognise a user.

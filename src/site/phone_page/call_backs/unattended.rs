@@ -76,7 +76,7 @@ impl PhonePage {
         }
     }
 
-    /// Returns the keys of their records. One that has been settled stays among them, so that it can be reopened.
+    /// Returns the keys of their records. One that has been closed stays among them, so that it can be reopened.
     fn find_unattended(&self, book: Arc<AccountBook>) -> BTreeSet<Arc<str>> {
         let has_front_desk = !self.people.rights.front_desk().is_empty();
         let former = self.call_backs.lock().unattended();
@@ -99,7 +99,7 @@ impl PhonePage {
                 teams.as_ref().is_some_and(|teams| teams.owe_as(owner, call_back))
             }
             Owner::Queue { .. } => true,
-            // If it shares the call-back with people who cannot see it, its Done must settle it.
+            // If it shares the call-back with people who cannot see it, its Done must close it.
             Owner::FrontDesk => call_back.owed_by.len() == 1,
         };
         found.retain(|one| !one.owed_by.iter().any(|owner| attends(owner, one)));

@@ -6,7 +6,7 @@ use lyncpin_admin::routes::responses::{Responses, documented_error};
 use utoipa::{IntoParams, IntoResponses};
 
 use crate::accounts::phone_problem::{PhoneErrorCode, phone_error_response};
-use crate::phone_page::phone_order::{OrderError, PhoneAction, PhoneOrder};
+use crate::phone_page::phone_order::{PhoneCommandError, PhoneAction, CommandRequest};
 
 pub(crate) const ID_HEADER: &str = "lyncpin-command-id";
 pub(crate) const DEADLINE_HEADER: &str = "lyncpin-deadline";
@@ -16,7 +16,7 @@ const ID_BYTES_MAX: usize = 64;
 #[derive(IntoParams)]
 #[into_params(parameter_in = Header)]
 #[expect(dead_code, reason = "only the schema is used")]
-pub(super) struct OrderHeaders {
+pub(super) struct CommandHeaders {
     /// The last time from the events, plus the milliseconds that are left, at most 9000. After it, nothing is sent to
     /// the phone system. Default: 9 s after the request has arrived.
     #[param(rename = "lyncpin-deadline", nullable = false, pattern = "^[0-9a-f]{1,8}\\.[0-9]+$")]
@@ -29,9 +29,9 @@ pub(super) struct OrderHeaders {
 }
 
 /// The statuses that only [`command_error_response`] has, for the OpenAPI document.
-pub(super) struct OrderErrors;
+pub(super) struct CommandErrors;
 
-impl IntoResponses for OrderErrors {
+impl IntoResponses for CommandErrors {
     fn responses() -> Responses {
         let late = "Only with a deadline: it has passed, or is a time of another clock. This copy was not \
             carried out. Another one may be sent with a newer time.";
@@ -44,7 +44,7 @@ impl IntoResponses for OrderErrors {
     }
 }
 
-/// The headers of an order are invalid.
+/// The headers of a command are invalid.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum HeaderError {
     #[error("{ID_HEADER} must have 1 to {ID_BYTES_MAX} letters, digits and hyphens")]
@@ -53,7 +53,7 @@ pub(super) enum HeaderError {
     Deadline,
 }
 
-pub(super) fn read_order(action: PhoneAction, headers: &HeaderMap) -> Result<PhoneOrder, HeaderError> {
+pub(super) fn read_command(action: PhoneAction, headers: &HeaderMap) -> Result<CommandRequest, HeaderError> {
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default());
     let id = text(ID_HEADER);
     if let Some(id) = id
@@ -65,7 +65,7 @@ pub(super) fn read_order(action: PhoneAction, headers: &HeaderMap) -> Result<Pho
         Some(deadline) => Some(deadline.parse().map_err(|_| HeaderError::Deadline)?),
         None => None,
     };
-    Ok(PhoneOrder { action, id: id.map(str::to_owned), deadline, call: None })
+    Ok(CommandRequest { action, id: id.map(str::to_owned), deadline, call: None })
 }
 
 fn is_command_id(id: &str) -> bool {
@@ -73,10 +73,10 @@ fn is_command_id(id: &str) -> bool {
 }
 
 /// Only a client that sends deadlines receives the statuses after which it may send a copy.
-pub(crate) fn command_error_response(error: OrderError, has_deadline: bool) -> Response {
+pub(crate) fn command_error_response(error: PhoneCommandError, has_deadline: bool) -> Response {
     match error {
-        OrderError::Late if has_deadline => phone_error_response(StatusCode::PRECONDITION_FAILED, PhoneErrorCode::Late),
-        OrderError::Unanswered if has_deadline => phone_error_response(StatusCode::BAD_GATEWAY, PhoneErrorCode::NodeSilent),
+        PhoneCommandError::Late if has_deadline => phone_error_response(StatusCode::PRECONDITION_FAILED, PhoneErrorCode::Late),
+        PhoneCommandError::Unanswered if has_deadline => phone_error_response(StatusCode::BAD_GATEWAY, PhoneErrorCode::NodeSilent),
         error => error.into_response(),
     }
 }
@@ -89,10 +89,10 @@ mod tests {
     use crate::phone_page::phone_order::NodeTime;
     use crate::phone_page::phone_view::PhoneCommand;
 
-    fn read(name: &'static str, value: &str) -> Result<PhoneOrder, HeaderError> {
+    fn read(name: &'static str, value: &str) -> Result<CommandRequest, HeaderError> {
         let mut headers = HeaderMap::new();
         headers.insert(name, value.as_bytes().try_into().unwrap());
-        read_order(PhoneAction::Command(PhoneCommand::SeeMissed), &headers)
+        read_command(PhoneAction::Command(PhoneCommand::SeeMissed), &headers)
     }
 
     #[test]

@@ -21,13 +21,13 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::command::{OrderErrors, OrderHeaders, command_error_response, read_order};
+use super::command::{CommandErrors, CommandHeaders, command_error_response, read_command};
 use super::identity::Owner;
 use super::number::NumberSource;
 use super::state::{PhoneState, Shared};
 use crate::accounts::phone_problem::{PhoneError, PhoneErrorCode};
 use crate::phone_page::PhonePage;
-use crate::phone_page::phone_order::{PhoneAction, PhoneOrder};
+use crate::phone_page::phone_order::{PhoneAction, CommandRequest};
 use crate::phone_page::phone_view::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
 
 /// People in one answer of the phone book.
@@ -82,9 +82,9 @@ async fn appearances(
 /// Control another phone. The person's sessions, also that of Lync, move to it.
 #[utoipa::path(
     put, path = "/api/v1/phone/appearance", operation_id = "chooseAppearance", tag = "Phone",
-    params(OrderHeaders),
+    params(CommandHeaders),
     request_body(content = Choice, example = json!({"line": "tel:+14255550101;ext=5101", "device": "5101"})),
-    responses(Executed, OrderErrors),
+    responses(Executed, CommandErrors),
 )]
 async fn choose(
     State(state): Shared,
@@ -92,7 +92,7 @@ async fn choose(
     headers: HeaderMap,
     JsonBody(ChosenPhone(choice)): JsonBody<ChosenPhone>,
 ) -> Response {
-    order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice), None).await
+    submit(state, owner.user.clone(), &headers, PhoneAction::Choose(choice), None).await
 }
 
 /// The query parameters of a command.
@@ -113,9 +113,9 @@ struct CommandParameters {
 /// Send a command to the person's own phone.
 #[utoipa::path(
     post, path = "/api/v1/phone/command", operation_id = "phoneCommand", tag = "Phone",
-    params(OrderHeaders, CommandParameters),
+    params(CommandHeaders, CommandParameters),
     request_body(content = PhoneCommand, example = json!({"do": "call", "number": "5102"})),
-    responses(Executed, OrderErrors),
+    responses(Executed, CommandErrors),
 )]
 async fn command(
     State(state): Shared,
@@ -140,22 +140,22 @@ async fn command(
         };
     }
     let call = if matches!(command, PhoneCommand::PickUp { .. }) { ringing_call } else { parked_call };
-    order(state, owner.user.clone(), &headers, PhoneAction::Command(command), call).await
+    submit(state, owner.user.clone(), &headers, PhoneAction::Command(command), call).await
 }
 
-/// `call`: see [`PhoneOrder::call`].
-async fn order(
+/// `call`: see [`CommandRequest::call`].
+async fn submit(
     state: Arc<PhoneState>,
     user: String,
     headers: &HeaderMap,
     action: PhoneAction,
     call: Option<String>,
 ) -> Response {
-    order_with(state, user, headers, action, call, Done::into_response).await
+    submit_with(state, user, headers, action, call, Done::into_response).await
 }
 
-/// Carries out an action like [`order`], with another answer to a success.
-pub(super) async fn order_with(
+/// Carries out an action like [`submit`], with another answer to a success.
+pub(super) async fn submit_with(
     state: Arc<PhoneState>,
     user: String,
     headers: &HeaderMap,
@@ -163,13 +163,13 @@ pub(super) async fn order_with(
     call: Option<String>,
     success: fn(Done) -> Response,
 ) -> Response {
-    let order = match read_order(action, headers) {
-        Ok(order) => PhoneOrder { call, ..order },
+    let request = match read_command(action, headers) {
+        Ok(request) => CommandRequest { call, ..request },
         Err(error) => return error_response(StatusCode::BAD_REQUEST, error.to_string()),
     };
-    let has_deadline = order.deadline.is_some();
+    let has_deadline = request.deadline.is_some();
     // In a task of its own: if the page is closed, a command must not stop half-way.
-    let done = spawn_task(async move { PhonePage::of(&*state.backend())?.order_anywhere(&user, order).await });
+    let done = spawn_task(async move { PhonePage::of(&*state.backend())?.submit_anywhere(&user, request).await });
     match done.await {
         Ok(Ok(done)) => success(done),
         Ok(Err(error)) => command_error_response(error, has_deadline),

@@ -23,7 +23,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::bearer::Bearer;
-use super::control::order_with;
+use super::control::submit_with;
 use super::state::{PhoneState, Shared};
 use crate::accounts::names::to_sip;
 use crate::accounts::phone_access::error_code_for_page;
@@ -116,5 +116,5 @@ async fn dial(
 
     info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");
     let dialled = |Done { done, pbx_id, .. }| Json(DialledView { done, pbx_id }).into_response();
-    order_with(state, user, &headers, PhoneAction::Dial { number, key }, None, dialled).await
+    submit_with(state, user, &headers, PhoneAction::Dial { number, key }, None, dialled).await
 }

@@ -27,7 +27,7 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use crate::phone_page::people::PeopleChanges;
-use crate::phone_page::phone_order::{NodeTime, PhoneAction, PhoneOrder};
+use crate::phone_page::phone_order::{NodeTime, PhoneAction, CommandRequest};
 use crate::phone_page::phone_view::{PhoneCommand, PhoneView};
 
 /// Sent after this time without a change, so that a page notices a frozen node.
@@ -76,7 +76,7 @@ impl Following {
         let user = self.owner.user.clone();
         // Err: the next poll reads them.
         spawn_task(
-            async move { page?.order_anywhere(&user, PhoneOrder { action, id: None, deadline, call: None }).await },
+            async move { page?.submit_anywhere(&user, CommandRequest { action, id: None, deadline, call: None }).await },
         );
     }
 

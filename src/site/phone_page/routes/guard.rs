@@ -20,7 +20,7 @@ use super::command::{DEADLINE_HEADER, command_error_response};
 use super::state::PhoneState;
 use crate::accounts::phone_problem::{PhoneErrorCode, phone_error_response};
 use crate::people::People;
-use crate::phone_page::phone_order::OrderError;
+use crate::phone_page::phone_order::PhoneCommandError;
 
 /// The checks before each request. A page of another site can neither send the token nor the header that signing in
 /// requires.
@@ -36,7 +36,7 @@ pub(super) async fn guard(
     }
     if let Ok(people) = state.backend().feature::<People>() {
         people.migration.wait().await;
-        people.settle().await;
+        people.wait_for_registry().await;
     }
     if access == Some(Access::SignIn) {
         if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
@@ -86,7 +86,7 @@ fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> 
         Ok(Some(refusal @ PhoneErrorCode::TokenScope)) => phone_error_response(StatusCode::FORBIDDEN, refusal),
         Ok(Some(refusal)) => phone_error_response(StatusCode::UNAUTHORIZED, refusal),
         // For example, this node is starting. The page sends its command again.
-        Err(_) if headers.contains_key(DEADLINE_HEADER) => command_error_response(OrderError::Late, true),
+        Err(_) if headers.contains_key(DEADLINE_HEADER) => command_error_response(PhoneCommandError::Late, true),
         Err(error) => error.into_response(),
     }))
 }

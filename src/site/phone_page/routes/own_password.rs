@@ -73,13 +73,13 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
     state.page()?.accounts.change(change).await?;
 
     let id = owner.sign_in.clone();
-    let settle = move |phone: &mut PersonalPhone| {
+    let finish = move |phone: &mut PersonalPhone| {
         phone.change_sign_in(&id, |stored| {
             stored.account = next.clone();
             stored.next_account = None;
         });
     };
     // Err: the password has changed all the same.
-    let _ = state.change(&owner.user, settle).await;
+    let _ = state.change(&owner.user, finish).await;
     Ok(())
 }

@@ -79,7 +79,7 @@ async fn ask_call_back(
     JsonBody(request): JsonBody<CallBackRequest>,
 ) -> Result<Done, PhoneError> {
     let phone = state.watch(&owner.user)?.borrow().clone();
-    state.page()?.ask_to_call_back(&owner.user, &phone.calls, &request).await?;
+    state.page()?.request_call_back(&owner.user, &phone.calls, &request).await?;
     Ok(Done::new("done"))
 }
 
@@ -106,7 +106,7 @@ async fn settle(
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(DoneRequest { number, at_ms }): JsonBody<DoneRequest>,
 ) -> Result<Done, PhoneError> {
-    state.page()?.settle_caller(&owner.user, &number, at_ms).await?;
+    state.page()?.close_for_caller(&owner.user, &number, at_ms).await?;
     Ok(Done::new("done"))
 }
 
@@ -147,7 +147,7 @@ async fn settle_all(
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(DoneAllRequest { at_ms }): JsonBody<DoneAllRequest>,
 ) -> Result<Done, PhoneError> {
-    state.page()?.settle_front_desk(&owner.user, at_ms).await?;
+    state.page()?.close_for_front_desk(&owner.user, at_ms).await?;
     Ok(Done::new("done"))
 }
 

@@ -218,7 +218,7 @@ impl<C: Controller> Reader<C> {
         // Connecting again from time to time returns to the preferred server.
         let is_due = self.cache.as_ref().is_some_and(|cache| cache.full_due <= Instant::now());
         if !is_due && let Some(server) = self.server().map(ToString::to_string) {
-            match self.ask().await {
+            match self.request().await {
                 Err(cause) if cause.is_of_one_server() => {
                     tracing::debug!(server, reason = %cause, "connecting to Active Directory again");
                 }
@@ -258,10 +258,10 @@ impl<C: Controller> Reader<C> {
     async fn begin(&mut self, at: usize, server: &LdapAddress) -> Result<bool, Cause> {
         self.controller.connect(server).await?;
         self.server = Some(at);
-        self.ask().await
+        self.request().await
     }
 
-    async fn ask(&mut self) -> Result<bool, Cause> {
+    async fn request(&mut self) -> Result<bool, Cause> {
         let state = self.controller.state().await?;
         let domain = domain_of(&self.base(&state));
         if !state.is_global_catalog() && !domain.is_empty() && domain != domain_of(&state.domain) {

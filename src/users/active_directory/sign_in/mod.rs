@@ -135,7 +135,7 @@ impl DomainAccounts {
         }
         let guid = self.find(name).await?.ok_or(NotSignedIn::Unknown)?.guid;
         let _turn = self.turns[fingerprint(guid.to_string().as_bytes()) as usize % CHECKS_MAX].lock().await;
-        let (server, mut answer) = self.servers.ask(&guid.condition(), groups).await?;
+        let (server, mut answer) = self.servers.request(&guid.condition(), groups).await?;
         let person = answer.people.pop().ok_or(NotSignedIn::Unknown)?;
         let account = person.account.name.clone();
         if name::may_mean(&self.service_account, &person) {
@@ -181,7 +181,7 @@ impl DomainAccounts {
 
     async fn with_log_on_name(&self, name: &str) -> Result<Option<Person>, NotRead> {
         let Some(name) = TypedName::read(name) else { return Ok(None) };
-        let (_, Answer { people, forest, .. }) = self.servers.ask(&name.condition(), &[]).await?;
+        let (_, Answer { people, forest, .. }) = self.servers.request(&name.condition(), &[]).await?;
         Ok(name.meant(people, &forest))
     }
 
@@ -195,9 +195,9 @@ impl DomainAccounts {
     pub async fn look_up(&self, ids: &[String], groups: &[String]) -> Result<Answer, NotRead> {
         let conditions: Vec<String> = ids.iter().filter_map(|id| Some(Guid::parse(id)?.condition())).collect();
         let mut conditions = conditions.chunks(ACCOUNTS_MAX).map(|some| format!("(|{})", some.concat()));
-        let (_, mut answer) = self.servers.ask(&conditions.next().unwrap_or_default(), groups).await?;
+        let (_, mut answer) = self.servers.request(&conditions.next().unwrap_or_default(), groups).await?;
         for condition in conditions {
-            answer.people.extend(self.servers.ask(&condition, groups).await?.1.people);
+            answer.people.extend(self.servers.request(&condition, groups).await?.1.people);
         }
         Ok(answer)
     }

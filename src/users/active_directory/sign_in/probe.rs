@@ -26,7 +26,7 @@ impl DomainAccounts {
         if let Some(refusal) = self.servers.wrong_password().await {
             return Err(refusal);
         }
-        let (server, _) = self.servers.ask("", &[]).await?;
+        let (server, _) = self.servers.request("", &[]).await?;
         if server != reached {
             self.first_reachable(&[server]).await?;
         }

@@ -62,6 +62,6 @@ impl DomainAccounts {
     }
 
     async fn people_with(&self, condition: String) -> Result<Vec<Person>, NotRead> {
-        Ok(self.servers.ask(&condition, &[]).await?.1.people)
+        Ok(self.servers.request(&condition, &[]).await?.1.people)
     }
 }

@@ -72,7 +72,7 @@ impl Servers {
     }
 
     /// The people who fit `condition`, and the server that has answered. An empty condition fits no person.
-    pub async fn ask(&self, condition: &str, groups: &[String]) -> Result<(LdapAddress, Answer), NotRead> {
+    pub async fn request(&self, condition: &str, groups: &[String]) -> Result<(LdapAddress, Answer), NotRead> {
         let mut asking = self.asking.lock().await;
         let Asking { connection, server: cached, refused } = &mut *asking;
         if let Some((until, reason)) = refused

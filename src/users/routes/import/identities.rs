@@ -13,7 +13,7 @@ use lyncpin_proto::text::plural::counted;
 use super::plan::{PresentList, key};
 use crate::files::{ImportedRow, is_generated, unused_address};
 use crate::identity::{
-    Answer, Comparison, Description, Extent, Key, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow,
+    Answer, Comparison, Description, Extent, Key, MatchResult, Person, IdentityConflict, Resemblances, Rows, Stake, WithoutRow,
     compare, remove_misplaced_ids,
 };
 use crate::source_rows::SourceRow;
@@ -33,7 +33,7 @@ pub struct Identities {
     /// The entries whose people share a phone with the rows, according to an answer. No later import questions that.
     pub shared_entries: Vec<SourceRow>,
     /// The questions that are held back, with their rows.
-    pub waiting: Vec<Question>,
+    pub waiting: Vec<IdentityConflict>,
     /// The hashes of the addresses whose rows may be a successor's, and so inherit no name, mail address or id.
     pub(super) replaced: BTreeSet<u64>,
 }
@@ -243,31 +243,31 @@ impl Sides {
     }
 
     /// Continues the comparison that has raised these questions.
-    pub fn resume(&mut self, questions: &[Question], is_whole_file: bool) {
+    pub fn resume(&mut self, conflicts: &[IdentityConflict], is_whole_file: bool) {
         self.is_resumed = true;
-        let asked: BTreeMap<&Address, &Question> = questions.iter().map(|one| (&one.address, one)).collect();
+        let asked: BTreeMap<&Address, &IdentityConflict> = conflicts.iter().map(|one| (&one.address, one)).collect();
         let stated: BTreeSet<&Address> = self.groups.iter().map(|rows| &rows.address).collect();
         // Any other person has had their own rows in the same file.
         self.people.retain(|one| is_whole_file || asked.contains_key(&one.address) || stated.contains(&one.address));
         for person in self.people.iter_mut().filter(|person| person.without_row != WithoutRow::CannotWait) {
-            if let Some(question) = asked.get(&person.address) {
-                person.asked = question.is_held_back.then_some(question.kind);
-                person.without_row = if question.is_listed { WithoutRow::KeepsOtherPhones } else { WithoutRow::Leaves };
+            if let Some(conflict) = asked.get(&person.address) {
+                person.conflict_kind = conflict.is_held_back.then_some(conflict.kind);
+                person.without_row = if conflict.is_listed { WithoutRow::KeepsOtherPhones } else { WithoutRow::Leaves };
             }
         }
     }
 
     /// Compares the sides, and gives each question its rows.
-    pub fn compare(&mut self, rows: &[ImportedRow], answered: &[(Question, Answer)]) -> Comparison {
+    pub fn compare(&mut self, rows: &[ImportedRow], answered: &[(IdentityConflict, Answer)]) -> Comparison {
         let answers = BTreeMap::from_iter(answered.iter().map(|(one, answer)| (&one.address, answer)));
         for person in &mut self.people {
             person.answer = answers.get(&person.address).copied().cloned();
         }
         let mut comparison = compare(&self.people, &self.groups, self.extent);
         let enabled = self.enabled_groups();
-        for question in comparison.questions.values_mut() {
-            let groups = Vec::from_iter(question.candidates.iter().map(|(address, _)| enabled[address]));
-            question.rows.imported = self.rows_of(&groups).map(|at| rows[at].clone()).collect();
+        for conflict in comparison.conflicts.values_mut() {
+            let groups = Vec::from_iter(conflict.candidates.iter().map(|(address, _)| enabled[address]));
+            conflict.rows.imported = self.rows_of(&groups).map(|at| rows[at].clone()).collect();
         }
         comparison
     }
@@ -357,7 +357,7 @@ impl Sides {
 
         let mut is_left_out = is_left_out.into_iter();
         rows.retain(|_| is_left_out.next() == Some(false));
-        identities.waiting = comparison.questions.into_values().filter(|question| question.is_held_back).collect();
+        identities.waiting = comparison.conflicts.into_values().filter(|conflict| conflict.is_held_back).collect();
         identities
     }
 }

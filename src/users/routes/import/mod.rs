@@ -180,9 +180,9 @@ async fn import(
         return Ok(error_response(StatusCode::CONFLICT, reason));
     }
 
-    let questions = QuestionsView::new(&plan.questions, &plan.identities.waiting);
+    let conflicts = QuestionsView::new(&plan.conflicts, &plan.identities.waiting);
     if dry_run {
-        return Ok(Json(ImportResult { view: plan.view, questions }).into_response());
+        return Ok(Json(ImportResult { view: plan.view, questions: conflicts }).into_response());
     }
     if let Some(reason) = objection(&plan, replace) {
         return Ok(error_response(StatusCode::CONFLICT, reason));
@@ -194,11 +194,11 @@ async fn import(
     let view = ImportView { is_entered: true, ..std::mem::take(&mut plan.view) };
     users.register().import(plan).await?;
     users.use_list();
-    if let Some(reason) = &questions.held_back {
+    if let Some(reason) = &conflicts.held_back {
         let advice = "the other rows were imported; answer under Users, or run `lyncpin users questions`";
         return Ok(error_response(StatusCode::CONFLICT, format!("{reason}; {advice}")));
     }
-    Ok((detail, Json(ImportResult { view, questions })).into_response())
+    Ok((detail, Json(ImportResult { view, questions: conflicts })).into_response())
 }
 
 fn list_version(users: &Users) -> String {

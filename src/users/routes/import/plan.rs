@@ -24,7 +24,7 @@ use crate::feature::Users;
 use crate::files::{
     Absent, Appearance, CUT_OFF, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated, word_for_phone,
 };
-use crate::identity::{Answer, AnswerError, Answers, Description, Extent, Question, Stake, first_names};
+use crate::identity::{Answer, AnswerError, Answers, Description, Extent, IdentityConflict, Stake, first_names};
 use crate::machine::UserImport;
 use crate::records::{BLOCKED, LEAVERS};
 use crate::source_rows::{self, SourceRow};
@@ -66,8 +66,8 @@ impl PresentList {
 pub struct Plan {
     pub identities: Identities,
     /// Also those that the terms answer.
-    pub questions: Vec<Question>,
-    pub answered: Vec<(Question, Answer)>,
+    pub conflicts: Vec<IdentityConflict>,
+    pub answered: Vec<(IdentityConflict, Answer)>,
     pub replaces: bool,
     employee_ids: Arc<EmployeeIds>,
     /// `None`: they do not change.
@@ -112,36 +112,36 @@ impl Plan {
         let decoded = decoded_names(rows.iter().map(|row| &row.user.person), rules.encoding);
 
         let mut sides = Sides::read(list, &mut rows, terms.replace);
-        let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
-        questions.sort_by_cached_key(|question| question.before.to_string());
-        let answered = answers.assign(&questions)?;
+        let mut conflicts = Vec::from_iter(sides.compare(&rows, &[]).conflicts.into_values());
+        conflicts.sort_by_cached_key(|conflict| conflict.before.to_string());
+        let answered = answers.assign(&conflicts)?;
         let mut plan = Self::with_answers(list, sides, (rows, diagnostics), &answered, terms);
         plan.view.columns = columns;
         plan.view.decoded = decoded;
-        Ok(Self { questions, answered, leavers, ..plan })
+        Ok(Self { conflicts, answered, leavers, ..plan })
     }
 
     /// Imports the rows that wait in these questions, with later answers. `whole_file`: the rows to import instead, and
     /// whether they replace the list.
     pub fn of_waiting_rows(
         list: &PresentList,
-        questions: &[Question],
+        conflicts: &[IdentityConflict],
         whole_file: Option<(Vec<ImportedRow>, bool)>,
-        answered: &[(Question, Answer)],
+        answered: &[(IdentityConflict, Answer)],
     ) -> Self {
         let is_whole_file = whole_file.is_some();
         let (mut rows, replaces) = whole_file.unwrap_or_default();
         if !is_whole_file {
             // The rows of one address may be a candidate in several questions.
             let mut seen = BTreeSet::new();
-            for waiting in questions.iter().map(|question| &question.rows.imported) {
+            for waiting in conflicts.iter().map(|conflict| &conflict.rows.imported) {
                 rows.extend(waiting.iter().filter(|row| !seen.contains(&key(&row.user))).cloned());
                 seen.extend(waiting.iter().map(|row| key(&row.user)));
             }
         }
         let terms = Terms { replace: replaces, ..Terms::default() };
         let mut sides = Sides::read(list, &mut rows, replaces);
-        sides.resume(questions, is_whole_file);
+        sides.resume(conflicts, is_whole_file);
         Self::with_answers(list, sides, (rows, Vec::new()), answered, terms)
     }
 
@@ -170,7 +170,7 @@ impl Plan {
         list: &PresentList,
         mut sides: Sides,
         (mut rows, mut diagnostics): (Vec<ImportedRow>, Vec<Diagnostic>),
-        answered: &[(Question, Answer)],
+        answered: &[(IdentityConflict, Answer)],
         terms: Terms<'_>,
     ) -> Self {
         let results = sides.compare(&rows, answered);

@@ -73,7 +73,7 @@ fn each_party_of_a_conference_acts_for_itself_only() {
                 }
             };
             theirs.push(rings(guest).await);
-            site.ask_pbx(Request::Answer { device: Some(device.into()), call: None }).await;
+            site.pbx_request(Request::Answer { device: Some(device.into()), call: None }).await;
             sees(alice, &call, Some(Phase::Talking)).await;
             let joined = match conference.as_deref() {
                 None => call,
@@ -124,7 +124,7 @@ fn a_session_that_is_opened_too_late_is_deleted() {
         let (_, logins) = centre.sessions_of("lyncpin");
         // Longer than `request_timeout_ms`.
         centre.set_login_delay(Duration::from_millis(5_500));
-        site.ask_pbx(Request::SwitchOver).await;
+        site.pbx_request(Request::SwitchOver).await;
         until("the gateway logs in", || centre.sessions_of("lyncpin").1 > logins).await;
         centre.set_login_delay(Duration::ZERO);
         until("it logs in again", || centre.sessions_of("lyncpin").1 > logins + 1 && site.is_up()).await;
@@ -142,11 +142,11 @@ fn a_phone_whose_queue_cannot_be_watched_is_out_of_service() {
             centre.set_queue_state("5101", state);
             is_in_service(alice, false).await;
             centre.set_queue_state("5101", 1);
-            site.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
+            site.pbx_request(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
             is_in_service(alice, true).await;
             let call = rings(alice).await;
             assert_eq!(centre.station_of("5101").as_deref(), Some("5101"));
-            site.ask_pbx(Request::Hangup { device: "5101".into(), call: None }).await;
+            site.pbx_request(Request::Hangup { device: "5101".into(), call: None }).await;
             sees(alice, &call, None).await;
         }
     });
@@ -157,12 +157,12 @@ fn switching_off_changes_only_a_status_that_is_on() {
     run(&accounts(&[]), async |site| {
         let alice = &site.users[0];
         alice.sign_in().await.unwrap();
-        let status = async || match site.ask_pbx(Request::Statuses { users: vec!["5101".into()] }).await {
+        let status = async || match site.pbx_request(Request::Statuses { users: vec!["5101".into()] }).await {
             Reply::Statuses { mut statuses } => statuses.remove(0).status,
             other => panic!("{other:?}"),
         };
         for chosen in ["At Lunch", "Available, No ACD"] {
-            site.ask_pbx(Request::SetStatus { user: "5101".into(), status: chosen.into() }).await;
+            site.pbx_request(Request::SetStatus { user: "5101".into(), status: chosen.into() }).await;
             assert!(alice.forward(None).await.unwrap().is_done());
             assert_eq!(status().await, chosen);
         }
@@ -177,7 +177,7 @@ fn every_request_has_the_form_that_icws_and_its_proxy_expect() {
     run(&accounts(&[]), async |site| {
         all_sign_in(site).await;
         let alice = &site.users[0];
-        site.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
+        site.pbx_request(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
         let answered = alice.answer(&rings(alice).await).await.unwrap();
         assert_eq!((site.pbx.centre().complaints(), answered.is_done()), (vec![], true));
     });

@@ -57,8 +57,8 @@ impl Site {
         gateway::links_are_up(&self.gateway)
     }
 
-    async fn ask_pbx(&self, request: Request) -> Reply {
-        pbx::order(&self.pbx, request).await
+    async fn pbx_request(&self, request: Request) -> Reply {
+        pbx::execute(&self.pbx, request).await
     }
 
     /// Waits until each client shows its phone's calls, and no others.
@@ -153,7 +153,7 @@ fn a_user_dials_answers_holds_and_sends_digits() {
         does(alice, Service::HoldCall { call: at(&call, alice) }).await;
         sees(alice, &call, Some(Phase::Held)).await;
         // The phone takes another call, and the user goes back and forth.
-        site.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
+        site.pbx_request(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
         let second = rings(alice).await;
         assert!(alice.answer(&second).await.unwrap().is_done());
         sees(alice, &second, Some(Phase::Talking)).await;
@@ -249,11 +249,11 @@ fn forwarding_and_do_not_disturb_are_statuses_of_the_user() {
         assert_eq!(disturb().await, Outcome::GetDoNotDisturb { on: true });
         assert!(alice.forward(Some(&bob.line())).await.unwrap().is_done());
         assert_eq!(disturb().await, Outcome::GetDoNotDisturb { on: false });
-        site.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
+        site.pbx_request(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
         let ringing = rings(bob).await;
         assert!(bob.hang_up(&ringing).await.unwrap().is_done());
         assert!(alice.forward(None).await.unwrap().is_done());
-        site.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
+        site.pbx_request(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
         rings(alice).await;
         is_clean(&[alice, bob]);
     });
@@ -319,9 +319,9 @@ fn a_switchover_keeps_the_calls_and_leaves_no_ghost() {
         ] {
             let ups = site.gateway.node().links.iter().next().unwrap().times_up();
             let before = ups.load(std::sync::atomic::Ordering::Relaxed);
-            site.ask_pbx(fault.clone()).await;
+            site.pbx_request(fault.clone()).await;
             if fault == Request::SwitchOver {
-                site.ask_pbx(Request::Hangup { device: "5103".into(), call: None }).await;
+                site.pbx_request(Request::Hangup { device: "5103".into(), call: None }).await;
             }
             // Broken connections alone do not end the session.
             if !matches!(fault, Request::Drop { .. }) {
@@ -349,7 +349,7 @@ fn a_number_is_dialled_at_most_once_when_the_connection_breaks() {
             let number = format!("+1206555{:04}", 100 + round);
             let breaks = async {
                 tokio::time::sleep(Duration::from_micros(round * 300)).await;
-                site.ask_pbx(Request::Drop { link: "ic1".into() }).await;
+                site.pbx_request(Request::Drop { link: "ic1".into() }).await;
             };
             let (placed, ()) = tokio::join!(alice.make_call(&number), breaks);
             until("the link is up", || site.is_up()).await;

@@ -12,7 +12,7 @@ use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
 use lyncpin_admin::view::{LinkView, RefusalView, SessionView};
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::sort_order::SortOrder;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
@@ -52,7 +52,7 @@ struct Parameters {
     like: String,
     /// A column by which the list is sorted; -user: from its last value. Without it, the order is that of addresses.
     #[param(value_type = Option<String>, pattern = "^-?(user|device|calls|node|link)$", example = "-calls")]
-    sort: Option<Order<SessionColumn>>,
+    sort: Option<SortOrder<SessionColumn>>,
     #[param(default = json!(SESSIONS_USUAL), maximum = 10_000)]
     max: Option<usize>,
 }

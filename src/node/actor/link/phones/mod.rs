@@ -22,7 +22,7 @@ mod tests;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Features, Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
@@ -93,8 +93,8 @@ pub struct Request {
     /// The session of this node for which it is sent.
     pub session: Option<SessionId>,
     /// Set if that session receives the result.
-    pub ask: Option<ServiceId>,
-    /// Must be returned to [`Phones::settle`] with the result.
+    pub request_id: Option<RequestId>,
+    /// Must be returned to [`Phones::complete`] with the result.
     pub receipt: Option<Receipt>,
 }
 
@@ -341,13 +341,13 @@ impl Phones {
         }
     }
 
-    fn confirm(&self, question: &Synchronise) -> Option<Outcome> {
-        let (part, device) = Part::read_by(&question.service)?;
-        self.all.get(device)?.picture.confirm(part, question.recorded?)
+    fn confirm(&self, query: &Synchronise) -> Option<Outcome> {
+        let (part, device) = Part::read_by(&query.service)?;
+        self.all.get(device)?.picture.confirm(part, query.recorded?)
     }
 
-    fn answer(&mut self, session: SessionId, ask: ServiceId, result: Result<Outcome, LinkFailed>) {
-        self.notices.push(Notice::Deliver(session, FromLink::Settled { ask, result }));
+    fn answer(&mut self, session: SessionId, request_id: RequestId, result: Result<Outcome, LinkFailed>) {
+        self.notices.push(Notice::Deliver(session, FromLink::Completed { request_id, result }));
     }
 
     fn entry(&mut self, device: &Arc<str>) -> &mut Phone {

@@ -102,7 +102,7 @@ impl Phone {
     pub fn requester(&self) -> Option<SessionId> {
         let mut first = None;
         for subscriber in &self.subscribers {
-            if matches!(subscriber.stage, Stage::Asking(_)) {
+            if matches!(subscriber.stage, Stage::Requesting(_)) {
                 return Some(subscriber.session.clone());
             }
             if first.is_none() && subscriber.purpose().is_none() {
@@ -143,7 +143,7 @@ impl Phone {
     /// 4. A silent monitor is probed.
     /// 5. A standby reads the settings in advance.
     pub fn next_step(&self, abilities: &Abilities) -> Option<(Priority, Step)> {
-        let is_asked = self.subscribers.iter().any(|subscriber| matches!(subscriber.stage, Stage::Asking(_)));
+        let is_asked = self.subscribers.iter().any(|subscriber| matches!(subscriber.stage, Stage::Requesting(_)));
         if self.has_open_request || (self.retry_at.is_some() && (!is_asked || self.room_retries > 0)) {
             return None;
         }
@@ -216,9 +216,9 @@ impl Phone {
         for subscriber in &mut self.subscribers {
             let session = &subscriber.session;
             match &mut subscriber.stage {
-                Stage::Asking(ask) => {
+                Stage::Requesting(request_id) => {
                     let result = Ok(Outcome::MonitorStart { xref: xref.to_string(), existing_calls: None });
-                    notices.push(Notice::Deliver(session.clone(), FromLink::Settled { ask: *ask, result }));
+                    notices.push(Notice::Deliver(session.clone(), FromLink::Completed { request_id: *request_id, result }));
                     let out_of_service = self.picture.out_of_service.as_deref().cloned();
                     for body in out_of_service.into_iter().chain(std::mem::take(&mut subscriber.undelivered)) {
                         notices.push(event_for(session, xref, body));
@@ -307,7 +307,7 @@ impl Phone {
 
     /// Whether the request is repeated after a limit of monitors. A client whose first monitor is refused does not ask again.
     pub fn waits_for_room(&mut self) -> bool {
-        let has_sign_in = self.subscribers.iter().any(|one| one.is_new && matches!(one.stage, Stage::Asking(_)));
+        let has_sign_in = self.subscribers.iter().any(|one| one.is_new && matches!(one.stage, Stage::Requesting(_)));
         let waits = has_sign_in && self.room_retries < ROOM_RETRIES_MAX;
         self.room_retries += u8::from(waits);
         waits
@@ -328,8 +328,8 @@ impl Phone {
         for subscriber in &mut self.subscribers {
             let session = subscriber.session.clone();
             match &mut subscriber.stage {
-                Stage::Asking(ask) => {
-                    notices.push(Notice::Deliver(session, FromLink::Settled { ask: *ask, result: result.clone() }));
+                Stage::Requesting(request_id) => {
+                    notices.push(Notice::Deliver(session, FromLink::Completed { request_id: *request_id, result: result.clone() }));
                     subscriber.stage = if is_lasting || subscriber.is_new {
                         Stage::Notified
                     } else {
@@ -392,8 +392,8 @@ impl Phone {
         for subscriber in &mut subscribers {
             subscriber.forget_events();
             subscriber.is_new = false;
-            if let Stage::Asking(ask) = subscriber.stage {
-                let lost = FromLink::Settled { ask, result: Err(LinkFailed::Lost) };
+            if let Stage::Requesting(request_id) = subscriber.stage {
+                let lost = FromLink::Completed { request_id, result: Err(LinkFailed::Lost) };
                 notices.push(Notice::Deliver(subscriber.session.clone(), lost));
             }
             match &mut subscriber.stage {

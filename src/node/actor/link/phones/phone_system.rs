@@ -25,18 +25,18 @@ impl Phones {
     pub fn next_request(&mut self, now: Moment) -> Option<Request> {
         match self.queue.pop()? {
             (priority, Job::Phone(device)) => self.request_for(device, priority, now),
-            (_, Job::Question(question)) => {
-                if let Some(outcome) = self.confirm(&question) {
-                    self.answer(question.session, question.ask, Ok(outcome));
+            (_, Job::Query(query)) => {
+                if let Some(outcome) = self.confirm(&query) {
+                    self.answer(query.session, query.request_id, Ok(outcome));
                     return None;
                 }
-                Some(self.pass(question.session, question.ask, question.service, now))
+                Some(self.pass(query.session, query.request_id, query.service, now))
             }
             // The id belongs to the monitor of a phone by now.
             (_, Job::Stop(xref)) if self.by_xref.contains_key(&xref) => None,
             (_, Job::Stop(xref)) => {
                 let service = Service::MonitorStop { xref: xref.to_string() };
-                Some(Request { service, session: None, ask: None, receipt: Some(Receipt::Stop { device: None, xref }) })
+                Some(Request { service, session: None, request_id: None, receipt: Some(Receipt::Stop { device: None, xref }) })
             }
         }
     }
@@ -82,11 +82,11 @@ impl Phones {
             }
         };
         phone.has_open_request = true;
-        Some(Request { service, session: phone.requester(), ask: None, receipt: Some(receipt) })
+        Some(Request { service, session: phone.requester(), request_id: None, receipt: Some(receipt) })
     }
 
     /// Handles the result of a request. [`Phones::interrupt`] must follow a lost one.
-    pub fn settle(&mut self, receipt: Receipt, result: &Result<Outcome, LinkFailed>, now: Moment) {
+    pub fn complete(&mut self, receipt: Receipt, result: &Result<Outcome, LinkFailed>, now: Moment) {
         if *result == Err(LinkFailed::Lost) {
             return;
         }
@@ -320,8 +320,8 @@ impl Phones {
     /// The link is lost, with all monitors and open requests. The queue is filled for its return.
     pub fn interrupt(&mut self, now: Moment) {
         while let Some((_, job)) = self.queue.pop() {
-            if let Job::Question(question) = job {
-                self.answer(question.session, question.ask, Err(LinkFailed::Lost));
+            if let Job::Query(query) = job {
+                self.answer(query.session, query.request_id, Err(LinkFailed::Lost));
             }
         }
         self.by_xref.clear();

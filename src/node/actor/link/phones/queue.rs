@@ -43,7 +43,7 @@ pub enum Job {
     /// The request that this phone needs when its turn comes.
     Phone(Arc<str>),
     /// A session's request for its phone's calls or settings.
-    Question(Box<Synchronise>),
+    Query(Box<Synchronise>),
     /// The cross-reference id of a monitor that belongs to no phone of the table.
     Stop(Arc<str>),
 }

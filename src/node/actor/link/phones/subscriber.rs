@@ -3,7 +3,7 @@
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use lyncpin_cti::ServiceId;
+use lyncpin_cti::RequestId;
 use lyncpin_proto::csta::{CallInSnapshot, EventBody, LocalState};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::call::Calls;
@@ -41,7 +41,7 @@ pub struct Subscriber {
 pub enum Stage {
     /// The session does not run at this node.
     Expected(Expectation),
-    Asking(ServiceId),
+    Requesting(RequestId),
     /// The session knows its monitor by this id, even if the phone gets another monitor.
     Served {
         xref: Arc<str>,

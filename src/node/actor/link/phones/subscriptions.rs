@@ -1,6 +1,6 @@
 //! How the table takes the subscriptions and requests of sessions.
 
-use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_cti::{LinkFailed, RequestId};
 use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::{Moment, SessionId};
 use tokio::sync::mpsc;
@@ -79,7 +79,7 @@ impl Phones {
     pub fn subscribe(
         &mut self,
         session: &SessionId,
-        ask: ServiceId,
+        request_id: RequestId,
         device: &str,
         occasion: Occasion,
         has_calls: bool,
@@ -99,7 +99,7 @@ impl Phones {
         subscriber.has_calls = has_calls;
         subscriber.is_new = is_new;
         subscriber.awaits_first_snapshot = occasion != Occasion::Test;
-        if let Stage::Asking(earlier) = std::mem::replace(&mut subscriber.stage, Stage::Asking(ask)) {
+        if let Stage::Requesting(earlier) = std::mem::replace(&mut subscriber.stage, Stage::Requesting(request_id)) {
             // The new MonitorStart replaces an earlier one, which still needs its result.
             self.answer(session.clone(), earlier, Err(LinkFailed::NotSent));
         }
@@ -141,27 +141,27 @@ impl Phones {
         }
     }
 
-    /// Answers a session's question from the picture, or queues it.
-    pub fn ask(&mut self, mut question: Synchronise) {
-        let priority = self.prepare_question(&mut question);
-        match self.confirm(&question) {
-            Some(outcome) => self.answer(question.session, question.ask, Ok(outcome)),
-            None => self.queue.push_back(priority, Job::Question(Box::new(question))),
+    /// Answers a session's query from the picture, or queues it.
+    pub fn query(&mut self, mut query: Synchronise) {
+        let priority = self.prepare_query(&mut query);
+        match self.confirm(&query) {
+            Some(outcome) => self.answer(query.session, query.request_id, Ok(outcome)),
+            None => self.queue.push_back(priority, Job::Query(Box::new(query))),
         }
     }
 
-    /// Returns the priority of a question. For a snapshot, it also decides whether the picture may answer.
-    fn prepare_question(&mut self, question: &mut Synchronise) -> Priority {
-        let device = match Part::read_by(&question.service) {
+    /// Returns the priority of a query. For a snapshot, it also decides whether the picture may answer.
+    fn prepare_query(&mut self, query: &mut Synchronise) -> Priority {
+        let device = match Part::read_by(&query.service) {
             Some((Part::Calls, device)) => device,
             Some(_) => return Priority::Settings,
             None => return Priority::Calls,
         };
-        let Some(subscriber) = self.subscriber(&question.session, device) else { return Priority::Calls };
+        let Some(subscriber) = self.subscriber(&query.session, device) else { return Priority::Calls };
 
         let is_first = std::mem::take(&mut subscriber.awaits_first_snapshot);
         // A later snapshot checks the events, and so does that of a test. The picture cannot do that.
-        question.recorded = if is_first && !subscriber.has_calls { Some(false) } else { None };
+        query.recorded = if is_first && !subscriber.has_calls { Some(false) } else { None };
         if subscriber.has_calls || (is_first && !subscriber.is_new) {
             return Priority::Calls;
         }
@@ -170,14 +170,14 @@ impl Phones {
     }
 
     /// The request for a session's service that goes to the phone system now. The picture learns from its result.
-    pub fn pass(&mut self, session: SessionId, ask: ServiceId, service: Service, now: Moment) -> Request {
+    pub fn pass(&mut self, session: SessionId, request_id: RequestId, service: Service, now: Moment) -> Request {
         let read = Part::read_by(&service);
         if service.changes_world() || matches!(read, Some((Part::Calls, _))) {
             self.change_subscriptions(&session, now, |subscriber| subscriber.awaits_first_snapshot = false);
         }
         let receipt =
             read.map(|(part, device)| Receipt::Read { device: device.into(), part, seq: self.seq, is_own: false });
-        Request { service, session: Some(session), ask: Some(ask), receipt }
+        Request { service, session: Some(session), request_id: Some(request_id), receipt }
     }
 
     /// See [`messages::Release`].

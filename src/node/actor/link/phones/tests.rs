@@ -29,7 +29,7 @@ fn device(n: usize) -> String {
 #[derive(Debug, Default)]
 struct Client {
     is_up: bool,
-    open: Option<ServiceId>,
+    open: Option<RequestId>,
     xref: Option<String>,
     shows_call: bool,
 }
@@ -46,7 +46,7 @@ struct Site {
     granted: usize,
     now: Moment,
     clients: BTreeMap<usize, Client>,
-    asks: u64,
+    requests: u64,
     unanswered: VecDeque<Request>,
     /// The device of each monitor.
     monitors: BTreeMap<String, String>,
@@ -56,27 +56,27 @@ struct Site {
 }
 
 impl Site {
-    fn next_ask(&mut self, n: usize) -> ServiceId {
-        self.asks += 1;
-        self.clients.get_mut(&n).unwrap().open = Some(ServiceId(self.asks));
-        ServiceId(self.asks)
+    fn next_request_id(&mut self, n: usize) -> RequestId {
+        self.requests += 1;
+        self.clients.get_mut(&n).unwrap().open = Some(RequestId(self.requests));
+        RequestId(self.requests)
     }
 
     fn start(&mut self, n: usize, occasion: Occasion) {
         let client = self.clients.entry(n).or_default();
         (client.is_up, client.xref) = (true, None);
         let has_calls = client.shows_call;
-        let ask = self.next_ask(n);
+        let request_id = self.next_request_id(n);
         let known_calls = Vec::from_iter(has_calls.then(|| "1".to_owned()));
         self.table.replay_calls(&session(n), &device(n), &known_calls);
-        self.table.subscribe(&session(n), ask, &device(n), occasion, has_calls, self.now);
+        self.table.subscribe(&session(n), request_id, &device(n), occasion, has_calls, self.now);
     }
 
-    fn ask(&mut self, n: usize, part: Part, recorded: Option<bool>) {
-        let ask = self.next_ask(n);
-        self.table.ask(Synchronise {
+    fn query(&mut self, n: usize, part: Part, recorded: Option<bool>) {
+        let request_id = self.next_request_id(n);
+        self.table.query(Synchronise {
             session: session(n),
-            ask,
+            request_id,
             service: part.service(device(n)),
             recorded,
             is_sign_in: false,
@@ -105,12 +105,12 @@ impl Site {
         let n = to.as_str().parse().unwrap();
         let Some(client) = self.clients.get_mut(&n) else { return };
         match message {
-            FromLink::Settled { ask, result } if client.open == Some(ask) => {
+            FromLink::Completed { request_id, result } if client.open == Some(request_id) => {
                 client.open = None;
                 match result {
                     Ok(Outcome::MonitorStart { xref, .. }) => {
                         client.xref = Some(xref);
-                        self.ask(n, Part::Calls, None);
+                        self.query(n, Part::Calls, None);
                     }
                     Ok(Outcome::SnapshotDevice { calls, .. }) => client.shows_call = !calls.is_empty(),
                     _ => {}
@@ -165,7 +165,7 @@ impl Site {
     }
 
     fn answer(&mut self, is_busy: bool) {
-        let Some(Request { service, session, ask, receipt }) = self.unanswered.pop_front() else { return };
+        let Some(Request { service, session, request_id, receipt }) = self.unanswered.pop_front() else { return };
         let name = service.name();
         let (device, outcome) = match service {
             Service::MonitorStart { .. } if is_busy => (String::new(), Outcome::Failed(Failure::resource_busy())),
@@ -192,9 +192,9 @@ impl Site {
         };
         self.log.push(format!("{name} {device}"));
         let result = Ok(outcome);
-        self.table.settle(receipt.unwrap(), &result, self.now);
-        if let (Some(session), Some(ask)) = (session, ask) {
-            self.deliver(&session, FromLink::Settled { ask, result });
+        self.table.complete(receipt.unwrap(), &result, self.now);
+        if let (Some(session), Some(request_id)) = (session, request_id) {
+            self.deliver(&session, FromLink::Completed { request_id, result });
         }
     }
 
@@ -363,11 +363,11 @@ fn a_standby_asks_only_for_what_differs_from_the_record() {
     site.report(0, EventBody::DoNotDisturb { device: DeviceRef::NotKnown, on: true });
     site.start(0, Occasion::Recovery);
     site.execute_notices();
-    site.ask(0, Part::DoNotDisturb, Some(true));
-    site.ask(0, Part::Forwarding, Some(false));
+    site.query(0, Part::DoNotDisturb, Some(true));
+    site.query(0, Part::Forwarding, Some(false));
     assert!(site.finish().is_empty());
-    site.ask(0, Part::DoNotDisturb, Some(false));
-    site.ask(0, Part::Forwarding, Some(true));
+    site.query(0, Part::DoNotDisturb, Some(false));
+    site.query(0, Part::Forwarding, Some(true));
     assert_eq!(site.finish(), ["GetDoNotDisturb 0", "GetForwarding 0"]);
 }
 
@@ -376,7 +376,7 @@ fn a_monitor_that_has_ended_without_a_message_is_renewed() {
     let test: fn(&mut Site) = |site| site.start(3, Occasion::Test);
     let unreported_call: fn(&mut Site) = |site| {
         site.begin_or_end_call(0);
-        site.ask(0, Part::Calls, None);
+        site.query(0, Part::Calls, None);
     };
     let id_used_again: fn(&mut Site) = |site| site.start(1, Occasion::SignIn);
     for (case, reveal) in [test, unreported_call, id_used_again].into_iter().enumerate() {
@@ -398,7 +398,7 @@ fn a_monitor_that_has_ended_without_a_message_is_renewed() {
 fn a_snapshot_that_is_only_ahead_of_its_event_renews_nothing() {
     let mut site = Site::with_sessions(&[0]);
     site.in_call.insert(device(0));
-    site.ask(0, Part::Calls, None);
+    site.query(0, Part::Calls, None);
     assert_eq!(site.finish(), ["SnapshotDevice 0"]);
     site.begin_or_end_call(0);
     site.wait(EVENT_DELAY_MAX_MS);
@@ -457,7 +457,7 @@ fn a_second_call_is_replayed_unless_its_monitor_has_ended_since() {
         site.expect(0, Purpose::Switchover);
         site.finish();
         site.table.replay_calls(&session(0), "0", &["2".to_owned()]);
-        site.table.subscribe(&session(0), ServiceId(1), "0", Occasion::Recovery, true, site.now);
+        site.table.subscribe(&session(0), RequestId(1), "0", Occasion::Recovery, true, site.now);
         let mut replayed = Vec::new();
         for notice in site.table.take_notices() {
             if let Notice::Deliver(_, FromLink::Event(event)) = notice {

@@ -14,7 +14,7 @@ const SETTLES_MS: u64 = 300;
 /// open, each answer causes a request that belongs to no session.
 #[derive(Default)]
 struct Lines {
-    open: Option<Ticket>,
+    open: Option<InvokeId>,
     answers: u32,
     done_at: Option<Moment>,
 }
@@ -26,10 +26,10 @@ impl Driver for Lines {
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         assert_eq!(bytes, b"ok\n");
-        let Some(ticket) = self.open else { return Ok(vec![Output::WriteToAct(b"status\n".to_vec())]) };
+        let Some(invoke_id) = self.open else { return Ok(vec![Output::WriteToAct(b"status\n".to_vec())]) };
         self.answers += 1;
         if self.answers == 1 {
-            return Ok(vec![Output::WriteFor { ticket, bytes: b"second\n".to_vec() }]);
+            return Ok(vec![Output::WriteFor { invoke_id, bytes: b"second\n".to_vec() }]);
         }
         self.done_at = Some(now.after_ms(SETTLES_MS));
         Ok(Vec::new())
@@ -38,21 +38,21 @@ impl Driver for Lines {
     fn send_own(&mut self, request: LinkRequest, _: Moment) -> Result<Vec<Output>, EncodeError> {
         Ok(match request {
             LinkRequest::Login => vec![Output::Received(Received::Granted { duration_ms: 0, resumed: false })],
-            LinkRequest::AskStatus => vec![Output::Received(Received::Status(SystemStatus::Usable))],
+            LinkRequest::QueryStatus => vec![Output::Received(Received::Status(SystemStatus::Usable))],
             _ => Vec::new(),
         })
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
+    fn send(&mut self, invoke_id: InvokeId, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
         if matches!(service, Service::GetDoNotDisturb { .. }) {
             let outcome = Outcome::GetDoNotDisturb { on: false };
-            return Ok(vec![Output::Received(Received::Answer { ticket, outcome })]);
+            return Ok(vec![Output::Received(Received::Answer { invoke_id, outcome })]);
         }
-        self.open = Some(ticket);
-        Ok(vec![Output::WriteFor { ticket, bytes: b"first\n".to_vec() }])
+        self.open = Some(invoke_id);
+        Ok(vec![Output::WriteFor { invoke_id, bytes: b"first\n".to_vec() }])
     }
 
-    fn abandon(&mut self, _: Ticket, _: Moment) {
+    fn abandon(&mut self, _: InvokeId, _: Moment) {
         self.open = None;
     }
 
@@ -64,7 +64,7 @@ impl Driver for Lines {
 
     fn tick(&mut self, _: Moment) -> Result<Vec<Output>, LinkBroken> {
         self.done_at = None;
-        let answer = |ticket| Output::Received(Received::Answer { ticket, outcome: Outcome::AnswerCall });
+        let answer = |invoke_id| Output::Received(Received::Answer { invoke_id, outcome: Outcome::AnswerCall });
         Ok(self.open.take().map(answer).into_iter().collect())
     }
 }
@@ -85,11 +85,11 @@ fn a_service_may_take_several_exchanges_and_end_by_a_timer() {
         assert_eq!(pbx.raw().await, b"second\n");
         pbx.write(b"ok\n").await;
         let sent_at = Instant::now();
-        assert_eq!(alice.next().await, settled(1, Ok(Outcome::AnswerCall)));
+        assert_eq!(alice.next().await, completed(1, Ok(Outcome::AnswerCall)));
         assert!(sent_at.elapsed() >= Duration::from_millis(SETTLES_MS), "{:?}", sent_at.elapsed());
         // A service that the driver can answer by itself.
         rig.invoke("alice", 2, Service::GetDoNotDisturb { device: "5101".into() });
-        assert_eq!(alice.next().await, settled(2, Ok(Outcome::GetDoNotDisturb { on: false })));
+        assert_eq!(alice.next().await, completed(2, Ok(Outcome::GetDoNotDisturb { on: false })));
     });
 }
 
@@ -106,7 +106,7 @@ fn a_node_without_a_lease_does_not_finish_an_open_service() {
         assert_eq!(pbx.raw().await, b"first\n");
         may_act.store(false, Ordering::Relaxed);
         pbx.write(b"ok\n").await;
-        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::TimedOut)), "what became of it is unknown");
+        assert_eq!(alice.next().await, completed(1, Err(LinkFailed::TimedOut)), "what became of it is unknown");
         assert!(pbx.has_nothing_to_read().await);
     });
 }

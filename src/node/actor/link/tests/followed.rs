@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::rig::{self, PbxEnd, Probe, Rig, fast, in_stopped_time, monitor, snapshot};
-use super::{back_in_service, monitoring, settled};
+use super::{back_in_service, monitoring, completed};
 use crate::actor::link::phones::{REFUSED_MS, RETENTION_MS, SWITCHOVER_RETENTION_MS};
 use crate::actor::messages::{Follow, FromLink, Phone, Prepare, Purpose, Release};
 
@@ -63,7 +63,7 @@ async fn starts_her_own(rig: &mut Rig, pbx: &mut PbxEnd) {
     let mut alice = rig.bind_up("alice").await;
     rig.invoke("alice", 1, monitor("5101"));
     pbx.answer_monitor("8").await;
-    assert_eq!(alice.next().await, settled(1, monitoring("8")));
+    assert_eq!(alice.next().await, completed(1, monitoring("8")));
 }
 
 fn no_calls() -> Outcome {
@@ -89,7 +89,7 @@ async fn start_alice(rig: &mut Rig, has_calls: bool) -> Probe {
     let mut alice = rig.bind_with("alice", has_calls).await;
     assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
     rig.synchronise("alice", 1, monitor("alice"));
-    assert_eq!(alice.next().await, settled(1, monitoring("alice")));
+    assert_eq!(alice.next().await, completed(1, monitoring("alice")));
     alice
 }
 
@@ -107,9 +107,9 @@ fn an_idle_phone_needs_one_snapshot_for_the_table_and_its_session() {
         let (mut rig, mut pbx) = taken_over(no_calls()).await;
         let mut alice = start_alice(&mut rig, false).await;
         rig.invoke("alice", 2, Service::GetDoNotDisturb { device: "alice".into() });
-        let _question = pbx.service().await;
+        let _query = pbx.service().await;
         assert!(!is_snapshot_sent(&rig, &mut pbx).await);
-        assert_eq!(alice.next().await, settled(9, Ok(no_calls())));
+        assert_eq!(alice.next().await, completed(9, Ok(no_calls())));
         assert!(is_snapshot_sent(&rig, &mut pbx).await, "it is handed over only once");
     });
 }
@@ -176,7 +176,7 @@ fn a_session_continues_with_the_monitor_that_was_prepared_for_it() {
         let mut alice = rig.bind("alice").await;
         assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
         rig.invoke("alice", 1, monitor("5101"));
-        assert_eq!(alice.next().await, settled(1, monitoring("7")), "without asking the PBX again");
+        assert_eq!(alice.next().await, completed(1, monitoring("7")), "without asking the PBX again");
         rig.recovered("alice");
         tokio::time::sleep(Duration::from_millis(2 * SWITCHOVER_RETENTION_MS)).await;
         pbx.event(rig::back_in_service("7")).await;
@@ -201,7 +201,7 @@ fn a_session_that_does_not_come_holds_no_monitor_that_the_other_node_needs() {
         let (mut rig, mut pbx) = prepared().await;
         let mut bob = rig.bind_up("bob").await;
         rig.invoke("bob", 1, monitor("5101"));
-        assert!(matches!(bob.next().await, FromLink::Settled { result: Ok(_), .. }));
+        assert!(matches!(bob.next().await, FromLink::Completed { result: Ok(_), .. }));
 
         let released_at = Instant::now();
         let sessions = rig.link.send(Release { device: "5101".into() }).await.unwrap();
@@ -225,7 +225,7 @@ fn a_session_receives_the_last_state_of_its_phone_and_its_new_call() {
         let mut alice = rig.bind("alice").await;
         assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
         rig.invoke("alice", 1, monitor("5101"));
-        assert_eq!(alice.next().await, settled(1, monitoring("7")));
+        assert_eq!(alice.next().await, completed(1, monitoring("7")));
         assert_eq!([alice.next().await, alice.next().await], [back_in_service("7"), FromLink::Event(quiet(false))]);
         assert_eq!(alice.next().await, FromLink::Event(call_event("7")));
         alice.is_silent().await;
@@ -278,7 +278,7 @@ fn a_session_that_comes_before_the_answer_starts_no_second_monitor() {
         rig.synchronise("alice", 1, monitor("alice"));
         rig.quiet().await;
         pbx.outcome(invoke, monitoring("7").unwrap()).await;
-        assert_eq!(alice.next().await, settled(1, monitoring("7")));
+        assert_eq!(alice.next().await, completed(1, monitoring("7")));
         assert!(pbx.has_nothing_to_read().await);
     });
 }

@@ -7,7 +7,7 @@ mod rig;
 
 use std::time::Duration;
 
-use lyncpin_cti::ServiceId;
+use lyncpin_cti::RequestId;
 use lyncpin_proto::csta::{Event, Outcome, Service};
 use tokio::time::{Instant, sleep};
 
@@ -16,8 +16,8 @@ use super::*;
 use crate::actor::messages::{Hurry, Lease};
 use crate::actor::node::link_status::{DrainLink, StartLink};
 
-fn settled(ask: u64, result: Result<Outcome, LinkFailed>) -> FromLink {
-    FromLink::Settled { ask: ServiceId(ask), result }
+fn completed(request_id: u64, result: Result<Outcome, LinkFailed>) -> FromLink {
+    FromLink::Completed { request_id: RequestId(request_id), result }
 }
 
 fn monitoring(xref: &str) -> Result<Outcome, LinkFailed> {
@@ -56,7 +56,7 @@ fn a_monitors_first_event_finds_its_session_even_in_the_same_segment() {
         let mut bytes = pbx.outcome_bytes(invoke, monitoring("0").unwrap());
         bytes.extend(pbx.event_bytes(rig::back_in_service("0")));
         pbx.write(&bytes).await;
-        assert_eq!(alice.next().await, settled(1, monitoring("0")));
+        assert_eq!(alice.next().await, completed(1, monitoring("0")));
         assert_eq!(alice.next().await, back_in_service("0"));
     });
 }
@@ -73,7 +73,7 @@ fn a_pbx_that_sends_byte_by_byte_is_understood() {
         let (invoke, _) = pbx.service().await;
         let outcome = Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None };
         pbx.outcome(invoke, outcome.clone()).await;
-        assert_eq!(alice.next().await, settled(1, Ok(outcome)));
+        assert_eq!(alice.next().await, completed(1, Ok(outcome)));
     });
 }
 
@@ -85,7 +85,7 @@ fn a_frozen_pbx_is_found_by_its_heartbeats_alone() {
         let mut alice = rig.bind_up("alice").await;
         let frozen_at = Instant::now();
         rig.invoke_within("alice", 1, snapshot("5101"), 60_000);
-        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::Lost)));
+        assert_eq!(alice.next().await, completed(1, Err(LinkFailed::Lost)));
         assert_eq!(alice.next().await, FromLink::Down);
         // Virtual time: three heartbeats, then the wait after the last one.
         assert_eq!(frozen_at.elapsed().as_secs(), 4);
@@ -103,7 +103,7 @@ fn late_messages_of_a_thawed_pbx_are_dropped() {
         let mut alice = rig.bind_up("alice").await;
         rig.invoke_within("alice", 1, monitor("5101"), 60_000);
         let (invoke, _) = frozen.service().await;
-        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::Lost)));
+        assert_eq!(alice.next().await, completed(1, Err(LinkFailed::Lost)));
         assert_eq!(alice.next().await, FromLink::Down);
         let mut pbx = rig.accept().await;
         frozen.try_outcome(invoke, monitoring("0").unwrap()).await;
@@ -125,12 +125,12 @@ fn an_end_of_file_settles_open_services_before_link_down() {
         pbx.service().await;
         pbx.service().await;
         drop(pbx);
-        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::Lost)));
-        assert_eq!(alice.next().await, settled(2, Err(LinkFailed::Lost)));
+        assert_eq!(alice.next().await, completed(1, Err(LinkFailed::Lost)));
+        assert_eq!(alice.next().await, completed(2, Err(LinkFailed::Lost)));
         assert_eq!(alice.next().await, FromLink::Down);
         assert_eq!(bob.next().await, FromLink::Down);
         rig.invoke("alice", 3, snapshot("5101"));
-        assert_eq!(alice.next().await, settled(3, Err(LinkFailed::NotSent)));
+        assert_eq!(alice.next().await, completed(3, Err(LinkFailed::NotSent)));
         let mut pbx = rig.accept().await;
         pbx.log_in().await;
         pbx.let_follow("0").await;
@@ -161,7 +161,7 @@ fn the_same_cross_reference_id_in_another_generation_is_another_monitor() {
         let mut bob = rig.bind_up("bob").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.answer_monitor("0").await;
-        assert_eq!(alice.next().await, settled(1, monitoring("0")));
+        assert_eq!(alice.next().await, completed(1, monitoring("0")));
         drop(pbx);
         assert_eq!((alice.next().await, bob.next().await), (FromLink::Down, FromLink::Down));
 
@@ -177,7 +177,7 @@ fn the_same_cross_reference_id_in_another_generation_is_another_monitor() {
         rig.invoke("bob", 1, monitor("5102"));
         pbx.answer_monitor("0").await;
         pbx.event(rig::back_in_service("0")).await;
-        assert_eq!(bob.next().await, settled(1, monitoring("0")));
+        assert_eq!(bob.next().await, completed(1, monitoring("0")));
         assert_eq!(bob.next().await, back_in_service("0"));
         alice.is_silent().await;
     });
@@ -192,7 +192,7 @@ fn a_waiting_user_does_not_wait_for_the_other_phones_after_a_lost_link() {
             let mut probe = rig.bind_up(name).await;
             rig.invoke(name, 1, monitor(name));
             pbx.answer_monitor(name).await;
-            assert_eq!(probe.next().await, settled(1, monitoring(name)));
+            assert_eq!(probe.next().await, completed(1, monitoring(name)));
             probes.push(probe);
         }
         drop(pbx);
@@ -234,8 +234,8 @@ fn a_full_mailbox_loses_events_with_a_notice_but_no_answer() {
             rig.invoke(session, 1, monitor(&format!("510{xref}")));
             pbx.answer_monitor(xref).await;
         }
-        assert_eq!(alice.next().await, settled(1, monitoring("0")));
-        assert_eq!(bob.next().await, settled(1, monitoring("1")));
+        assert_eq!(alice.next().await, completed(1, monitoring("0")));
+        assert_eq!(bob.next().await, completed(1, monitoring("1")));
         rig.invoke("alice", 2, snapshot("5101"));
         let (invoke, _) = pbx.service().await;
 
@@ -254,7 +254,7 @@ fn a_full_mailbox_loses_events_with_a_notice_but_no_answer() {
         while received.last() != Some(&FromLink::Missed) {
             received.push(alice.next().await);
         }
-        let answers = received.iter().filter(|message| **message == settled(2, Ok(outcome.clone()))).count();
+        let answers = received.iter().filter(|message| **message == completed(2, Ok(outcome.clone()))).count();
         assert_eq!(answers, 1);
         assert!(received.len() < 40, "{} messages", received.len());
         alice.is_silent().await;
@@ -268,14 +268,14 @@ fn no_more_than_outstanding_max_services_reach_the_pbx() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(Cti { outstanding_max: 2, ..fast() }).await;
         let mut alice = rig.bind_up("alice").await;
-        for ask in 1..=3 {
-            rig.invoke("alice", ask, snapshot("5101"));
+        for request_id in 1..=3 {
+            rig.invoke("alice", request_id, snapshot("5101"));
         }
-        assert_eq!(alice.next().await, settled(3, Err(LinkFailed::NotSent)));
+        assert_eq!(alice.next().await, completed(3, Err(LinkFailed::NotSent)));
         let (first, _) = pbx.service().await;
         pbx.service().await;
         pbx.outcome(first, Outcome::MonitorStop).await;
-        assert_eq!(alice.next().await, settled(1, Ok(Outcome::MonitorStop)));
+        assert_eq!(alice.next().await, completed(1, Ok(Outcome::MonitorStop)));
         rig.invoke("alice", 4, snapshot("5104"));
         assert_eq!(pbx.service().await.1, snapshot("5104"));
     });
@@ -300,7 +300,7 @@ fn without_a_quorum_a_silent_link_is_cut() {
         rig.link.do_send(Lease::Over);
         // This PBX is reachable: its monitors stay.
         pbx.outcome(invoke, outcome()).await;
-        assert_eq!(alice.next().await, settled(1, Ok(outcome())));
+        assert_eq!(alice.next().await, completed(1, Ok(outcome())));
         sleep(Duration::from_millis(100)).await;
         assert_eq!(rig.status().await.state, "up");
         is_over.store(false, std::sync::atomic::Ordering::Relaxed);
@@ -308,7 +308,7 @@ fn without_a_quorum_a_silent_link_is_cut() {
         pbx.service().await;
         is_over.store(true, std::sync::atomic::Ordering::Relaxed);
         rig.link.do_send(Lease::Over);
-        assert_eq!(alice.next().await, settled(2, Err(LinkFailed::Lost)));
+        assert_eq!(alice.next().await, completed(2, Err(LinkFailed::Lost)));
         assert_eq!(alice.next().await, FromLink::Down);
         assert!(rig.status().await.last_error.unwrap().contains("no quorum"));
         // No back-off, unlike after a failure.
@@ -331,7 +331,7 @@ fn a_node_without_a_lease_sends_no_queued_service() {
         let mut alice = rig.bind_up("alice").await;
         is_fenced.store(true, std::sync::atomic::Ordering::Relaxed);
         rig.invoke("alice", 1, snapshot("5101"));
-        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::NotSent)));
+        assert_eq!(alice.next().await, completed(1, Err(LinkFailed::NotSent)));
         is_fenced.store(false, std::sync::atomic::Ordering::Relaxed);
         rig.invoke("alice", 2, snapshot("5102"));
         assert_eq!(pbx.service().await.1, snapshot("5102"));
@@ -345,13 +345,13 @@ fn a_service_without_an_answer_times_out_and_its_late_answer_is_not_another_serv
         let mut alice = rig.bind_up("alice").await;
         rig.invoke_within("alice", 1, snapshot("unknown"), 300);
         let (late, _) = pbx.service().await;
-        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::TimedOut)));
+        assert_eq!(alice.next().await, completed(1, Err(LinkFailed::TimedOut)));
         rig.invoke("alice", 2, snapshot("5101"));
         let (invoke, _) = pbx.service().await;
         assert_ne!(invoke, late);
         pbx.outcome(late, Outcome::MonitorStop).await;
         pbx.outcome(invoke, Outcome::SetForwarding).await;
-        assert_eq!(alice.next().await, settled(2, Ok(Outcome::SetForwarding)));
+        assert_eq!(alice.next().await, completed(2, Ok(Outcome::SetForwarding)));
     });
 }
 
@@ -361,14 +361,14 @@ fn a_monitor_that_is_granted_after_its_time_out_is_stopped_unless_it_is_in_use()
         let (mut rig, mut pbx) = Rig::up(Cti { request_timeout_ms: 300, ..fast() }).await;
         let mut alice = rig.bind_up("alice").await;
         let mut late = Vec::new();
-        for ask in [1, 2] {
-            rig.invoke_within("alice", ask, monitor("5101"), 300);
+        for request_id in [1, 2] {
+            rig.invoke_within("alice", request_id, monitor("5101"), 300);
             late.push(pbx.service().await.0);
-            assert_eq!(alice.next().await, settled(ask, Err(LinkFailed::TimedOut)));
+            assert_eq!(alice.next().await, completed(request_id, Err(LinkFailed::TimedOut)));
         }
         rig.invoke("alice", 3, monitor("5101"));
         pbx.answer_monitor("7").await;
-        assert_eq!(alice.next().await, settled(3, monitoring("7")));
+        assert_eq!(alice.next().await, completed(3, monitoring("7")));
         pbx.outcome(late[0], monitoring("7").unwrap()).await;
         pbx.outcome(late[1], monitoring("8").unwrap()).await;
         assert_eq!(pbx.service().await.1, Service::MonitorStop { xref: "8".into() });
@@ -383,14 +383,14 @@ fn monitors_that_time_out_are_a_fault_until_one_is_granted() {
         let mut alice = rig.bind_up("alice").await;
         rig.invoke_within("alice", 1, monitor("5101"), 300);
         let _unanswered = pbx.service().await;
-        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::TimedOut)));
+        assert_eq!(alice.next().await, completed(1, Err(LinkFailed::TimedOut)));
         assert_eq!(
             Vec::from_iter(rig.faults.borrow().iter().map(|fault| fault.id.to_string())),
             ["monitors_unanswered"]
         );
         rig.invoke("alice", 2, monitor("5101"));
         pbx.answer_monitor("7").await;
-        assert_eq!(alice.next().await, settled(2, monitoring("7")));
+        assert_eq!(alice.next().await, completed(2, monitoring("7")));
         assert!(rig.faults.borrow().is_empty());
     });
 }
@@ -402,7 +402,7 @@ fn a_departed_session_leaves_no_monitor_behind() {
         let mut alice = rig.bind_up("alice").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.answer_monitor("7").await;
-        assert_eq!(alice.next().await, settled(1, monitoring("7")));
+        assert_eq!(alice.next().await, completed(1, monitoring("7")));
         rig.invoke("alice", 2, monitor("5102"));
         let (invoke, _) = pbx.service().await;
         rig.unbind("alice");
@@ -429,7 +429,7 @@ fn a_monitor_is_stopped_once_also_when_its_session_leaves_at_once() {
         let mut alice = rig.bind_up("alice").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.answer_monitor("0").await;
-        assert_eq!(alice.next().await, settled(1, monitoring("0")));
+        assert_eq!(alice.next().await, completed(1, monitoring("0")));
         let stop = Service::MonitorStop { xref: "0".into() };
         rig.invoke("alice", 2, stop.clone());
         rig.unbind("alice");
@@ -441,7 +441,7 @@ fn a_monitor_is_stopped_once_also_when_its_session_leaves_at_once() {
         assert_eq!(service, monitor("5102"), "and no second MonitorStop");
         pbx.outcome(invoke, Outcome::MonitorStop).await;
         pbx.outcome(next, monitoring("0").unwrap()).await;
-        assert_eq!(bob.next().await, settled(1, monitoring("0")));
+        assert_eq!(bob.next().await, completed(1, monitoring("0")));
         pbx.event(rig::back_in_service("0")).await;
         assert_eq!(bob.next().await, back_in_service("0"));
         assert_eq!(rig.status().await.monitors, 1);
@@ -455,11 +455,11 @@ fn a_session_that_was_restarted_takes_its_monitor_up_again() {
         let mut first_run = rig.bind_up("alice").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.answer_monitor("7").await;
-        assert_eq!(first_run.next().await, settled(1, monitoring("7")));
+        assert_eq!(first_run.next().await, completed(1, monitoring("7")));
         let mut second_run = rig.bind("alice").await;
         assert_eq!(second_run.next().await, FromLink::Up { generation: 1 });
         rig.invoke("alice", 2, monitor("5101"));
-        assert_eq!(second_run.next().await, settled(2, monitoring("7")));
+        assert_eq!(second_run.next().await, completed(2, monitoring("7")));
         rig.recovered("alice");
         pbx.event(rig::back_in_service("7")).await;
         assert_eq!(second_run.next().await, back_in_service("7"));
@@ -474,7 +474,7 @@ fn a_monitor_that_is_not_taken_up_again_is_stopped() {
         let mut first_run = rig.bind_up("alice").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.answer_monitor("7").await;
-        assert_eq!(first_run.next().await, settled(1, monitoring("7")));
+        assert_eq!(first_run.next().await, completed(1, monitoring("7")));
         let mut second_run = rig.bind("alice").await;
         assert_eq!(second_run.next().await, FromLink::Up { generation: 1 });
         rig.recovered("alice");
@@ -494,7 +494,7 @@ fn each_phone_gets_a_new_monitor_after_a_restart_of_an_avaya_switch() {
         rig.invoke("alice", 1, monitor("5101"));
         pbx.name_device("5101:CM1").await;
         pbx.answer_monitor("41").await;
-        assert_eq!(alice.next().await, settled(1, monitoring("41")));
+        assert_eq!(alice.next().await, completed(1, monitoring("41")));
         // The AES first reports the loss of its switch, and then ends the monitors.
         let lost = b"<SystemStatus><systemStatus>disabled</systemStatus></SystemStatus>";
         let ended = b"<MonitorStop><monitorCrossRefID>41</monitorCrossRefID></MonitorStop>";
@@ -508,7 +508,7 @@ fn each_phone_gets_a_new_monitor_after_a_restart_of_an_avaya_switch() {
         pbx.let_follow("42").await;
         assert_eq!(alice.next().await, FromLink::Up { generation: 2 });
         rig.synchronise("alice", 2, monitor("5101"));
-        assert_eq!(alice.next().await, settled(2, monitoring("42")));
+        assert_eq!(alice.next().await, completed(2, monitoring("42")));
         pbx.event(rig::back_in_service("42")).await;
         assert_eq!(alice.next().await, back_in_service("42"));
     });
@@ -532,7 +532,7 @@ fn an_event_that_cannot_be_read_is_a_missed_one() {
         let mut alice = rig.bind_up("alice").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.answer_monitor("0").await;
-        assert_eq!(alice.next().await, settled(1, monitoring("0")));
+        assert_eq!(alice.next().await, completed(1, monitoring("0")));
         pbx.document(9999, b"<DeliveredEvent><monitorCrossRefID>0</monitorCrossRefID><connection>\xff").await;
         assert_eq!(alice.next().await, FromLink::Missed);
         assert!(rig.status().await.unreadable.is_some_and(|why| why.starts_with("not UTF-8")));
@@ -565,7 +565,7 @@ fn a_stopped_link_answers_all_open_services() {
         rig.invoke("alice", 1, snapshot("5101"));
         pbx.service().await;
         rig.stop().await;
-        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::Lost)));
+        assert_eq!(alice.next().await, completed(1, Err(LinkFailed::Lost)));
         assert_eq!(alice.next().await, FromLink::Down);
         assert!(rig.state.has_changed().is_err(), "the watch is closed");
     });

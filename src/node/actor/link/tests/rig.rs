@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use lyncpin_cti::csta::app_session::{self, AppSession};
 use lyncpin_cti::csta::frame::{self, Frame, FrameReader};
-use lyncpin_cti::{BoxedStream, Connecting, CtiAddress, ServiceId};
+use lyncpin_cti::{BoxedStream, Connecting, CtiAddress, RequestId};
 use lyncpin_proto::alert::Alert;
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::csta::{self, DeviceRef, Document, ED3, EventBody, MonitorObject, Outcome, Payload, Service};
@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout};
 
 use super::*;
 use crate::actor::messages::{Announce, Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
-use crate::actor::node::link_status::{AskStatus, LinkStatus};
+use crate::actor::node::link_status::{QueryStatus, LinkStatus};
 
 /// Time-out for everything that a test awaits, in virtual time.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -131,19 +131,19 @@ impl Rig {
         probe
     }
 
-    pub(super) fn invoke(&self, session: &str, ask: u64, service: Service) {
-        self.invoke_within(session, ask, service, 5_000);
+    pub(super) fn invoke(&self, session: &str, request_id: u64, service: Service) {
+        self.invoke_within(session, request_id, service, 5_000);
     }
 
-    pub(super) fn invoke_within(&self, session: &str, ask: u64, service: Service, deadline_ms: u64) {
-        let invoke = Invoke { session: SessionId::new(session), ask: ServiceId(ask), service, deadline_ms };
+    pub(super) fn invoke_within(&self, session: &str, request_id: u64, service: Service, deadline_ms: u64) {
+        let invoke = Invoke { session: SessionId::new(session), request_id: RequestId(request_id), service, deadline_ms };
         self.link.try_send(invoke).unwrap();
     }
 
-    pub(super) fn synchronise(&self, session: &str, ask: u64, service: Service) {
+    pub(super) fn synchronise(&self, session: &str, request_id: u64, service: Service) {
         let request = Synchronise {
             session: SessionId::new(session),
-            ask: ServiceId(ask),
+            request_id: RequestId(request_id),
             service,
             recorded: None,
             is_sign_in: false,
@@ -169,11 +169,11 @@ impl Rig {
     }
 
     pub(super) async fn unmonitored(&self) -> usize {
-        self.link.send(AskUnmonitored).await.unwrap()
+        self.link.send(QueryUnmonitored).await.unwrap()
     }
 
     pub(super) async fn status(&self) -> LinkStatus {
-        self.link.send(AskStatus).await.unwrap()
+        self.link.send(QueryStatus).await.unwrap()
     }
 
     /// Waits until only timers are left.
@@ -420,11 +420,11 @@ impl PbxEnd {
     }
 
     pub(super) async fn name_device(&mut self, opaque: &str) {
-        let question = self.frame().await;
-        assert!(String::from_utf8_lossy(&question.body).contains("GetThirdPartyDeviceId"));
+        let query = self.frame().await;
+        assert!(String::from_utf8_lossy(&query.body).contains("GetThirdPartyDeviceId"));
         let answer =
             format!("<GetThirdPartyDeviceIdResponse><device>{opaque}</device></GetThirdPartyDeviceIdResponse>");
-        self.document(question.invoke, answer.as_bytes()).await;
+        self.document(query.invoke, answer.as_bytes()).await;
     }
 
     pub(super) async fn refuse_login(&mut self) {
@@ -456,12 +456,12 @@ impl PbxEnd {
 /// Reads the number that the link has published for the status.
 #[derive(Message)]
 #[rtype(result = "usize")]
-struct AskUnmonitored;
+struct QueryUnmonitored;
 
-impl Handler<AskUnmonitored> for LinkActor {
+impl Handler<QueryUnmonitored> for LinkActor {
     type Result = usize;
 
-    fn handle(&mut self, _: AskUnmonitored, _: &mut Self::Context) -> usize {
+    fn handle(&mut self, _: QueryUnmonitored, _: &mut Self::Context) -> usize {
         self.unmonitored_phones.load(std::sync::atomic::Ordering::Relaxed)
     }
 }

@@ -21,7 +21,7 @@ fn the_first_unanswered_heartbeat_counts_until_any_message_arrives() {
 #[test]
 fn a_probe_is_sent_once_and_does_not_hasten_the_loss() {
     let mut rig = Rig::up();
-    assert_eq!([0; 2].map(|_| rig.link.probe(rig.now)), [Some(Effect::LinkRequest(LinkRequest::AskStatus)), None]);
+    assert_eq!([0; 2].map(|_| rig.link.probe(rig.now)), [Some(Effect::LinkRequest(LinkRequest::QueryStatus)), None]);
     assert_eq!(rig.link.contact(), contact(10_000, Some(10_000)));
     let states = [0; 4].map(|_| (rig.next().0, rig.link.state() == LinkState::Up));
     assert_eq!(states, [(1_000, true), (1_000, true), (1_000, true), (1_000, false)]);
@@ -37,7 +37,7 @@ fn a_system_that_answers_no_heartbeats_is_silent_only_if_a_service_times_out() {
         rig.next();
     }
     assert_eq!(rig.link.contact(), Some(Contact { received: None, unanswered_since: None }));
-    rig.step(Input::Ask { ticket: Ticket(1), kind: ServiceKind::Command, timeout_ms: 1 });
+    rig.step(Input::Request { invoke_id: InvokeId(1), kind: ServiceKind::Command, timeout_ms: 1 });
     rig.next();
     assert!(rig.link.is_unresponsive() && rig.link.contact().is_some_and(|now| now.unanswered_since.is_some()));
 }
@@ -59,7 +59,7 @@ fn a_heartbeat_for_the_status_shows_silence_and_hastens_nothing() {
     let mut rig = Rig::up();
     let before = (rig.link.contact(), rig.link.deadline());
     let sent = [12_499, 12_500, 12_501].map(|at| rig.link.ping_if_idle(Moment(at)));
-    assert_eq!(sent, [None, Some(Effect::LinkRequest(LinkRequest::AskStatus)), None]);
+    assert_eq!(sent, [None, Some(Effect::LinkRequest(LinkRequest::QueryStatus)), None]);
     assert_eq!([14_299, 14_300].map(|at| rig.link.is_overdue(Moment(at))), [false, true]);
     assert_eq!((rig.link.contact(), rig.link.deadline()), before);
     rig.received(Received::Noise);

@@ -62,16 +62,16 @@ impl Rig {
     }
 }
 
-fn ask(number: u64) -> Input {
-    Input::Ask { ticket: Ticket(number), kind: ServiceKind::Command, timeout_ms: 3_000 }
+fn send_request(number: u64) -> Input {
+    Input::Request { invoke_id: InvokeId(number), kind: ServiceKind::Command, timeout_ms: 3_000 }
 }
 
-fn settled(number: u64, result: Result<Outcome, LinkFailed>) -> Effect {
-    Effect::Settle { ticket: Ticket(number), result }
+fn completed(number: u64, result: Result<Outcome, LinkFailed>) -> Effect {
+    Effect::Complete { invoke_id: InvokeId(number), result }
 }
 
 fn answer(number: u64) -> Received {
-    Received::Answer { ticket: Ticket(number), outcome: Outcome::AnswerCall }
+    Received::Answer { invoke_id: InvokeId(number), outcome: Outcome::AnswerCall }
 }
 
 fn event() -> Event {
@@ -85,7 +85,7 @@ fn a_link_comes_up_in_four_steps() {
     assert_eq!(rig.step(Input::Connected { generation: 1 }), [Effect::LinkRequest(LinkRequest::Login)]);
     assert_eq!(rig.link.state(), LinkState::Authenticating);
     let granted = Received::Granted { duration_ms: 60_000, resumed: false };
-    assert_eq!(rig.received(granted), [Effect::LinkRequest(LinkRequest::AskStatus)]);
+    assert_eq!(rig.received(granted), [Effect::LinkRequest(LinkRequest::QueryStatus)]);
     assert_eq!(rig.link.state(), LinkState::Syncing);
     rig.now = rig.now.after_ms(12);
     let up = Effect::Up { generation: 1, resumed: false };
@@ -133,9 +133,9 @@ fn a_system_out_of_service_is_asked_repeatedly_on_the_same_connection() {
     rig.received(Received::Granted { duration_ms: 0, resumed: false });
     for _ in 0..10 {
         assert_eq!(rig.received(Received::Status(SystemStatus::Unusable)), []);
-        assert_eq!(rig.step(ask(1)), [settled(1, Err(LinkFailed::NotSent))]);
+        assert_eq!(rig.step(send_request(1)), [completed(1, Err(LinkFailed::NotSent))]);
         let (waited, effects) = rig.next();
-        assert_eq!((waited, effects.last()), (1_000, Some(&Effect::LinkRequest(LinkRequest::AskStatus))));
+        assert_eq!((waited, effects.last()), (1_000, Some(&Effect::LinkRequest(LinkRequest::QueryStatus))));
     }
     assert_eq!(rig.link.state(), LinkState::Syncing);
     assert_eq!(rig.link.last_down_reason(), Some(&DownReason::SystemNotInService));
@@ -147,13 +147,13 @@ fn a_system_out_of_service_is_asked_repeatedly_on_the_same_connection() {
 #[test]
 fn a_system_that_goes_out_of_service_takes_the_link_down() {
     let mut rig = Rig::up();
-    rig.step(ask(1));
+    rig.step(send_request(1));
     assert_eq!(
         rig.received(Received::StatusReport { invoke: 9, status: SystemStatus::Unusable }),
         [
             Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 9 }),
             Effect::Disconnect { generation: 1 },
-            settled(1, Err(LinkFailed::Lost)),
+            completed(1, Err(LinkFailed::Lost)),
             Effect::Down { reason: DownReason::SystemNotInService },
         ]
     );
@@ -173,9 +173,9 @@ fn lost_events_are_passed_on() {
 #[test]
 fn a_silent_pbx_is_dead_after_three_missed_heartbeats() {
     let mut rig = Rig::up();
-    rig.step(Input::Ask { ticket: Ticket(1), kind: ServiceKind::Command, timeout_ms: 60_000 });
+    rig.step(Input::Request { invoke_id: InvokeId(1), kind: ServiceKind::Command, timeout_ms: 60_000 });
     for _ in 0..3 {
-        assert_eq!(rig.next(), (1_000, vec![Effect::LinkRequest(LinkRequest::AskStatus)]));
+        assert_eq!(rig.next(), (1_000, vec![Effect::LinkRequest(LinkRequest::QueryStatus)]));
     }
     rig.now = rig.now.after_ms(999);
     assert_eq!(rig.step(Input::Tick), []);
@@ -184,7 +184,7 @@ fn a_silent_pbx_is_dead_after_three_missed_heartbeats() {
     assert_eq!(
         rig.step(Input::Tick),
         [
-            settled(1, Err(LinkFailed::TimedOut)),
+            completed(1, Err(LinkFailed::TimedOut)),
             Effect::Disconnect { generation: 1 },
             Effect::Down { reason: DownReason::HeartbeatMissed },
         ]
@@ -223,8 +223,8 @@ fn a_terminated_session_and_an_end_of_file_are_the_same_loss() {
         (Input::Closed { generation: 1, reason: DownReason::ClosedByPbx }, DownReason::ClosedByPbx),
     ] {
         let mut rig = Rig::up();
-        rig.step(ask(5));
-        let lost = settled(5, Err(LinkFailed::Lost));
+        rig.step(send_request(5));
+        let lost = completed(5, Err(LinkFailed::Lost));
         assert_eq!(rig.step(input), [Effect::Disconnect { generation: 1 }, lost, Effect::Down { reason }]);
     }
 }
@@ -232,7 +232,7 @@ fn a_terminated_session_and_an_end_of_file_are_the_same_loss() {
 #[test]
 fn late_input_of_an_old_generation_is_dropped() {
     let mut rig = Rig::up();
-    rig.step(ask(1));
+    rig.step(send_request(1));
     rig.closed();
     rig.next();
     for late in [answer(1), Received::Event(event()), Received::Terminated, Received::Status(SystemStatus::Usable)] {
@@ -250,15 +250,15 @@ fn late_input_of_an_old_generation_is_dropped() {
 #[test]
 fn each_ask_is_settled_exactly_once() {
     let mut rig = Rig::up();
-    assert_eq!(rig.step(ask(1)), [Effect::Send { ticket: Ticket(1) }]);
-    assert_eq!(rig.received(answer(1)), [settled(1, Ok(Outcome::AnswerCall))]);
+    assert_eq!(rig.step(send_request(1)), [Effect::Send { invoke_id: InvokeId(1) }]);
+    assert_eq!(rig.received(answer(1)), [completed(1, Ok(Outcome::AnswerCall))]);
     assert_eq!(rig.received(answer(1)), [], "answered twice");
-    rig.step(ask(2));
-    assert_eq!(rig.step(Input::NotTaken { ticket: Ticket(2) }), [settled(2, Err(LinkFailed::NotSent))]);
-    rig.step(ask(3));
+    rig.step(send_request(2));
+    assert_eq!(rig.step(Input::NotTaken { invoke_id: InvokeId(2) }), [completed(2, Err(LinkFailed::NotSent))]);
+    rig.step(send_request(3));
     rig.now = rig.now.after_ms(3_000);
     rig.received(Received::Noise);
-    assert_eq!(rig.step(Input::Tick), [settled(3, Err(LinkFailed::TimedOut))]);
+    assert_eq!(rig.step(Input::Tick), [completed(3, Err(LinkFailed::TimedOut))]);
     assert_eq!(rig.received(answer(3)), [], "too late");
     assert_eq!(rig.link.outstanding(), 0);
 }
@@ -266,21 +266,21 @@ fn each_ask_is_settled_exactly_once() {
 #[test]
 fn no_more_than_outstanding_max_asks_are_open() {
     let mut rig = Rig::up();
-    rig.step(ask(1));
-    rig.step(ask(2));
-    assert_eq!(rig.step(ask(3)), [settled(3, Err(LinkFailed::NotSent))]);
+    rig.step(send_request(1));
+    rig.step(send_request(2));
+    assert_eq!(rig.step(send_request(3)), [completed(3, Err(LinkFailed::NotSent))]);
     rig.received(answer(1));
-    assert_eq!(rig.step(ask(4)), [Effect::Send { ticket: Ticket(4) }]);
+    assert_eq!(rig.step(send_request(4)), [Effect::Send { invoke_id: InvokeId(4) }]);
 }
 
 #[test]
 fn a_link_that_is_not_up_takes_no_service() {
     let mut rig = Rig::new();
-    assert_eq!(rig.step(ask(1)), [settled(1, Err(LinkFailed::NotSent))]);
+    assert_eq!(rig.step(send_request(1)), [completed(1, Err(LinkFailed::NotSent))]);
     rig.step(Input::Start);
-    assert_eq!(rig.step(ask(2)), [settled(2, Err(LinkFailed::NotSent))]);
+    assert_eq!(rig.step(send_request(2)), [completed(2, Err(LinkFailed::NotSent))]);
     rig.step(Input::Connected { generation: 1 });
-    assert_eq!(rig.step(ask(3)), [settled(3, Err(LinkFailed::NotSent))]);
+    assert_eq!(rig.step(send_request(3)), [completed(3, Err(LinkFailed::NotSent))]);
 }
 
 #[test]
@@ -332,14 +332,14 @@ fn the_back_off_is_reset_only_after_a_stable_period() {
 #[test]
 fn a_drained_link_finishes_logs_out_and_stays_down() {
     let mut rig = Rig::up();
-    rig.step(ask(1));
+    rig.step(send_request(1));
     assert_eq!(rig.step(Input::Drain), []);
     assert_eq!(rig.link.state(), LinkState::Draining);
-    assert_eq!(rig.step(ask(2)), [settled(2, Err(LinkFailed::NotSent))]);
+    assert_eq!(rig.step(send_request(2)), [completed(2, Err(LinkFailed::NotSent))]);
     assert_eq!(rig.received(Received::Event(event())), [Effect::Report(event())]);
     assert_eq!(
         rig.received(answer(1)),
-        [settled(1, Ok(Outcome::AnswerCall)), Effect::LinkRequest(LinkRequest::Logout)]
+        [completed(1, Ok(Outcome::AnswerCall)), Effect::LinkRequest(LinkRequest::Logout)]
     );
     assert_eq!(
         rig.received(Received::LoggedOut),
@@ -352,11 +352,11 @@ fn a_drained_link_finishes_logs_out_and_stays_down() {
 #[test]
 fn draining_ends_even_if_the_pbx_does_not_answer() {
     let mut rig = Rig::up();
-    rig.step(Input::Ask { ticket: Ticket(1), kind: ServiceKind::Command, timeout_ms: 500 });
+    rig.step(Input::Request { invoke_id: InvokeId(1), kind: ServiceKind::Command, timeout_ms: 500 });
     rig.step(Input::Drain);
     assert_eq!(
         rig.next(),
-        (500, vec![settled(1, Err(LinkFailed::TimedOut)), Effect::LinkRequest(LinkRequest::Logout)])
+        (500, vec![completed(1, Err(LinkFailed::TimedOut)), Effect::LinkRequest(LinkRequest::Logout)])
     );
     for _ in 0..3 {
         rig.next();
@@ -383,10 +383,10 @@ fn a_drain_before_login_just_stops() {
 #[test]
 fn a_start_during_the_drain_keeps_the_connection() {
     let mut rig = Rig::up();
-    rig.step(ask(1));
+    rig.step(send_request(1));
     rig.step(Input::Drain);
     assert_eq!(rig.step(Input::Start), []);
-    assert_eq!(rig.step(ask(2)), [Effect::Send { ticket: Ticket(2) }]);
+    assert_eq!(rig.step(send_request(2)), [Effect::Send { invoke_id: InvokeId(2) }]);
 }
 
 #[test]
@@ -401,7 +401,7 @@ fn a_server_without_its_phone_system_is_left_and_named() {
 #[test]
 fn a_link_that_goes_down_with_an_open_service_violates_an_invariant() {
     let mut rig = Rig::up();
-    rig.step(ask(1));
+    rig.step(send_request(1));
     rig.link.state = State::Down { next_try: None };
     assert_eq!(rig.link.check_invariants(), Err(LinkViolation::OpenWithoutConnection));
 }

@@ -3,9 +3,9 @@
 use super::*;
 use crate::csta::Failure;
 
-fn unreadable(ticket: Option<u64>, is_well_formed: bool) -> Received {
+fn unreadable(invoke_id: Option<u64>, is_well_formed: bool) -> Received {
     let error = Unreadable { why: "it lacks an element".into(), is_well_formed };
-    Received::Unreadable { ticket: ticket.map(Ticket), error }
+    Received::Unreadable { invoke_id: invoke_id.map(InvokeId), error }
 }
 
 fn granted(duration_ms: u64) -> Received {
@@ -33,9 +33,9 @@ impl Rig {
     }
 
     fn snapshot_unanswered(&mut self, number: u64) -> Vec<Effect> {
-        let ticket = Ticket(number);
-        let ask = Input::Ask { ticket, kind: ServiceKind::CallSnapshot, timeout_ms: 500 };
-        assert_eq!(self.step(ask), [Effect::Send { ticket }]);
+        let invoke_id = InvokeId(number);
+        let request = Input::Request { invoke_id, kind: ServiceKind::CallSnapshot, timeout_ms: 500 };
+        assert_eq!(self.step(request), [Effect::Send { invoke_id }]);
         self.next().1
     }
 }
@@ -43,11 +43,11 @@ impl Rig {
 #[test]
 fn a_granted_session_is_enough_to_serve() {
     let mut rig = Rig::connected();
-    assert_eq!(rig.received(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus)]);
+    assert_eq!(rig.received(granted(60_000)), [Effect::LinkRequest(LinkRequest::QueryStatus)]);
     let started_at = rig.now;
     let served = loop {
         let (_, effects) = rig.next();
-        if effects != [Effect::LinkRequest(LinkRequest::AskStatus)] {
+        if effects != [Effect::LinkRequest(LinkRequest::QueryStatus)] {
             break effects;
         }
     };
@@ -58,7 +58,7 @@ fn a_granted_session_is_enough_to_serve() {
     assert!(rig.link.heartbeat_rtt_ms().is_some());
     // The next connection does not wait for a status.
     rig.reconnect();
-    assert_eq!(rig.received(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus), up(2)]);
+    assert_eq!(rig.received(granted(60_000)), [Effect::LinkRequest(LinkRequest::QueryStatus), up(2)]);
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn a_status_that_cannot_be_read_is_neither_a_heartbeat_nor_waited_for_permanentl
 
     let mut rig = Rig::up();
     for _ in 0..3 {
-        assert_eq!(rig.next(), (1_000, vec![Effect::LinkRequest(LinkRequest::AskStatus)]));
+        assert_eq!(rig.next(), (1_000, vec![Effect::LinkRequest(LinkRequest::QueryStatus)]));
         assert_eq!(rig.received(unreadable(None, false)), []);
     }
     let down = Effect::Down { reason: DownReason::HeartbeatMissed };
@@ -89,7 +89,7 @@ fn a_link_that_waits_for_its_phone_system_reports_the_cause_once() {
     let mut output = Vec::new();
     for _ in 0..20 {
         rig.received(Received::Status(SystemStatus::Unusable));
-        output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
+        output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::QueryStatus)));
     }
     assert_eq!(output, [Effect::Waiting { reason: DownReason::SystemNotInService }]);
     assert_eq!(rig.link.state(), LinkState::Syncing);
@@ -103,7 +103,7 @@ fn a_status_that_was_answered_before_is_waited_for_until_heartbeats_are_missed()
     rig.received(granted(0));
     let mut output = Vec::new();
     while rig.link.state() == LinkState::Syncing {
-        output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
+        output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::QueryStatus)));
     }
     let reason = DownReason::HeartbeatMissed;
     let lost = [Effect::Disconnect { generation: 2 }, Effect::Down { reason }];
@@ -150,7 +150,7 @@ fn an_idle_system_that_never_answered_a_heartbeat_is_not_given_up() {
     }
     assert_eq!(rig.link.state(), LinkState::Up);
     // It is given up if it leaves services unanswered too.
-    rig.step(ask(1));
+    rig.step(send_request(1));
     let ended = (0..20).flat_map(|_| rig.next().1).find(|effect| matches!(effect, Effect::Down { .. }));
     assert_eq!(ended, Some(Effect::Down { reason: DownReason::HeartbeatMissed }));
 }
@@ -158,33 +158,33 @@ fn an_idle_system_that_never_answered_a_heartbeat_is_not_given_up() {
 #[test]
 fn an_answer_that_lacks_an_element_refuses_a_question_and_leaves_a_command_unsettled() {
     let mut rig = Rig::up();
-    let ticket = Ticket(1);
-    rig.step(Input::Ask { ticket, kind: ServiceKind::Question, timeout_ms: 500 });
+    let invoke_id = InvokeId(1);
+    rig.step(Input::Request { invoke_id, kind: ServiceKind::Query, timeout_ms: 500 });
     let refused = Outcome::Failed(Failure::service_not_supported());
-    assert_eq!(rig.received(unreadable(Some(1), true)), [settled(1, Ok(refused))]);
-    rig.step(ask(2));
-    assert_eq!(rig.received(unreadable(Some(2), true)), [settled(2, Err(LinkFailed::TimedOut))]);
+    assert_eq!(rig.received(unreadable(Some(1), true)), [completed(1, Ok(refused))]);
+    rig.step(send_request(2));
+    assert_eq!(rig.received(unreadable(Some(2), true)), [completed(2, Err(LinkFailed::TimedOut))]);
 }
 
 #[test]
 fn after_two_silences_call_snapshots_are_refused_at_once() {
     let mut rig = Rig::up();
     for number in 1..=2 {
-        let unanswered = settled(number, Err(LinkFailed::TimedOut));
+        let unanswered = completed(number, Err(LinkFailed::TimedOut));
         // The heartbeat distinguishes a system without the service from a frozen one.
-        assert_eq!(rig.snapshot_unanswered(number), [unanswered, Effect::LinkRequest(LinkRequest::AskStatus)]);
+        assert_eq!(rig.snapshot_unanswered(number), [unanswered, Effect::LinkRequest(LinkRequest::QueryStatus)]);
         rig.received(Received::Status(SystemStatus::Usable));
     }
-    let ask = |number| Input::Ask { ticket: Ticket(number), kind: ServiceKind::CallSnapshot, timeout_ms: 500 };
+    let request = |number| Input::Request { invoke_id: InvokeId(number), kind: ServiceKind::CallSnapshot, timeout_ms: 500 };
     let refused = || Ok(Outcome::Failed(Failure::service_not_supported()));
-    assert_eq!(rig.step(ask(3)), [settled(3, refused())]);
+    assert_eq!(rig.step(request(3)), [completed(3, refused())]);
     // A new connection tries once.
     rig.reconnect();
     rig.received(granted(0));
     rig.received(Received::Status(SystemStatus::Usable));
     rig.snapshot_unanswered(4);
     rig.received(Received::Status(SystemStatus::Usable));
-    assert_eq!(rig.step(ask(5)), [settled(5, refused())]);
+    assert_eq!(rig.step(request(5)), [completed(5, refused())]);
 }
 
 #[test]
@@ -196,11 +196,11 @@ fn a_system_that_was_frozen_or_has_answered_before_is_asked_again() {
         rig.received(Received::Noise);
         rig.received(Received::Status(SystemStatus::Usable));
     }
-    let ticket = Ticket(6);
-    rig.step(Input::Ask { ticket, kind: ServiceKind::CallSnapshot, timeout_ms: 500 });
+    let invoke_id = InvokeId(6);
+    rig.step(Input::Request { invoke_id, kind: ServiceKind::CallSnapshot, timeout_ms: 500 });
     rig.received(answer(6));
     for number in 7..=9 {
-        assert_eq!(rig.snapshot_unanswered(number), [settled(number, Err(LinkFailed::TimedOut))]);
+        assert_eq!(rig.snapshot_unanswered(number), [completed(number, Err(LinkFailed::TimedOut))]);
         rig.received(Received::Status(SystemStatus::Usable));
     }
 }

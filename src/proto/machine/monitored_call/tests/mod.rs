@@ -6,20 +6,20 @@ mod site;
 use self::site::*;
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, LocalState, Outcome, RedirectionRef, Service};
 use crate::machine::call_journal::Stage;
-use crate::machine::link::Ticket;
+use crate::machine::link::InvokeId;
 
 const CUSTOMER: &str = "+4930555012";
 
-fn ask(site: &mut Site, node: u64, service: Service, outcome: Outcome) {
+fn send_request(site: &mut Site, node: u64, service: Service, outcome: Outcome) {
     site.at_tracker(node, "5101", |tracker, numbers, now| {
-        tracker.asked(Ticket(1), &service);
-        tracker.answered(Ticket(1), Some(&outcome), numbers, now);
+        tracker.sent(InvokeId(1), &service);
+        tracker.answered(InvokeId(1), Some(&outcome), numbers, now);
     });
 }
 
 fn snapshot(site: &mut Site, node: u64, state: LocalState) {
     let calls = vec![CallInSnapshot { connection: ConnectionId::new("1", "5101"), states: vec![state] }];
-    ask(
+    send_request(
         site,
         node,
         Service::SnapshotDevice { device: "5101".into() },
@@ -120,7 +120,7 @@ fn a_call_is_declined_although_the_standby_reports_it_first() {
     ring(&mut site, 0);
     ring(&mut site, 1);
     let decline = Service::ClearConnection { connection: ConnectionId::new("1", "5101"), reason: None };
-    ask(&mut site, 0, decline, Outcome::ClearConnection);
+    send_request(&mut site, 0, decline, Outcome::ClearConnection);
     hang_up(&mut site, 1);
     hang_up(&mut site, 0);
     assert_result(site, "Declined", 1);
@@ -421,7 +421,7 @@ fn the_link_that_has_dialled_decides_how_the_digits_are_read() {
             auto_originate: None,
             correlator: None,
         };
-        ask(&mut site, 0, dial, Outcome::MakeCall { calling: ConnectionId::new("1", "5101") });
+        send_request(&mut site, 0, dial, Outcome::MakeCall { calling: ConnectionId::new("1", "5101") });
         for node in nodes {
             site.event(node, "5101", dials("1", "5101", "030555012"));
         }

@@ -21,10 +21,10 @@ impl Session {
             return;
         }
         // No snapshot of the new phone shows whether the former one has carried out its open commands.
-        for pending in &mut self.asked {
-            pending.is_unsettled = true;
+        for pending in &mut self.pending_commands {
+            pending.is_unresolved = true;
         }
-        self.settle_without_snapshot(cx, effects);
+        self.resolve_without_snapshot(cx, effects);
 
         for event in reconcile(&self.line, &self.calls, &Calls::default()) {
             self.report(cx, event, effects);
@@ -38,8 +38,8 @@ impl Session {
         self.pbx.may_lack_settings = true;
         self.monitor_refusal = None;
         if let Some(xref) = self.pbx.xref.take() {
-            let ask = self.invoke(cx, Service::MonitorStop { xref }, effects);
-            self.pbx.stopping = Some(ask);
+            let request_id = self.invoke(cx, Service::MonitorStop { xref }, effects);
+            self.pbx.stopping = Some(request_id);
         }
 
         let previous = Box::new(std::mem::replace(&mut self.appearance, appearance));

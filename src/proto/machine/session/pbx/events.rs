@@ -1,7 +1,7 @@
 //! Events of the PBX's monitor. They are translated for the client, and held back until the answer that names
 //! their call.
 
-use super::super::{Asked, Context, LINK_LAG_MS, Session};
+use super::super::{PendingCommand, Context, LINK_LAG_MS, Session};
 use super::{EARLY_MAX, Pbx, Sync, View};
 use crate::csta::{ConnectionId, Event, EventBody, LocalState, Service};
 use crate::machine::call::CALLS_MAX;
@@ -96,7 +96,7 @@ impl Session {
             } else {
                 self.on_missed(cx, effects);
             }
-            self.settle_by_events(cx, effects);
+            self.resolve_by_events(cx, effects);
             return self.replay_early(cx, effects);
         }
 
@@ -199,7 +199,7 @@ impl Session {
     }
 
     /// Whether an event must wait, because its call may belong to a MakeCall without an answer. The client gets
-    /// the call's id with that answer. If the answer was lost, a snapshot settles it.
+    /// the call's id with that answer. If the answer was lost, a snapshot resolves it.
     pub(super) fn is_early(&self, event: &EventBody) -> bool {
         if let EventBody::Delivered { connection, .. } | EventBody::Offered { connection, .. } = event
             && connection.device == self.line
@@ -211,7 +211,7 @@ impl Session {
     }
 
     /// The call that this service has begun, if events of it are waiting.
-    pub(in crate::machine::session) fn reported_call(&self, cx: Context<'_>, pending: &Asked) -> Option<String> {
+    pub(in crate::machine::session) fn reported_call(&self, cx: Context<'_>, pending: &PendingCommand) -> Option<String> {
         for Early { event, .. } in &self.pbx.early {
             if self.is_early(event) && self.is_event_of(cx, pending, event) {
                 return event.call().map(str::to_owned);
@@ -221,7 +221,7 @@ impl Session {
     }
 
     /// Whether the event is about the call that this service has begun.
-    fn is_event_of(&self, cx: Context<'_>, pending: &Asked, event: &EventBody) -> bool {
+    fn is_event_of(&self, cx: Context<'_>, pending: &PendingCommand, event: &EventBody) -> bool {
         let is_make_call = matches!(pending.service, Service::MakeCall { .. });
         match event {
             EventBody::ServiceInitiated { cause, .. } => is_make_call && cause == "makeCall",

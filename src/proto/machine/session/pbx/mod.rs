@@ -42,7 +42,7 @@ use crate::id::Moment;
 use crate::machine::call::Calls;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::catch_up;
-use crate::machine::service_request::{LinkFailed, ServiceId};
+use crate::machine::service_request::{LinkFailed, RequestId};
 
 /// Most events kept while a snapshot is pending, or while a MakeCall has no answer yet.
 pub const EARLY_MAX: usize = 64;
@@ -53,7 +53,7 @@ const BUSY_RETRY: Backoff = Backoff { first_ms: 1_000, ceiling_ms: SNAPSHOT_RETR
 /// After more attempts at a busy or silent PBX, the client is notified that its phone has no monitor.
 const QUIET_REFUSALS_MAX: u8 = 2;
 /// Retry time if the PBX did not answer. Until it does, the client's view may be wrong, and open commands are
-/// unsettled.
+/// unresolved.
 pub const SILENCE_RETRY_MS: u64 = 2_000;
 
 /// When a link has come up again, its sessions recover a few at a time. A session that still waits this long
@@ -85,7 +85,7 @@ pub struct Pbx {
     /// The last call that the session has begun, with the digits that it has dialled.
     pub(super) placed: Option<(String, String)>,
     /// The pending MonitorStop.
-    stopping: Option<ServiceId>,
+    stopping: Option<RequestId>,
     /// Request another snapshot after the pending one.
     pub(super) again: bool,
     retry_at: Option<Moment>,
@@ -94,13 +94,13 @@ pub struct Pbx {
     /// The present synchronisation has granted the client's first monitor.
     is_first_sync: bool,
     /// Open commands that were sent over the present link and have timed out.
-    pub(super) timed_out: Vec<ServiceId>,
+    pub(super) timed_out: Vec<RequestId>,
     /// The last call that the PBX has answered with an uncertain failure.
-    pub(super) failed_without_reason: Option<ServiceId>,
+    pub(super) failed_without_reason: Option<RequestId>,
     /// The commands that were open when the session left a link. If that server only hangs, it may still carry them out.
-    pub(super) at_former_link: Vec<ServiceId>,
+    pub(super) at_former_link: Vec<RequestId>,
     /// The open commands that another server could carry out, as the client has requested them.
-    pub(super) repeatable: Vec<(ServiceId, Service)>,
+    pub(super) repeatable: Vec<(RequestId, Service)>,
     /// The PBX answers no heartbeats either. So its silence shows nothing about a call.
     pub(super) is_link_silent: bool,
     /// The calls in the record that this session has resumed, until its first synchronisation ends.
@@ -117,7 +117,7 @@ pub struct Pbx {
     has_outdated_lamp: bool,
     /// The session was resumed from its record, and has had no monitor since.
     pub(super) is_resumed: bool,
-    last_service_id: u64,
+    last_request_id: u64,
 }
 
 /// The state of the link, as far as this session has been informed.
@@ -136,9 +136,9 @@ enum View {
 /// The answers that a synchronisation awaits: to MonitorStart, then SnapshotDevice, then each SnapshotCall.
 #[derive(Clone, Debug, PartialEq)]
 enum Sync {
-    Monitor(ServiceId),
-    Snapshot(ServiceId),
-    Calls { open: Vec<(ServiceId, CallInSnapshot)>, snapshot: Snapshot },
+    Monitor(RequestId),
+    Snapshot(RequestId),
+    Calls { open: Vec<(RequestId, CallInSnapshot)>, snapshot: Snapshot },
 }
 
 /// The calls of a snapshot, as far as received.
@@ -150,7 +150,7 @@ pub(super) struct Snapshot {
     pub has_strangers: bool,
     /// The PBX does not list the calls of a device, so it was asked for each known call.
     pub is_from_memory: bool,
-    /// Calls without a usable answer. They stay as they were, and no command on them can be settled.
+    /// Calls without a usable answer. They stay as they were, and no command on them can be resolved.
     pub unverified: BTreeSet<String>,
     /// The PBX did not answer for one of these. The request is repeated.
     pub is_silent: bool,
@@ -161,10 +161,10 @@ const UNRECORDED_IDS_START: u64 = 1 << 63;
 
 impl Pbx {
     /// Id of a service that does not change the record, so that it needs no write: one of the session's own, or a
-    /// question of the client. The id contains the time: a late answer from before a restart does not match.
-    pub(super) fn next_ask(&mut self, now: Moment) -> ServiceId {
-        self.last_service_id = (self.last_service_id + 1).max(UNRECORDED_IDS_START | (now.0 << 8));
-        ServiceId(self.last_service_id)
+    /// query of the client. The id contains the time: a late answer from before a restart does not match.
+    pub(super) fn next_request_id(&mut self, now: Moment) -> RequestId {
+        self.last_request_id = (self.last_request_id + 1).max(UNRECORDED_IDS_START | (now.0 << 8));
+        RequestId(self.last_request_id)
     }
 
     pub(super) fn is_down(&self) -> bool {
@@ -198,18 +198,18 @@ impl Pbx {
         self.features().is_none_or(|features| features.offers(service_leaf))
     }
 
-    fn is_reading(&self, ask: ServiceId) -> bool {
-        matches!(self.reading, Reading::DoNotDisturb(open) | Reading::Forwarding(open) | Reading::MessageLamp(open) if open == ask)
+    fn is_reading(&self, request_id: RequestId) -> bool {
+        matches!(self.reading, Reading::DoNotDisturb(open) | Reading::Forwarding(open) | Reading::MessageLamp(open) if open == request_id)
     }
 
     /// Whether the session has sent this service for itself, and not for its client.
-    pub(super) fn is_ours(&self, ask: ServiceId) -> bool {
-        if self.stopping == Some(ask) || self.is_reading(ask) {
+    pub(super) fn is_ours(&self, request_id: RequestId) -> bool {
+        if self.stopping == Some(request_id) || self.is_reading(request_id) {
             return true;
         }
         match &self.view {
-            View::Syncing(Sync::Monitor(existing) | Sync::Snapshot(existing)) => *existing == ask,
-            View::Syncing(Sync::Calls { open, .. }) => open.iter().any(|(existing, _)| *existing == ask),
+            View::Syncing(Sync::Monitor(existing) | Sync::Snapshot(existing)) => *existing == request_id,
+            View::Syncing(Sync::Calls { open, .. }) => open.iter().any(|(existing, _)| *existing == request_id),
             _ => false,
         }
     }
@@ -275,7 +275,7 @@ impl Session {
         let awaits_monitor = self.waiting.iter().any(|waiting| matches!(waiting.service, Service::MonitorStart { .. }));
         if self.monitors.is_empty() && !awaits_monitor {
             self.pbx.retry_at = None;
-            self.settle_without_snapshot(cx, effects);
+            self.resolve_without_snapshot(cx, effects);
             effects.push(Effect::Recovered);
             self.back_in_service(cx, effects);
             self.serve_waiting(cx, effects);
@@ -309,10 +309,10 @@ impl Session {
         match &self.pbx.view {
             View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),
             View::Up => {
-                // The link may be silent, and the command never sent. The next attempt or the next node settles it.
+                // The link may be silent, and the command never sent. The next attempt or the next node resolves it.
                 let is_retry_soon = self.pbx.retry_at.is_some_and(|at| at <= cx.now.after_ms(SILENCE_RETRY_MS));
                 if !is_retry_soon {
-                    self.settle_without_snapshot(cx, effects);
+                    self.resolve_without_snapshot(cx, effects);
                 }
                 effects.push(Effect::Recovered);
             }
@@ -337,24 +337,24 @@ impl Session {
         self.is_out_of_service |= was_unregistered && !self.monitors.is_empty();
 
         let object = MonitorObject::Device(cx.rules.device_id(&self.appearance));
-        let ask = self.invoke(cx, Service::MonitorStart { object, line: None }, effects);
-        self.pbx.view = View::Syncing(Sync::Monitor(ask));
+        let request_id = self.invoke(cx, Service::MonitorStart { object, line: None }, effects);
+        self.pbx.view = View::Syncing(Sync::Monitor(request_id));
         self.pbx.has_snapshot = false;
     }
 
     fn request_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let ask = self.invoke(cx, Service::SnapshotDevice { device: cx.rules.device_id(&self.appearance) }, effects);
-        self.pbx.view = View::Syncing(Sync::Snapshot(ask));
+        let request_id = self.invoke(cx, Service::SnapshotDevice { device: cx.rules.device_id(&self.appearance) }, effects);
+        self.pbx.view = View::Syncing(Sync::Snapshot(request_id));
         self.pbx.has_snapshot = false;
         self.pbx.begun.clear();
         self.pbx.since.clear();
         self.pbx.retry_at = None;
     }
 
-    fn invoke(&mut self, cx: Context<'_>, service: Service, effects: &mut Vec<Effect>) -> ServiceId {
-        let ask = self.pbx.next_ask(cx.now);
-        effects.push(Effect::Invoke { ask, service, deadline: cx.now.after_ms(cx.rules.request_timeout_ms) });
-        ask
+    fn invoke(&mut self, cx: Context<'_>, service: Service, effects: &mut Vec<Effect>) -> RequestId {
+        let request_id = self.pbx.next_request_id(cx.now);
+        effects.push(Effect::Invoke { request_id, service, deadline: cx.now.after_ms(cx.rules.request_timeout_ms) });
+        request_id
     }
 
     pub(super) fn stop_pbx_monitor(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
@@ -366,27 +366,27 @@ impl Session {
         self.is_out_of_service = false;
 
         let Some(xref) = self.pbx.xref.take() else { return };
-        let ask = self.invoke(cx, Service::MonitorStop { xref }, effects);
-        self.pbx.stopping = Some(ask);
+        let request_id = self.invoke(cx, Service::MonitorStop { xref }, effects);
+        self.pbx.stopping = Some(request_id);
         if matches!(self.pbx.view, View::Syncing(_)) {
-            self.settle_without_snapshot(cx, effects);
+            self.resolve_without_snapshot(cx, effects);
             self.sync_done(cx, effects);
         }
     }
 
     /// Handles the result of one of the session's own services.
-    pub(super) fn on_internal_settled(
+    pub(super) fn on_internal_completed(
         &mut self,
         cx: Context<'_>,
-        ask: ServiceId,
+        request_id: RequestId,
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
-        if self.pbx.stopping == Some(ask) {
+        if self.pbx.stopping == Some(request_id) {
             self.pbx.stopping = None;
             return;
         }
-        if self.pbx.is_reading(ask) {
+        if self.pbx.is_reading(request_id) {
             return self.on_setting_read(cx, result.ok(), effects);
         }
 
@@ -402,7 +402,7 @@ impl Session {
             }
             (View::Syncing(Sync::Snapshot(_)), failed) => self.on_snapshot_failed(cx, failed.ok(), effects),
             (View::Syncing(Sync::Calls { mut open, mut snapshot }), result) => {
-                if let Some(at) = open.iter().position(|(existing, _)| *existing == ask) {
+                if let Some(at) = open.iter().position(|(existing, _)| *existing == request_id) {
                     let (_, call) = open.remove(at);
                     if result.is_err() {
                         self.pbx.retry_at = Some(cx.now.after_ms(SILENCE_RETRY_MS));
@@ -465,7 +465,7 @@ impl Session {
         // A silent PBX is asked again soon, so open commands can wait for that snapshot.
         let is_retry_soon = is_silent && !self.monitors.is_empty();
         if !is_retry_soon {
-            self.settle_without_snapshot(cx, effects);
+            self.resolve_without_snapshot(cx, effects);
         }
         self.sync_done(cx, effects);
     }
@@ -478,10 +478,10 @@ impl Session {
         }
 
         match answer {
-            // Unsettled commands stay open until the next snapshot or their own time-out. Events do not wait for them.
+            // Unresolved commands stay open until the next snapshot or their own time-out. Events do not wait for them.
             None => {
                 self.pbx.retry_at = Some(cx.now.after_ms(SILENCE_RETRY_MS));
-                self.settle_in_silence(cx, effects);
+                self.resolve_in_silence(cx, effects);
             }
             // A repetition does not help if the PBX lacks the service or would answer in parts.
             Some(Outcome::SnapshotDevice { .. }) => return self.request_known_calls(cx, effects),
@@ -490,11 +490,11 @@ impl Session {
             }
             // The next snapshot is requested when the phone is back.
             Some(Outcome::Failed(failure)) if self.is_unregistered && !failure.means_busy() => {
-                self.settle_without_snapshot(cx, effects);
+                self.resolve_without_snapshot(cx, effects);
             }
             Some(refusal) => {
                 self.pbx.retry_at = Some(self.pbx.retry_after(Some(&refusal), cx.now));
-                self.settle_without_snapshot(cx, effects);
+                self.resolve_without_snapshot(cx, effects);
             }
         }
         self.sync_done(cx, effects);

@@ -42,7 +42,7 @@ impl Session {
     /// `calls`: the client's ids.
     pub(in crate::machine::session) fn names<'s>(&'s self, cx: Context<'s>, calls: &[String]) -> Names<'s> {
         let answered = self.pbx.placed.iter().filter(|(call, _)| calls.contains(call));
-        let unanswered = self.asked.iter().filter_map(|pending| pending.number());
+        let unanswered = self.pending_commands.iter().filter_map(|pending| pending.number());
         Names {
             numbers: cx.rules.numbers(&self.link),
             line: &self.line,

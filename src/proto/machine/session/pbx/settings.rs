@@ -7,7 +7,7 @@ use crate::csta::{DeviceRef, Event, EventBody, FORWARDING_TYPES, Outcome, Servic
 use crate::id::Moment;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::Effect;
-use crate::machine::service_request::ServiceId;
+use crate::machine::service_request::RequestId;
 
 /// Settings that were read before wait this long, so that the monitors of a takeover come first.
 const READ_AGAIN_AFTER_MS: u64 = 5_000;
@@ -25,9 +25,9 @@ pub(super) enum Reading {
     #[default]
     Idle,
     Due(Moment),
-    DoNotDisturb(ServiceId),
-    Forwarding(ServiceId),
-    MessageLamp(ServiceId),
+    DoNotDisturb(RequestId),
+    Forwarding(RequestId),
+    MessageLamp(RequestId),
 }
 
 /// The session has moved to a server with mailboxes of its own. No record has the message lamp, so it is read and reported.

@@ -44,7 +44,7 @@ impl Session {
     }
 
     /// For a PBX that does not list the calls of a device, or would list them in parts. Requests each known call, so
-    /// that ended ones are cleared. An unknown call stays unknown until its next event, so this never settles a
+    /// that ended ones are cleared. An unknown call stays unknown until its next event, so this never resolves a
     /// MakeCall whose answer was lost. Without SnapshotCall, nothing can be verified: the client keeps its view,
     /// perhaps with a ghost call, until the next event. Events received in the meantime are reported afterwards.
     pub(super) fn request_known_calls(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
@@ -70,8 +70,8 @@ impl Session {
             if call.states.first() == Some(&LocalState::Null) {
                 continue;
             }
-            let ask = self.invoke(cx, Service::SnapshotCall { call: call.connection.clone() }, effects);
-            open.push((ask, call));
+            let request_id = self.invoke(cx, Service::SnapshotCall { call: call.connection.clone() }, effects);
+            open.push((request_id, call));
         }
         if open.is_empty() {
             self.on_snapshot_complete(cx, snapshot, effects);
@@ -126,7 +126,7 @@ impl Session {
             is_stranger &= correlator.is_none() && !self.has_other_caller(&call);
 
             let details = self.read_parties(&id, found, parties, names, &mut call);
-            is_stranger &= !self.settle_by_intent(cx, correlator.as_deref(), &call, &found.connection);
+            is_stranger &= !self.resolve_by_intent(cx, correlator.as_deref(), &call, &found.connection);
             let known = self.calls.0.get(&id);
             keep_names(&self.line, &mut call, known, &details.unnamed);
             keep_states(&mut call, known);
@@ -225,14 +225,14 @@ impl Session {
         call.calling.as_device().is_some_and(|calling| calling != self.line)
     }
 
-    /// The snapshot is complete: settles open commands, reports the differences to the client, and continues
+    /// The snapshot is complete: resolves open commands, reports the differences to the client, and continues
     /// with everything that waited.
     pub(super) fn on_snapshot_complete(&mut self, cx: Context<'_>, mut snapshot: Snapshot, effects: &mut Vec<Effect>) {
         self.pbx.has_snapshot = true;
         if snapshot.unverified.is_empty() {
             self.pbx.busy_refusals = 0;
         }
-        self.settle(cx, &mut snapshot, effects);
+        self.resolve(cx, &mut snapshot, effects);
 
         let mut snapshot = snapshot.calls;
         // Calls that an answer began after the snapshot was taken; their events follow.
@@ -310,7 +310,7 @@ impl Session {
         self.pbx.has_hidden |= snapshot.len() < before;
     }
 
-    /// Reports the events that had to wait for the snapshot, and those of a call whose MakeCall it has settled.
+    /// Reports the events that had to wait for the snapshot, and those of a call whose MakeCall it has resolved.
     pub(super) fn replay_synced(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let mut events = Vec::new();
         for since in std::mem::take(&mut self.pbx.since) {
